@@ -24,6 +24,16 @@
   <!-- Kafka's own POMs bring no logging back end, and which one fits changed with 4.0. -->
   <profiles>
     <profile>
+      <id>log-2</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-log4j12</artifactId>
+          <version>1.7.30</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>log-3</id>
       <dependencies>
         <dependency>
@@ -49,6 +59,16 @@
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>connect-mirror</artifactId>
+          <version>${kafka.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>streams</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-streams</artifactId>
           <version>${kafka.version}</version>
         </dependency>
       </dependencies>
