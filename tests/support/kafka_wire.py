@@ -17,7 +17,7 @@ import socket
 import struct
 import uuid
 
-from tests.support import kafka_messages, producer_messages
+from tests.support import kafka_admin_messages, kafka_messages, producer_messages
 
 FRAME_SIZE_MAX = 100 << 20
 
@@ -98,7 +98,7 @@ class Api:
         return version >= self.first_flexible
 
 
-_MESSAGES = {**kafka_messages.MESSAGES, **producer_messages.MESSAGES}
+_MESSAGES = {**kafka_messages.MESSAGES, **kafka_admin_messages.MESSAGES, **producer_messages.MESSAGES}
 APIS = {name: Api(name, *row) for name, row in _MESSAGES.items()}
 API_NAMES = {api.key: name for name, api in APIS.items()}
 
