@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "codec/batch_writer.hpp"
 #include "codec/compression.hpp"
 #include "codec/error.hpp"
 #include "codec/record_batch.hpp"
@@ -19,15 +20,6 @@ struct Record {
   std::string value;
 
   bool operator==(const Record&) const = default;
-};
-
-struct BatchOptions {
-  std::int64_t producer_id = -1;
-  std::int16_t producer_epoch = -1;
-  std::int32_t base_sequence = -1;
-  Compression compression = Compression::none;
-  bool is_transactional = false;
-  bool is_control = false;
 };
 
 // Key, value and headers of a record, as they are encoded in every batch that it ever stands in.
@@ -57,22 +49,17 @@ class BatchBuilder {
   void add(std::int64_t timestamp, RecordContent content);
 
   // So many bytes of records will come.
-  void reserve(std::size_t size) { batch_.reserve(head_size + size); }
+  void reserve(std::size_t size) { writer_.reserve(size); }
 
-  std::int32_t count() const { return count_; }
-  std::size_t size() const { return batch_.size() - head_size; }  // bytes of records, before compression
+  std::int32_t count() const { return writer_.count(); }
+  std::size_t size() const { return writer_.size(); }  // bytes of records, before compression
 
   // A batch of magic 2 as a producer makes it, complete with its checksum. At least one record. The builder is empty
   // again.
   std::vector<std::byte> finish(const BatchOptions& options);
 
  private:
-  static constexpr std::size_t head_size = sizeof(RecordBatchHeader);
-
-  std::vector<std::byte> batch_ = std::vector<std::byte>(head_size);  // with room for its header
-  std::int32_t count_ = 0;
-  std::int64_t first_timestamp_ = 0;
-  std::int64_t last_timestamp_ = 0;  // the highest
+  BatchWriter writer_{Compression::none};  // the compression is known only in finish()
 };
 
 // The same of records as people write them. At least one record.

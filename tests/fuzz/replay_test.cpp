@@ -11,3 +11,7 @@ TEST_CASE("the corpus of the endpoints' fuzz target is rewritten to responses th
 TEST_CASE("the corpus of the fuzz target of ApiVersions is clamped to answers that can be read again") {
   fuzz::replay("api_versions", fuzz::api_versions);
 }
+
+TEST_CASE("the corpus of the record reader's fuzz target is read, skipped and rewritten alike") {
+  fuzz::replay("record_reader", fuzz::record_reader);
+}

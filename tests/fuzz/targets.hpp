@@ -11,6 +11,7 @@ using Input = std::span<const std::byte>;
 void walker(Input input);
 void endpoints(Input input);
 void api_versions(Input input);
+void record_reader(Input input);
 void requests(Input input);
 void responses(Input input);
 void proxy_header(Input input);
