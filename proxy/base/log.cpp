@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <bit>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <cerrno>
@@ -46,6 +47,26 @@ std::string timestamp() {
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
   return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(std::chrono::system_clock::to_time_t(now)),
                      now.time_since_epoch().count() % 1000);
+}
+
+// The size of the UTF-8 character that begins `text`, or 0 if it is invalid or must be escaped.
+std::size_t printable_character_size(std::string_view text) {
+  const auto first = static_cast<unsigned char>(text.front());
+  if (first < 0x80) return first >= ' ' && first != 0x7f ? 1 : 0;
+  const auto size = static_cast<std::size_t>(std::countl_one(first));
+  if (size < 2 || size > 4 || size > text.size()) return 0;
+  std::uint32_t code = first & (0x7fU >> size);
+  for (const char c : text.substr(1, size - 1)) {
+    const auto next = static_cast<unsigned char>(c);
+    if ((next & 0xc0U) != 0x80U) return 0;
+    code = code << 6 | (next & 0x3fU);
+  }
+  constexpr std::uint32_t lowest_of_size[] = {0, 0, 0x80, 0x800, 0x10000};  // a lower code is an overlong encoding
+  const auto within = [code](std::uint32_t low, std::uint32_t high) { return code >= low && code <= high; };
+  const bool is_valid = within(lowest_of_size[size], 0x10ffff) && !within(0xd800, 0xdfff);
+  // C1 controls; line separators and bidirectional overrides; bidirectional isolates.
+  const bool is_control = within(0x80, 0x9f) || within(0x2028, 0x202e) || within(0x2066, 0x2069);
+  return is_valid && !is_control ? size : 0;
 }
 
 // Values come from peers: not longer than a line should have, and ASCII, so that a line of JSON is JSON.
@@ -165,7 +186,7 @@ Recent& remembered() {
 template <typename Range>
 void remember(Level level, std::string_view message, const Range& fields) {
   constexpr std::size_t message_size_max = 1000;
-  Event event{std::chrono::system_clock::now(), level, tame(message, message_size_max), {}};
+  Event event{std::chrono::system_clock::now(), level, tame(printable(message), message_size_max), {}};
   for (const auto& [key, value] : fields) event.fields.emplace_back(key, tame(value));
   remembered().add(std::move(event));
 }
@@ -174,7 +195,7 @@ template <typename Range>
 void write_fields(Level level, std::string_view message, const Range& fields) {
   if (level >= Level::warn) remember(level, message, fields);
   if (level < lowest_level) return;
-  auto line = line_of(level, message, fields);
+  auto line = line_of(level, printable(message), fields);
   if (background)
     background->add(std::move(line));
   else
@@ -182,6 +203,20 @@ void write_fields(Level level, std::string_view message, const Range& fields) {
 }
 
 }  // namespace
+
+std::string printable(std::string_view text) {
+  std::string result;
+  result.reserve(text.size());
+  while (!text.empty()) {
+    const auto size = printable_character_size(text);
+    if (size > 0)
+      result += text.substr(0, size);
+    else
+      result += fmt::format("\\x{:02x}", static_cast<unsigned char>(text.front()));
+    text.remove_prefix(std::max<std::size_t>(size, 1));
+  }
+  return result;
+}
 
 void configure(Level level, bool json) {
   lowest_level = level;

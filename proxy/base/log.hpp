@@ -27,6 +27,11 @@ void finish();
 // On a terminal: whole lines that stay below all others; each call replaces them. Not with write_in_background().
 void show_below(std::string lines);
 
+// Makes text from a peer safe for one line of a terminal or a log. Each byte of a control character, line separator,
+// bidirectional override or invalid UTF-8 sequence becomes `\xNN`. Applying it twice changes nothing more.
+// Log messages pass through it automatically; the text given to show_below() does not.
+std::string printable(std::string_view text);
+
 void write(Level level, std::string_view message, Fields fields = {});
 inline void debug(std::string_view message, Fields fields = {}) {
   write(Level::debug, message, fields);
