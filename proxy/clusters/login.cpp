@@ -18,6 +18,8 @@ namespace {
 using Bytes = std::basic_string<unsigned char>;
 
 constexpr std::string_view scram = "SCRAM-";
+// The minimum of both mechanisms in Kafka. With fewer iterations, the password is cheaper to guess from the proof.
+constexpr int iterations_min = 4096;
 constexpr int iterations_max = 1 << 17;  // Kafka allows 2^14; more would only keep this side busy
 
 std::string to_base64(const Bytes& bytes) {
@@ -150,6 +152,9 @@ Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge)
   std::from_chars(count.data(), count.data() + count.size(), iterations);
   if (!told['r'].starts_with(nonce_) || salt.empty() || iterations <= 0 || iterations > iterations_max)
     return Failure{"the broker's answer is none of " + login_.mechanism};
+  if (iterations < iterations_min)
+    return failure("the broker requests an iteration count of {}, but {} needs at least {}", iterations,
+                   login_.mechanism, iterations_min);
 
   Bytes salted(static_cast<std::size_t>(EVP_MD_get_size(hash)), 0);
   PKCS5_PBKDF2_HMAC(login_.password.data(), static_cast<int>(login_.password.size()), salt.data(),

@@ -29,6 +29,21 @@ TEST_CASE("a challenge that is none of SCRAM ends the login") {
   CHECK_FALSE(dialog.next(challenge).has_value());
 }
 
+TEST_CASE("SCRAM sends no proof for fewer iterations than the mechanism's minimum") {
+  const Login login{GENERATE(as<std::string>(), "SCRAM-SHA-256", "SCRAM-SHA-512"), "user", "pencil", ""};
+  const auto respond = [&](int iterations) {
+    SaslDialog dialog(login, "abc");
+    REQUIRE(dialog.next("").has_value());
+    return dialog.next("r=abcd,s=W22Z,i=" + std::to_string(iterations));
+  };
+  for (const int iterations : {1, 4095}) {
+    const auto refused = respond(iterations);
+    REQUIRE_FALSE(refused.has_value());
+    CHECK(refused.error().reason.ends_with(login.mechanism + " needs at least 4096"));
+  }
+  CHECK(respond(4096).has_value());
+}
+
 TEST_CASE("a token is read from its file, with whom it names and when it expires") {
   const auto file = std::filesystem::temp_directory_path() / "mirrorpid-token";
   std::ofstream(file) << "e30.eyJzdWIiOiJtaXJyb3IiLCJleHAiOjIwMDAwMDAwMDB9.\n";  // {"sub":"mirror","exp":2000000000}
