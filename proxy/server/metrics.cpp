@@ -232,6 +232,8 @@ void each_reason(const Counters& counters, bool (*is_meant)(mapping::Outcome), c
     const auto outcome = static_cast<mapping::Outcome>(i);
     if (is_meant(outcome)) visit(std::string(describe(outcome)), counters.batches_kept_back[i].get());
   }
+  // This reason was released, so queries may name it. Such batches are counted as refused now.
+  if (is_meant == mapping::is_deferred) visit("no slot was found", std::uint64_t{0});
 }
 
 boost::json::object object_of(const Counters& counters, bool (*is_meant)(mapping::Outcome)) {

@@ -1,0 +1,249 @@
+"""The released interface keeps working, as CHANGELOG.md promises.
+
+The files in released/ hold what a1aca34 and 480e56f accept and print. The program may offer more, never less: add to
+them at a release, and do not change what is there.
+"""
+
+import contextlib
+import http.client
+import json
+import re
+import socket
+import subprocess
+import unittest
+
+from tests.proxy.peers import CLUSTER_ID, TIMEOUT, Client, ScriptedBroker, SessionCase, produce, proxy_for
+from tests.support import kafka_batch, ports, state_records
+from tests.support.authority import Authority
+from tests.support.mirrorpid import REPOSITORY, Mirrorpid, Source, program
+from tests.support.mock_cluster import mock_cluster
+from tests.support.process import Process, temporary_directory, wait_until
+from tests.support.prometheus import Samples
+
+RELEASED = REPOSITORY / "tests/proxy/released"
+JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
+
+
+def json_shape(value, path):
+    """A line `PATH: TYPE` for the value and for everything in it that is not null."""
+    lines = set() if value is None else {f"{path}: {JSON_TYPES[type(value)]}"}
+    if isinstance(value, dict):
+        lines.update(*(json_shape(item, f"{path}.{key}") for key, item in value.items()))
+    elif isinstance(value, list):
+        lines.update(*(json_shape(item, f"{path}[]") for item in value))
+    return lines
+
+
+def metrics_shape(text):
+    """A line for the type of each metric, and one for each series."""
+    lines = set(re.findall(r"^# TYPE (.+)$", text, re.MULTILINE))
+    for name, labels, _ in Samples(text).all:
+        if "le" in labels:  # versions of prometheus-cpp print the same bound differently
+            labels["le"] = f"{float(labels['le']):g}"
+        lines.add(name + "{" + ",".join(f'{key}="{value}"' for key, value in sorted(labels.items())) + "}")
+    return lines
+
+
+def missing(section, observed):
+    """The lines under `[section]` of released/output.txt that were not observed."""
+    released = (RELEASED / "output.txt").read_text().split(f"\n[{section}]\n")[1].split("\n\n")[0]
+    return sorted(set(released.splitlines()) - observed)
+
+
+@contextlib.contextmanager
+def unreachable_address():
+    """A loopback port that refuses connections and that no other test can take."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"
+
+
+def request(port, path, method="GET"):
+    """The status and body of a response; no status while nothing listens."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)) as connection:
+        try:
+            connection.request(method, path)
+        except ConnectionRefusedError:
+            return None, ""
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+class ReleasedCase(SessionCase):
+    maxDiff = None
+
+    def run_program(self, *arguments, exit_code=0, cwd=None):
+        command = [program().resolve(), *arguments]
+        result = subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(exit_code, result.returncode, result.stderr)
+        return result
+
+    def assert_json(self, section, *arguments, exit_code=0):
+        document = json.loads(self.run_program(*arguments, "--format", "json", exit_code=exit_code).stdout)
+        self.assertEqual([], missing(section, json_shape(document, "$")))
+        return document
+
+    def write_config(self, proxy):
+        path = temporary_directory("released-") / "mirrorpid.yaml"
+        path.write_text(json.dumps(proxy.config()))
+        return path
+
+
+class Commands(ReleasedCase):
+    def test_help_lists_every_flag(self):
+        observed = set()
+        for command in ("serve", "check", "map", "decode", "state list", "demo", "health", "mirror", "verify"):
+            options = self.run_program(*command.split(), "--help").stdout
+            observed |= {f"{command} {flag}" for flag in re.findall(r"(?:^ +|, ?)(--?[a-z][a-z-]*)", options, re.M)}
+        self.assertEqual([], missing("flags", observed))
+
+    def test_version_has_two_spellings(self):
+        for spelling in ("version", "--version"):
+            self.assertRegex(self.run_program(spelling).stdout, r"^mirrorpid \d+\.\d+\.\d+")
+
+    def test_mirror_and_verify_parse_their_flags(self):
+        """The properties file is read only after the whole command line has been accepted."""
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        common = (f"--from {source},{source} --to {destination} --source-config absent --destination-config absent "
+                  "--exclude a,b --prefix eu. --log-level warn --format text orders payments.*")
+        mirror = "mirror --groups a,b --rate 200MiB --memory 64MiB --group g --session-timeout 10s"
+        for command in ("verify", mirror, f"{mirror} --once", f"{mirror} --dry-run"):
+            with self.subTest(command=command):
+                result = self.run_program(*f"{command} {common}".split(), exit_code=2, cwd=RELEASED)
+                self.assertIn("absent cannot be read", result.stderr)
+
+    def test_map_and_decode_keep_their_json(self):
+        self.assert_json("map", "map", "--cluster-id", CLUSTER_ID, "5", "-1")
+        mapped = self.assert_json("map", "map", "--region", "42", "5", "-1")[0]["mapped"]
+        self.assert_json("decode", "decode", mapped)
+
+    def test_demo_keeps_its_json(self):
+        self.assert_json("demo", "demo")
+
+    def test_check_keeps_its_json(self):
+        broker = self.enterContext(ScriptedBroker())
+        source = Source("eu", CLUSTER_ID)
+        source.choose_ports()
+        broker.nodes[9] = ("127.0.0.1", source.listen_port)  # causes both kinds of finding
+        config = self.write_config(proxy_for(broker, sources=[source]))
+        self.assert_json("check", "check", "--config", config, "--connect", exit_code=3)
+
+    def test_health_keeps_its_json(self):
+        source = Source("eu", CLUSTER_ID, extra={"listen": self.enterContext(unreachable_address())})
+        source.choose_ports()
+        config = self.write_config(Mirrorpid([source], [self.enterContext(unreachable_address())]))
+        self.assert_json("health", "health", "-c", config, "--timeout-ms", "100", exit_code=1)
+
+    def test_state_list_reads_released_records_and_keeps_its_json(self):
+        vectors = json.loads((REPOSITORY / "tests/vectors/state_records.json").read_text())
+        salt, owner = (next(one for one in vectors if one["type"] == kind) for kind in ("salt", "registration"))
+        key = salt["key"]
+        owner_id, salted_id = (one["key"]["source_cluster_id"].encode().hex() for one in (owner, salt))
+        salted = {**owner, "key_hex": owner["key_hex"].replace(owner_id, salted_id)}
+        records = [(bytes.fromhex(one["key_hex"]), bytes.fromhex(one["value_hex"])) for one in (owner, salted, salt)]
+        partitions = owner["value"]["partitions"]
+        partition = state_records.log_partition_of(key["topic_id"], key["partition"], partitions)
+        host, port = self.enterContext(mock_cluster("__mirror_state", partitions))
+        with contextlib.closing(Client((host, port))) as client:
+            client.send("Produce", 7, produce(kafka_batch.build(records), partition=partition, topic="__mirror_state"))
+            client.frame()
+        source = Source("eu", key["source_cluster_id"])
+        source.choose_ports()
+        config = self.write_config(Mirrorpid([source], [f"{host}:{port}"], {"state": {"partitions": partitions}}))
+        filters = ("--topic", key["topic_id"], "--source", "eu")
+        listed = self.assert_json("state list", "state", "list", "-c", config, *filters)
+        self.assertEqual([salt["value"]["salt"]], [one["salt"] for one in listed["assignments"]])
+
+    def test_mirror_keeps_the_json_of_its_progress_and_last_lines(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        command = [program(), "mirror", "--from", source, "--to", destination, "--format", "json", "orders"]
+        mirror = Process(command, temporary_directory("released-") / "log")
+        self.addCleanup(mirror.kill)
+        wait_until(lambda: '"copying"' in mirror.log(), 60, "a progress line")
+        mirror.terminate()
+        lines = [json.loads(line) for line in mirror.log().splitlines()]
+        observed = set().union(*(json_shape(line, line["message"]) for line in lines))
+        self.assertEqual([], missing("mirror", observed))
+
+
+class Configuration(ReleasedCase):
+    @classmethod
+    def setUpClass(cls):
+        authority = Authority()
+        authority.issue("own")
+        authority.encrypt_key("own", "secret")
+        cls.directory = authority.directory
+        (cls.directory / "password").write_text("secret\n")
+
+    def check(self, text, exit_code=0):
+        (self.directory / "mirrorpid.yaml").write_text(text)
+        return self.run_program("check", "-c", "mirrorpid.yaml", cwd=self.directory, exit_code=exit_code)
+
+    def test_every_key_of_a1aca34_is_accepted(self):
+        self.check((RELEASED / "a1aca34.yaml").read_text())
+
+    def test_every_key_of_480e56f_is_accepted(self):
+        text = (RELEASED / "480e56f.yaml").read_text()
+        self.check(text)
+        self.check(text.replace("key_password: secret", "key_password_file: password"))
+
+    def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
+        text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
+        self.assertIn("lend_certificate: true", self.check(text, exit_code=2).stderr)
+        self.check(text.replace("tls: {ca_file:", "tls: {lend_certificate: true, ca_file:"))
+
+
+class AdminEndpoint(ReleasedCase):
+    def start_serving(self):
+        """A ready proxy that has relayed a request. Returns its admin port."""
+        port = ports.free_ports()
+        self.broker = self.enterContext(ScriptedBroker())
+        self.proxy = self.enterContext(proxy_for(self.broker, extra={"admin": {"listen": f"127.0.0.1:{port}"}}))
+        wait_until(lambda: request(port, "/readyz")[0] == 200, TIMEOUT, "readiness")
+        self.session()
+        return port
+
+    def start_waiting(self, state, status_key):
+        """A proxy with a mirror and a certificate, whose clusters are down. Returns its admin port once the status
+        has `status_key`."""
+        port = ports.free_ports()
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        authority = Authority()
+        authority.issue("own")
+        tls = {"cert_file": authority / "own.pem", "key_file": authority / "own.key"}
+        proxy = Mirrorpid([Source("eu", CLUSTER_ID, extra={"tls": tls})], [destination], {
+            "admin": {"listen": f"127.0.0.1:{port}"},
+            "state": state,
+            "mirrors": [{"name": "m", "source": {"bootstrap_servers": [source]}, "topics": ["orders"]}],
+        })
+        self.addCleanup(proxy.close)
+        proxy.launch(fresh_ports=True)
+        wait_until(lambda: status_key in request(port, "/api/v1/status")[1], 60, status_key)
+        return port
+
+    def test_every_route_responds(self):
+        port = self.start_serving()
+        for path in ("/", "/livez", "/readyz", "/metrics", "/api/v1/status", "/api/v1/history", "/api/v1/events"):
+            for method in ("GET", "HEAD"):
+                with self.subTest(path=path, method=method):
+                    self.assertEqual(200, request(port, path, method)[0])
+        self.assertIn("readyz check passed", request(port, "/readyz?verbose")[1])
+        self.assertEqual(202, request(port, "/drain", "POST")[0])
+        self.proxy.wait_for_end()
+
+    def test_metrics_and_json_keep_their_names_labels_and_types(self):
+        serving = self.start_serving()
+        loading = self.start_waiting({"topic": "__mirror_state"}, "salted_producers")
+        waiting = self.start_waiting("off", "destination_problem")
+        self.assertEqual(503, request(waiting, "/readyz")[0])
+        for path in ("/api/v1/status", "/api/v1/history", "/api/v1/events", "/metrics"):
+            observed = set()
+            for port in (serving, loading, waiting):
+                body = request(port, path)[1]
+                observed |= metrics_shape(body) if path == "/metrics" else json_shape(json.loads(body), "$")
+            with self.subTest(path=path):
+                self.assertEqual([], missing(path, observed))
+
+
+if __name__ == "__main__":
+    unittest.main()
