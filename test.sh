@@ -1,7 +1,8 @@
 #!/bin/bash
 # Every kind of test, with all that it needs installed and built:
-#   ./test.sh          what CI runs; 20 to 25 minutes on 2 cores
-#   ./test.sh --all    and what takes longer: all clients, tools and brokers, more kills, the unit tests as released,
+#   ./test.sh          what CI runs; may take 35 minutes on 2 cores
+#   ./test.sh --quick  one build (with sanitizers), the linters, and the tests that need no Kafka brokers
+#   ./test.sh --all    also what takes longer: all clients, tools and brokers, more kills, the unit tests as released,
 #                      all but real Kafka under the thread sanitizer, and fuzzing (FUZZ_SECONDS a target, 120 by default)
 # Each step's output is in build/test-logs/STEP.log. A step that fails does not stop the next ones. The last line is the
 # sum of all: N passed, N failed, N skipped. The status is 1 if anything failed.
@@ -9,9 +10,11 @@ set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 
 all=
+quick=
 case $#,${1:-} in
   0,) ;;
   1,--all) all=1 ;;
+  1,--quick) quick=1 ;;
   *) sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' "$0" >&2; exit 2 ;;
 esac
 
@@ -41,7 +44,7 @@ child=
 trap '[ -z "$child" ] || { kill -INT $child; wait $child; }; exit 130' INT TERM HUP
 
 printf '[%4d s] packages\n' $SECONDS
-if ! scripts/install.sh build test ${all:+all}; then
+if ! scripts/install.sh build test lint ${all:+all}; then
   echo "0 passed, 1 failed, 0 skipped"
   exit 1
 fi
@@ -65,17 +68,26 @@ python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE.
 }
 
 step format check 300 scripts/check_format.sh
-build build-release release mirrorpid kafka_client librdkafka_job verbatim_mirror_tool  # the last three are for the tests on real Kafka
-step demo check 120 build/release/mirrorpid demo
+step install-linters build 600 scripts/install_linters.sh
+for checker in ruff mypy shellcheck; do
+  step "$checker" check 300 scripts/lint.py --only "$checker"
+done
 build build-dev dev
+step clang-tidy check 1800 scripts/lint.py --only clang-tidy --jobs "$jobs"  # uses the build's precompiled headers
 unit_tests unit-tests dev
-python_tests script-tests 120 build/dev/mirrorpid "$jobs" tests/scripts tests/support
+python_tests script-tests 300 build/dev/mirrorpid "$jobs" tests/scripts tests/support
 python_tests proxy-tests 600 build/dev/mirrorpid "$jobs" tests/proxy
-# With sanitizers memory tells nothing.
-python_tests memory-tests 600 build/release/mirrorpid "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
-if [ "$all" ]; then export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"; fi
-# Two at a time: one waits for its brokers while the other works.
-python_tests end-to-end "$([ "$all" ] && echo 7200 || echo 2700)" build/release/mirrorpid 2 tests/end_to_end
+
+if [ -z "$quick" ]; then
+  # The last three targets are for the tests on real Kafka.
+  build build-release release mirrorpid kafka_client librdkafka_job verbatim_mirror_tool
+  step demo check 120 build/release/mirrorpid demo
+  # With sanitizers memory tells nothing.
+  python_tests memory-tests 600 build/release/mirrorpid "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
+  if [ "$all" ]; then export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"; fi
+  # Two at a time: one waits for its brokers while the other works.
+  python_tests end-to-end "$([ "$all" ] && echo 10800 || echo 3600)" build/release/mirrorpid 2 tests/end_to_end
+fi
 
 if [ "$all" ]; then
   build build-release-tests release

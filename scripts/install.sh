@@ -1,12 +1,12 @@
 #!/bin/bash
 # Installs what is missing of the Debian packages in scripts/packages-GROUP.txt; does nothing when all are there.
-#   scripts/install.sh build [test [all]]
+#   scripts/install.sh build [test] [lint] [all]
 set -euo pipefail
 cd "$(dirname "$0")"
 
 fail() { printf 'install.sh: %s\n' "$@" >&2; exit 1; }
 
-[ $# -gt 0 ] || fail "which packages? build, test, all"
+[ $# -gt 0 ] || fail "which packages? build, test, lint, all"
 for group; do [ -f "packages-$group.txt" ] || fail "there is no list of packages called '$group'"; done
 
 # shellcheck source=/dev/null

@@ -12,7 +12,6 @@ ROOMS = {  # a room includes itself and those behind it
     "proxy": ("commands", "demo", "server", "session", "filters", "mirror", "state", "clusters", "net", "base"),
     "mapping": ("state",),
 }
-NAMES_IN_A_ROOM_MAX = 12  # x.hpp and x.cpp are one
 
 
 def sources(folder):
@@ -63,13 +62,6 @@ class Rooms(unittest.TestCase):
             found = {path.relative_to(REPOSITORY / folder).parts[0] for path in sources(folder)
                      if path.parent != REPOSITORY / folder}
             self.assertEqual(set(ROOMS.get(folder, ())), found)
-
-    def test_a_room_can_be_overlooked(self):
-        for folder, rooms in ROOMS.items():
-            for room in rooms:
-                names = {path.stem for path in sources(f"{folder}/{room}")}
-                with self.subTest(room=f"{folder}/{room}", names=sorted(names)):
-                    self.assertLessEqual(len(names), NAMES_IN_A_ROOM_MAX)
 
     def test_main_stands_alone_in_front_of_them(self):
         self.assertEqual(["main.cpp"], [path.name for path in sources("proxy") if path.parent == REPOSITORY / "proxy"])

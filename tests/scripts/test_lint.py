@@ -1,0 +1,101 @@
+"""scripts/lint.py finds a planted fault with each checker, and skips exactly the exempt files."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from scripts import lint
+
+BAD_HEADER = "#pragma once\ninline int BadName() { return 1; }\n"
+BAD_SCRIPT = "#!/bin/sh\necho $1\n"
+UNTYPED = "def same(value):\n    return value\n"
+
+
+class ExemptList(unittest.TestCase):
+    def test_every_entry_is_an_existing_source_file(self):
+        stale = sorted(lint.exempt_files() - lint.source_files())
+        self.assertEqual([], stale, "rename or delete these lines of scripts/lint-exempt.txt")
+
+
+@unittest.skipUnless(lint.PYTHON_TOOLS.is_dir(), "run scripts/install_linters.sh first")
+class Checkers(unittest.TestCase):
+    def setUp(self):
+        """A small repository without git, with the real script and configuration."""
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.write("scripts/lint-exempt.txt", "scripts/lint.py\nold.py\nold.sh\nproxy/old.hpp\nproxy/old.cpp\n")
+        for name in ("scripts/lint.py", ".clang-tidy", ".ruff.toml", ".mypy.ini"):
+            shutil.copy(lint.REPOSITORY / name, self.root / name)
+        source = str(self.root / "proxy/new.cpp")
+        arguments = ["clang++-19", "-std=c++20", f"-I{self.root}", "-c", source]
+        commands = [{"directory": str(self.root), "file": source, "arguments": arguments}]
+        self.write("build/dev/compile_commands.json", json.dumps(commands))
+        (self.root / "build/lint-venv").symlink_to(lint.PYTHON_TOOLS.parent)
+
+    def write(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
+
+    def assert_lint(self, exit_code, expected, *arguments):
+        command = [sys.executable, "scripts/lint.py", *arguments]
+        result = subprocess.run(command, cwd=self.root, capture_output=True, text=True, timeout=120, check=False)
+        self.assertIn(expected, result.stdout + result.stderr)
+        self.assertEqual(exit_code, result.returncode, result.stdout)
+
+    def test_each_checker_fails_on_a_planted_fault(self):
+        for name, text, finding in (
+            ("proxy/new.cpp", "int BadName();\n", "readability-identifier-naming"),
+            ("proxy/new.cpp", "int read() { int* p = nullptr; return *p; }\n", "clang-analyzer-core.NullDereference"),
+            ("proxy/alone.hpp", BAD_HEADER, "readability-identifier-naming"),
+            ("tests/new_test.cpp", "int* pointer = 0;\n", "modernize-use-nullptr"),
+            ("tests/test_new.py", "import os\n", "F401"),
+            ("scripts/new.py", 'count: int = "one"\n', "[assignment]"),
+            ("scripts/new.py", UNTYPED, "[no-untyped-def]"),
+            ("new.sh", BAD_SCRIPT, "SC2086"),
+            (".ci/new", BAD_SCRIPT, "SC2086"),
+        ):
+            self.write(name, text)
+            with self.subTest(name=name, finding=finding):
+                self.assert_lint(1, finding)
+            (self.root / name).unlink()
+
+    def test_a_new_header_is_checked_behind_an_exempt_one(self):
+        self.write("proxy/new.cpp", '#include "proxy/old.hpp"\n')
+        self.write("proxy/old.hpp", '#include "proxy/new.hpp"\n')
+        self.write("proxy/new.hpp", BAD_HEADER)
+        self.assert_lint(1, "proxy/new.hpp:2")
+
+    def test_exempt_files_are_skipped_even_when_new_files_use_them(self):
+        self.write("proxy/old.hpp", BAD_HEADER)
+        self.write("proxy/old.cpp", "int BadName();\n")
+        self.write("proxy/new.cpp", '#include "proxy/old.hpp"\nint one() { return BadName(); }\n')
+        self.write("old.py", "import os\n" + UNTYPED)
+        self.write("new.py", "import old\n\nold.same(1)\n")
+        self.write("old.sh", BAD_SCRIPT)
+        self.write("build/generated.sh", BAD_SCRIPT)
+        self.assert_lint(0, "clang-tidy: passed (files: 1)")
+
+    def test_tests_need_no_annotations(self):
+        self.write("tests/test_new.py", UNTYPED)
+        self.assert_lint(0, "ruff: passed (files: 1)")
+
+    def test_file_names_limit_the_check(self):
+        self.write("bad.sh", BAD_SCRIPT)
+        self.write("good.sh", "#!/bin/sh\necho\n")
+        self.assert_lint(0, "shellcheck: passed (files: 1)", "good.sh")
+        self.assert_lint(1, "SC2086", "bad.sh")
+        self.assert_lint(2, "not a file", "misspelled.sh")
+
+    def test_a_missing_tool_or_build_is_a_failure(self):
+        self.write("new.py", "")
+        self.write("proxy/new.cpp", "")
+        shutil.rmtree(self.root / "build")
+        self.assert_lint(1, "install_linters.sh", "--only", "ruff")
+        self.assert_lint(1, "cmake --preset dev", "--only", "clang-tidy")
+
+
+if __name__ == "__main__":
+    unittest.main()
