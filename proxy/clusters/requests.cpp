@@ -310,7 +310,10 @@ asio::awaitable<Result<FetchedAlone>> fetch_alone(Broker& leader, FetchOrder ord
       constexpr std::int64_t earliest_local = -4;  // KIP-405
       const auto local = co_await list_offset(leader, order.partition, earliest_local, Isolation::read_uncommitted);
       if (!local) co_return local.error();
-      if (local->error_code == error::none && local->offset > order.offset)
+      if (local->error_code != error::none || local->offset < 0)
+        co_return failure("{}: the local log start is unknown: error {}", to_string(order.partition),
+                          error_text(local->error_code));
+      if (local->offset > order.offset)
         co_return failure("{}: the remote storage has not answered for offset {}", to_string(order.partition),
                           order.offset);
     }

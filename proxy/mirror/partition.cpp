@@ -269,6 +269,7 @@ asio::awaitable<void> Partition::look_closer() {
   context_.budget.release(reserved);
   auto alone = need(std::move(told));
   const auto& fetched = alone.fetched;
+  if (fetched.diverges_from) take_fetched({.fetched = fetched});  // stops the partition
   if (fetched.error_code == error::offset_out_of_range) {
     const auto start = co_await source_start();
     if (start > planned_to_) {
