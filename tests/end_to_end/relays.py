@@ -66,6 +66,9 @@ class Relay:
         self._lock = threading.Lock()
         threading.Thread(target=self._accept, daemon=True).start()
 
+    def _connect(self, client):
+        return _Connection(client, self.target)
+
     def _accept(self):
         while True:
             try:
@@ -73,7 +76,7 @@ class Relay:
             except OSError:
                 return
             try:
-                connection = _Connection(client, self.target)
+                connection = self._connect(client)
             except OSError:
                 client.close()
                 continue
@@ -101,9 +104,11 @@ class Relay:
 class RelayedCluster(kafka.Cluster):
     """Its nodes have a second listener, which is reached through relays."""
 
+    relay_type = Relay
+
     def launch(self):
         self._behind = {node: ports.free_ports() for node in self.nodes}
-        self.relays = {node: Relay(("127.0.0.1", port)) for node, port in self._behind.items()}
+        self.relays = {node: self.relay_type(("127.0.0.1", port)) for node, port in self._behind.items()}
         super().launch()
 
     def close(self):

@@ -196,3 +196,9 @@ def build(
         + payload
     )
     return struct.pack(">qiibI", base_offset, 9 + len(signed), -1, 2, crc32c(signed)) + signed
+
+
+def with_payload(batch, payload):
+    """The bytes of `batch` with another encoding of its records."""
+    signed = batch[21:HEADER_SIZE] + payload
+    return batch[:8] + struct.pack(">iibI", 9 + len(signed), -1, 2, crc32c(signed)) + signed

@@ -21,7 +21,7 @@ from tests.support import kafka_admin_messages, kafka_messages, producer_message
 
 FRAME_SIZE_MAX = 100 << 20
 
-_INTEGERS = {"int8": ">b", "int16": ">h", "int32": ">i", "int64": ">q", "bool": ">?"}
+_INTEGERS = {"int8": ">b", "int16": ">h", "int32": ">i", "int64": ">q", "bool": ">?", "float64": ">d"}
 _NO_UUID = bytes(16)
 
 

@@ -1,0 +1,70 @@
+"""A log changes under the mirror, or while no mirror runs."""
+
+from tests.end_to_end.replication_cases import logs
+from tests.end_to_end.replication_cases.case import Case
+
+
+class Cases(Case):
+    def test_foreign_writes_stop_an_idle_copy(self):
+        self.create_source()
+        mirror = self.start()
+        self.wait_copied()
+        logs.produce(self.destination, self.topic, logs.numbered(50, "foreign"))
+        self.wait_warning(mirror, f"stopped {self.topic}-0: ", "another producer")
+        self.assertEqual(mirror.terminate(), 1)
+
+    def test_a_compacted_source_recreated_during_an_outage_stops_the_copy(self):
+        self.create_source(logs.COMPACTED)
+        self.once()
+        logs.produce(self.source, self.topic, logs.numbered(1, "last"))  # a batch of its own in the copy
+        self.once()
+        original = logs.read(self.source, self.topic)
+        self.source.delete_topic(self.topic)
+        self.source.create_topic(self.topic, configs=logs.COMPACTED)
+        # The new log gets a hole where the copy ends, so comparing the last batch proves nothing.
+        logs.produce(self.source, self.topic, logs.numbered(90, "new"))
+        logs.produce(self.source, self.topic, [(b"repeated", b"value")] * 100)
+        logs.compact_until(self.source, self.topic, lambda records: records[90].offset > 100)
+        self.assert_warning(self.once(exit_code=1), f"stopped {self.topic}-0: ", "recreated")
+        self.assert_copied(original)
+
+    def test_expired_records_are_counted_when_the_copy_has_expired_too(self):
+        self.create_source()
+        self.once()
+        logs.produce(self.source, self.topic, logs.numbered(500))
+        logs.produce(self.source, self.topic, logs.numbered(10))
+        logs.delete_records(self.source, self.topic, 600)
+        logs.delete_records(self.destination, self.topic, 100)
+        service = self.serve()
+        self.wait_copied()
+        self.wait_warning(service, "the source deleted records before they were copied", "offsets=500")
+        self.assertEqual(self.wait(lambda: self.metric("expired_offsets_total"), "the counter"), 500)
+        self.assert_copied()
+
+    def test_tombstones_cleaned_during_an_outage_cause_a_warning_and_a_difference(self):
+        self.create_source({**logs.COMPACTED, "delete.retention.ms": 1000})
+        self.once()
+        logs.produce(self.source, self.topic, logs.numbered(50, value=None))
+        logs.compact_until(self.source, self.topic, lambda records: all(one.value is not None for one in records))
+        mirror = self.start()
+        self.wait_copied()
+        self.wait_warning(mirror, self.topic, "delete.retention.ms")
+        self.verify(exit_code=3)
+
+    def test_the_copy_follows_the_log_start(self):
+        self.create_source(logs.KEPT_FOREVER)
+        self.start()
+        self.wait_copied()
+        logs.delete_records(self.source, self.topic, 90)
+        self.wait(lambda: self.destination.start_offset(self.topic, 0) == 90, "the copy to start at 90")
+        self.assert_copied()
+
+    def test_follow_log_start_off_keeps_what_the_source_deleted(self):
+        self.create_source(logs.KEPT_FOREVER)
+        original = logs.read(self.source, self.topic)
+        self.once()
+        logs.delete_records(self.source, self.topic, 90)
+        self.once("--follow-log-start", "off")
+        self.assert_copied(original)
+        self.once("--follow-log-start", "on")
+        self.assert_copied(original[90:])
