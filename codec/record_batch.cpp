@@ -4,6 +4,7 @@
 #include <span>
 
 #include "codec/crc32c.hpp"
+#include "codec/frame.hpp"
 
 namespace codec {
 
@@ -16,6 +17,15 @@ bool RecordsEntryHead::is_well_formed() const {
     case 2: return length >= batch_length_min;
     default: return false;
   }
+}
+
+std::span<std::byte> take_batch(std::span<std::byte>& records) {
+  if (records.size() < sizeof(RecordsEntryHead)) return {};
+  const auto head = load<RecordsEntryHead>(records);
+  if (!head.is_well_formed() || head.size() > static_cast<std::int64_t>(records.size())) return {};
+  const auto entry = records.first(static_cast<std::size_t>(head.size()));
+  records = records.subspan(entry.size());
+  return entry;
 }
 
 void rewrite_producer_id(RecordBatchHeader& batch, std::int64_t producer_id) {

@@ -2,6 +2,7 @@
 #include <boost/endian/arithmetic.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <type_traits>
 
 namespace codec {
@@ -65,6 +66,9 @@ static_assert(sizeof(RecordsEntryHead) == 17 && alignof(RecordsEntryHead) == 1);
 inline std::int64_t RecordBatchHeader::size() const {
   return std::int64_t{batch_length.value()} + RecordsEntryHead::bytes_before_length_counts;
 }
+
+// Removes the first entry from the records of a Fetch response and returns it. Empty: no whole entry is left.
+std::span<std::byte> take_batch(std::span<std::byte>& records);
 
 // Replaces the producer ID and repairs the checksum without reading the records (see crc32c_patch): a batch that
 // arrived corrupt stays corrupt, and the broker still refuses it. The header must be well formed.

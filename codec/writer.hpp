@@ -53,6 +53,8 @@ class Writer {
     return *this;
   }
 
+  Writer& null_array() { return flexible_ ? unsigned_varint(0) : integer<std::int32_t>(-1); }
+
   // The empty tagged fields that end a struct of a flexible version.
   Writer& no_tags() { return flexible_ ? unsigned_varint(0) : *this; }
 

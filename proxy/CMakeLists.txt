@@ -5,6 +5,9 @@ add_library(proxy
   net/stream.cpp net/tls.cpp
   clusters/access.cpp clusters/admin_client.cpp clusters/broker_connection.cpp clusters/brokers.cpp clusters/cluster.cpp
   clusters/login.cpp clusters/rdkafka_conf.cpp clusters/requests.cpp clusters/topic_client.cpp clusters/topic_configs.cpp
+  base/scheduler.cpp clusters/client/error.cpp mirror/record_digest.cpp
+  clusters/client/admin_requests.cpp clusters/client/channel.cpp clusters/client/client.cpp clusters/client/cluster.cpp
+  clusters/client/fetcher.cpp clusters/client/group_requests.cpp clusters/client/log_requests.cpp
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
   state/setup.cpp state/writer.cpp
   filters/collisions.cpp filters/request_filter.cpp filters/response_filter.cpp filters/response_reader.cpp

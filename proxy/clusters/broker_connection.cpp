@@ -87,14 +87,19 @@ asio::awaitable<Result<>> BrokerConnection::log_in() {
   }
 }
 
-asio::awaitable<Result<BrokerConnection::Sent>> BrokerConnection::send(const Call& call, WriteBody write_body,
-                                                                       Deadline deadline) {
+Result<codec::Version> BrokerConnection::version_of(const Call& call) const {
   const auto spoken = spoken_.find(call.response->api_key);
-  if (spoken == spoken_.end()) co_return Failure{fmt::format("the broker does not speak {}", call.name)};
+  if (spoken == spoken_.end()) return Failure{fmt::format("the broker does not speak {}", call.name)};
   const auto version = std::min(call.versions.last, spoken->second.last);
   if (!call.versions.contain(version) || !spoken->second.contain(version))
-    co_return Failure{fmt::format("the broker speaks other versions of {}", call.name)};
+    return Failure{fmt::format("the broker speaks other versions of {}", call.name)};
+  return version;
+}
 
+Result<BrokerConnection::Encoded> BrokerConnection::encode(const Call& call, const WriteBody& write_body) {
+  const auto negotiated = version_of(call);
+  if (!negotiated) return negotiated.error();
+  const auto version = *negotiated;
   const Sent sent{&call, version, ++correlation_id_};
   codec::Writer request(call.response->is_flexible(version));
   request.integer(std::int32_t{0});  // the size of what follows, once it is known
@@ -103,9 +108,16 @@ asio::awaitable<Result<BrokerConnection::Sent>> BrokerConnection::send(const Cal
   write_body(request, version);
   auto& frame = request.data();
   codec::store(frame, boost::endian::big_int32_t(static_cast<std::int32_t>(frame.size() - codec::frame_prefix_size)));
-  const auto written = co_await write(frame, deadline);
+  return Encoded{sent, std::move(frame)};
+}
+
+asio::awaitable<Result<BrokerConnection::Sent>> BrokerConnection::send(const Call& call, WriteBody write_body,
+                                                                       Deadline deadline) {
+  const auto request = encode(call, write_body);
+  if (!request) co_return request.error();
+  const auto written = co_await write(request->frame, deadline);
   if (!written) co_return written.error();
-  co_return sent;
+  co_return request->sent;
 }
 
 asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive(Sent sent, Deadline deadline) {
@@ -139,9 +151,11 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::ask(const 
 
 asio::awaitable<Result<>> BrokerConnection::write(std::span<const std::byte> bytes, Deadline deadline) {
   Result<> ready;
+  std::size_t transferred = 0;
   while (ready && !bytes.empty()) {
     const auto done = stream_->write(bytes);
     bytes = bytes.subspan(done.size);
+    extend(deadline, transferred += done.size);
     if (done.error) ready = co_await wait(done.error, stream_->wait_writable(), deadline);
   }
   co_return ready;
@@ -149,9 +163,11 @@ asio::awaitable<Result<>> BrokerConnection::write(std::span<const std::byte> byt
 
 asio::awaitable<Result<>> BrokerConnection::read(std::span<std::byte> bytes, Deadline deadline) {
   Result<> ready;
+  std::size_t transferred = 0;
   while (ready && !bytes.empty()) {
     const auto done = stream_->read(bytes);
     bytes = bytes.subspan(done.size);
+    extend(deadline, transferred += done.size);
     if (done.error) ready = co_await wait(done.error, stream_->wait_readable(), deadline);
   }
   co_return ready;
@@ -167,6 +183,12 @@ asio::awaitable<Result<>> BrokerConnection::wait(ErrorCode why, asio::awaitable<
   if (first.index() == 1 || Clock::now() >= deadline)
     co_return fail(fmt::format("no answer within {} ms", options_.timeout.count()));
   co_return Result<>{};
+}
+
+void BrokerConnection::extend(Deadline& deadline, std::size_t& transferred) const {
+  if (options_.progress_min == 0 || transferred < options_.progress_min) return;
+  deadline = Clock::now() + options_.timeout;
+  transferred = 0;
 }
 
 Failure BrokerConnection::fail(std::string reason) {

@@ -29,6 +29,8 @@ struct ClientOptions {
   std::string server_name = {};       // whom the brokers' certificates must name; empty: the host that is connected to
   std::int32_t response_size_max = 128 << 20;  // bytes
   const Login* login = nullptr;                // nothing: the brokers ask for none
+  // Transferring this many bytes restarts the timeout, so that large messages cross a slow link. 0: never.
+  std::size_t progress_min = 0;
 };
 
 // An API as a client here speaks it.
@@ -72,6 +74,20 @@ class BrokerConnection {
   // Both, with nothing else on its way.
   asio::awaitable<Result<Response>> ask(const Call& call, WriteBody write_body);
 
+  // The newest version that both sides know.
+  Result<codec::Version> version_of(const Call& call) const;
+  // send() in two steps, for callers whose request body does not live until it is written.
+  struct Encoded {
+    Sent sent;
+    std::vector<std::byte> frame;
+  };
+  Result<Encoded> encode(const Call& call, const WriteBody& write_body);
+  asio::awaitable<Result<>> write(std::span<const std::byte> frame) {
+    return write(frame, Clock::now() + options_.timeout);
+  }
+  void close() { stream_->close(); }
+  bool has_peer_ended() const { return stream_->has_peer_ended(); }
+
   const config::HostPort& address() const { return address_; }
   // Until when it may be used; brokers can limit how long a login counts (KIP-368).
   bool is_usable() const { return stream_->is_open() && Clock::now() < expires_; }
@@ -84,6 +100,7 @@ class BrokerConnection {
   asio::awaitable<Result<>> read(std::span<std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> wait(ErrorCode why, asio::awaitable<ErrorCode> ready, Deadline deadline);
   asio::awaitable<Result<>> log_in();
+  void extend(Deadline& deadline, std::size_t& transferred) const;
   Failure fail(std::string reason);
 
   std::unique_ptr<Stream> stream_;

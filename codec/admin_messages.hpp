@@ -1,0 +1,84 @@
+#pragma once
+#include "codec/schema.hpp"
+
+// Responses of the topic administration APIs, in the versions that the mirror requests.
+namespace codec {
+
+namespace create_topics {  // 19
+inline constexpr Field creatable_topic_configs_fields[] = {
+    {"Name", Type::string},       {"Value", Type::string},     {"ReadOnly", Type::int8},
+    {"ConfigSource", Type::int8}, {"IsSensitive", Type::int8},
+};
+inline constexpr Field creatable_topic_result_fields[] = {
+    {"Name", Type::string},
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+    {"NumPartitions", Type::int32, since(5)},
+    {"ReplicationFactor", Type::int16, since(5)},
+    {"Configs", Type::structs, since(5), Role::none, creatable_topic_configs_fields},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"Topics", Type::structs, {}, Role::none, creatable_topic_result_fields},
+};
+inline constexpr Message response{"CreateTopicsResponse", 19, {4, 5}, 5, response_fields};
+}  // namespace create_topics
+
+namespace describe_configs {  // 32
+inline constexpr Field synonym_fields[] = {
+    {"Name", Type::string},
+    {"Value", Type::string},
+    {"Source", Type::int8},
+};
+inline constexpr Field resource_result_fields[] = {
+    {"Name", Type::string},
+    {"Value", Type::string},
+    {"ReadOnly", Type::int8},
+    {"ConfigSource", Type::int8},
+    {"IsSensitive", Type::int8},
+    {"Synonyms", Type::structs, {}, Role::none, synonym_fields},
+    {"ConfigType", Type::int8, since(3)},
+    {"Documentation", Type::string, since(3)},
+};
+inline constexpr Field result_fields[] = {
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+    {"ResourceType", Type::int8},
+    {"ResourceName", Type::string},
+    {"Configs", Type::structs, {}, Role::none, resource_result_fields},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"Results", Type::structs, {}, Role::none, result_fields},
+};
+inline constexpr Message response{"DescribeConfigsResponse", 32, {1, 4}, 4, response_fields};
+}  // namespace describe_configs
+
+namespace create_partitions {  // 37
+inline constexpr Field topic_result_fields[] = {
+    {"Name", Type::string},
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"Results", Type::structs, {}, Role::none, topic_result_fields},
+};
+inline constexpr Message response{"CreatePartitionsResponse", 37, {1, 2}, 2, response_fields};
+}  // namespace create_partitions
+
+namespace incremental_alter_configs {  // 44
+inline constexpr Field alter_configs_resource_fields[] = {
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+    {"ResourceType", Type::int8},
+    {"ResourceName", Type::string},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"Responses", Type::structs, {}, Role::none, alter_configs_resource_fields},
+};
+inline constexpr Message response{"IncrementalAlterConfigsResponse", 44, {0, 1}, 1, response_fields};
+}  // namespace incremental_alter_configs
+
+}  // namespace codec

@@ -1,0 +1,150 @@
+// The requests that create and configure topics. They go to the controller, which ZooKeeper clusters insist on.
+#include "codec/admin_messages.hpp"
+#include "proxy/clusters/client/cluster.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+using codec::MessageValue;
+using codec::Version;
+using codec::Writer;
+
+constexpr std::int8_t topic_resource = 2;
+constexpr std::int32_t controller_timeout_ms = 25'000;
+
+struct DescribeConfigs : Api<Lane::admin, std::string, Nothing, TopicConfig> {
+  static constexpr Call call{"DescribeConfigs", {1, 4}, &codec::describe_configs::response};
+  static std::size_t capacity(Version) { return 500; }
+
+  static void write(Writer& body, Version version, const Items& items) {
+    body.array(items.size());
+    for (const auto& [topic, item] : items) body.integer(topic_resource).string(topic).null_array().no_tags();
+    body.integer(std::int8_t{0});                    // IncludeSynonyms
+    if (version >= 3) body.integer(std::int8_t{0});  // IncludeDocumentation
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    constexpr std::int64_t dynamic_topic_config = 1;
+    Results results;
+    for (const auto& fields : response["Results"].elements) {
+      TopicConfig config;
+      for (const auto& entry : fields["Configs"].elements) {
+        if (entry["IsSensitive"].number != 0) continue;  // its value is withheld
+        config.values[string_of(entry["Name"])] = string_of(entry["Value"]);
+        if (entry["ConfigSource"].number == dynamic_topic_config) config.overrides.insert(string_of(entry["Name"]));
+      }
+      results.emplace(string_of(fields["ResourceName"]), result(fields, std::move(config)));
+    }
+    return results;
+  }
+};
+
+struct TopicChange {
+  std::int32_t partitions;
+  Configs configs;
+  AdminMode mode;
+};
+
+// The value is false where the change has been made already.
+struct ControllerApi : Api<Lane::admin, std::string, TopicChange, bool> {
+  // A KRaft controller refuses a request that needs more than 10,000 metadata records.
+  static std::size_t capacity(Version) { return 2000; }
+  static std::size_t weight(const Item& item) {
+    return static_cast<std::size_t>(item.partitions) + item.configs.size();
+  }
+
+  static std::int8_t validate_only(const Items& items) {
+    return static_cast<std::int8_t>(items.begin()->second.mode == AdminMode::validate_only);
+  }
+  static Results read_results(const MessageValue& topics, std::string_view name, std::optional<Code> already_done) {
+    Results results;
+    for (const auto& fields : topics.elements)
+      results.emplace(string_of(fields[name]), code_of(fields) == already_done ? false : result(fields, true));
+    return results;
+  }
+};
+
+struct CreateTopics : ControllerApi {
+  static constexpr Call call{"CreateTopics", {4, 5}, &codec::create_topics::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    constexpr std::int16_t default_replication_factor = -1;
+    body.array(items.size());
+    for (const auto& [topic, item] : items) {
+      body.string(topic).integer(item.partitions).integer(default_replication_factor).array(0);
+      body.array(item.configs.size());
+      for (const auto& [key, value] : item.configs) body.string(key).string(value).no_tags();
+      body.no_tags();
+    }
+    body.integer(controller_timeout_ms).integer(validate_only(items)).no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    return read_results(response["Topics"], "Name", Code::topic_already_exists);
+  }
+};
+
+struct CreatePartitions : ControllerApi {
+  static constexpr Call call{"CreatePartitions", {1, 2}, &codec::create_partitions::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.array(items.size());
+    for (const auto& [topic, item] : items) body.string(topic).integer(item.partitions).null_array().no_tags();
+    body.integer(controller_timeout_ms).integer(validate_only(items)).no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    return read_results(response["Results"], "Name", Code::invalid_partitions);
+  }
+};
+
+struct IncrementalAlterConfigs : ControllerApi {
+  static constexpr Call call{"IncrementalAlterConfigs", {0, 1}, &codec::incremental_alter_configs::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    constexpr std::int8_t set = 0;
+    body.array(items.size());
+    for (const auto& [topic, item] : items) {
+      body.integer(topic_resource).string(topic).array(item.configs.size());
+      for (const auto& [key, value] : item.configs) body.string(key).integer(set).string(value).no_tags();
+      body.no_tags();
+    }
+    body.integer(validate_only(items)).no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    return read_results(response["Responses"], "ResourceName", std::nullopt);
+  }
+};
+
+Async<TopicConfig> describe_once(Cluster& cluster, const std::string& topic, Freshness freshness) {
+  if (freshness == Freshness::refreshed) co_await cluster.refresh_brokers();
+  auto pending = cluster.request<DescribeConfigs>(cluster.metadata().controller, topic, {}, "DescribeConfigs");
+  co_return co_await pending;
+}
+
+}  // namespace
+
+void Client::add_admin_apis(std::vector<const Call*>& apis, Use use) {
+  apis.push_back(&DescribeConfigs::call);
+  if (use == Use::write)
+    apis.insert(apis.end(), {&CreateTopics::call, &CreatePartitions::call, &IncrementalAlterConfigs::call});
+}
+
+Async<TopicConfig> Client::describe_config(const std::string& topic) {
+  return retry([this, topic = topic](Freshness freshness) { return describe_once(*cluster_, topic, freshness); });
+}
+
+Async<bool> Client::create_topic(const std::string& topic, std::int32_t partitions, Configs configs, AdminMode mode) {
+  return cluster_->request<CreateTopics>(metadata().controller, topic, {partitions, std::move(configs), mode}, "Create",
+                                         static_cast<int>(mode));
+}
+
+Async<bool> Client::create_partitions(const std::string& topic, std::int32_t total) {
+  return cluster_->request<CreatePartitions>(metadata().controller, topic, {total, {}, AdminMode::apply}, "Alter");
+}
+
+Async<> Client::alter_config(const std::string& topic, Configs changes, AdminMode mode) {
+  auto pending = cluster_->request<IncrementalAlterConfigs>(metadata().controller, topic, {0, std::move(changes), mode},
+                                                            "AlterConfigs", static_cast<int>(mode));
+  co_await pending;
+}
+
+}  // namespace proxy::kafka

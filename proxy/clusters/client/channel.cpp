@@ -1,0 +1,130 @@
+#include "proxy/clusters/client/channel.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <deque>
+
+namespace proxy::kafka {
+
+// Shared with the socket's coroutines, which may outlive the channel and the callers.
+struct Channel::Connection : std::enable_shared_from_this<Connection> {
+  struct InFlight {
+    BrokerConnection::Sent sent;
+    Promise<Response> response;
+  };
+
+  Connection(EventLoop& event_loop, const config::HostPort& address) : loop(event_loop), name(to_string(address)) {}
+
+  void spawn(asio::awaitable<void> operation) {
+    asio::co_spawn(loop.io(), std::move(operation), [self = shared_from_this()](const std::exception_ptr& exception) {
+      if (exception) self->fail(exception);
+      self->changed.notify();
+    });
+  }
+
+  void fail(const std::exception_ptr& exception) {
+    if (!error) error = exception;
+    if (broker) broker->close();
+    for (const auto& request : in_flight) request.response.fail(error);
+    in_flight.clear();
+  }
+
+  template <typename T>
+  void check(const Result<T>& result) const {
+    if (error) std::rethrow_exception(error);
+    if (!result) throw Error(Code::no_response, name + ": " + result.error().reason);
+  }
+
+  asio::awaitable<void> open(config::HostPort address, ClientOptions options) {
+    auto opened = co_await BrokerConnection::open(std::move(address), std::move(options));
+    check(opened);
+    broker = std::move(*opened);
+  }
+
+  asio::awaitable<void> write(std::vector<std::byte> frame) {
+    const auto written = co_await broker->write(frame);
+    check(written);
+    is_writing = false;
+    if (!std::exchange(is_reading, true)) spawn(read());
+  }
+
+  asio::awaitable<void> read() {
+    constexpr std::chrono::milliseconds throttle_max = std::chrono::minutes(5);
+    // A response's timeout begins when its request is written completely.
+    while (in_flight.size() > (is_writing ? 1U : 0U)) {
+      auto response = co_await broker->receive(in_flight.front().sent);
+      check(response);
+      const std::chrono::milliseconds throttle(response->fields["ThrottleTimeMs"].number);
+      in_flight.front().response.set(std::make_shared<BrokerConnection::Response>(std::move(*response)));
+      in_flight.pop_front();
+      if (throttle.count() <= 0) continue;
+      // The broker mutes the connection meanwhile, so the requests in flight must not time out.
+      throttled_until = loop.now() + std::min(throttle, throttle_max);
+      asio::steady_timer timer(loop.io(), throttled_until);
+      co_await timer.async_wait(no_throw);
+    }
+    is_reading = false;
+  }
+
+  bool is_throttled() const { return loop.now() < throttled_until; }
+  bool can_write() const { return broker && broker->is_usable() && !is_writing && !is_throttled(); }
+  bool has_expired() const {
+    return broker && in_flight.empty() && !is_throttled() && (!broker->is_usable() || broker->has_peer_ended());
+  }
+
+  EventLoop& loop;
+  std::string name;
+  std::unique_ptr<BrokerConnection> broker;  // null while connecting
+  std::exception_ptr error;
+  std::deque<InFlight> in_flight;
+  bool is_writing = false, is_reading = false;
+  Scheduler::Time throttled_until{};
+  Signal changed;
+};
+
+Channel::Channel(EventLoop& loop, config::HostPort address, ClientOptions options)
+    : loop_(loop), address_(std::move(address)), options_(std::move(options)) {
+  options_.progress_min = 4096;
+}
+
+Channel::~Channel() {
+  if (connection_ && connection_->broker) connection_->broker->close();
+}
+
+Scheduler& Channel::scheduler() const {
+  return loop_;
+}
+
+Async<codec::Version> Channel::ready(const Call& call) {
+  constexpr int connects_max = 3;
+  for (int connects = 0;;) {
+    if (!connection_ || connection_->error || connection_->has_expired()) {
+      if (++connects > connects_max) throw Error(Code::no_response, to_string(address_) + " closes new connections");
+      connection_ = std::make_shared<Connection>(loop_, address_);
+      connection_->spawn(connection_->open(address_, options_));
+    }
+    const auto connection = connection_;
+    if (connection->can_write()) break;
+    co_await loop_.wait(connection->changed);
+    if (connection->error) std::rethrow_exception(connection->error);
+  }
+  const auto version = connection_->broker->version_of(call);
+  if (!version)
+    throw Error(Code::unsupported_api,
+                fmt::format("mirrorpid needs {} version {} or later (it implements up to {}), which broker {} does "
+                            "not offer",
+                            call.name, call.versions.first, call.versions.last, to_string(address_)));
+  co_return *version;
+}
+
+Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection::WriteBody& write_body) {
+  auto request = connection_->broker->encode(call, write_body);
+  connection_->check(request);
+  const Promise<Response> response;
+  connection_->in_flight.push_back({request->sent, response});
+  connection_->is_writing = true;
+  connection_->spawn(connection_->write(std::move(request->frame)));
+  return response.get(loop_);
+}
+
+}  // namespace proxy::kafka

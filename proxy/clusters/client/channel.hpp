@@ -1,0 +1,37 @@
+#pragma once
+#include <memory>
+
+#include "proxy/clusters/broker_connection.hpp"
+#include "proxy/clusters/client/error.hpp"
+#include "proxy/net/event_loop.hpp"
+
+namespace proxy::kafka {
+
+// A pipelined connection to one broker. It connects on demand, reconnects before a SASL session expires, and pauses
+// for as long as the broker throttles it. A broken connection fails every request in flight; nothing is resent.
+class Channel {
+ public:
+  using Response = std::shared_ptr<BrokerConnection::Response>;
+
+  Channel(EventLoop& loop, config::HostPort address, ClientOptions options);
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
+  ~Channel();
+
+  // Waits until a request can be written at once, and returns the negotiated version.
+  Async<codec::Version> ready(const Call& call);
+  // Encodes the request before it returns. Must follow ready() without a suspension in between.
+  Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body);
+
+  Scheduler& scheduler() const;
+
+ private:
+  struct Connection;
+
+  EventLoop& loop_;
+  config::HostPort address_;
+  ClientOptions options_;
+  std::shared_ptr<Connection> connection_;
+};
+
+}  // namespace proxy::kafka

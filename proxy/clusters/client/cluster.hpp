@@ -1,0 +1,73 @@
+#pragma once
+#include "proxy/clusters/client/broker.hpp"
+#include "proxy/clusters/client/client.hpp"
+
+namespace proxy::kafka {
+
+// The inside of a Client: the metadata cache, the brokers, and the routing of items to them.
+//
+// Metadata requests go to the brokers in turn, because a broker that is cut off from the controller keeps naming
+// itself as leader. A response never replaces a leader by one with an older epoch.
+class Cluster {
+ public:
+  // The ACL that a request needs, for the message if it is denied.
+  struct Acl {
+    const char* operation;
+    std::string resource;
+  };
+
+  Cluster(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits);
+
+  Async<Nothing> refresh_all();
+  Async<Nothing> refresh_brokers();
+  Async<Nothing> refresh(const std::string& topic);
+  const Metadata& metadata() const { return metadata_; }
+
+  std::shared_ptr<Broker> broker(const config::HostPort& address);
+  std::shared_ptr<Broker> broker(std::int32_t node);
+
+  // Sends one item to `target`, a node id or an address.
+  template <typename Api, typename Target>
+  Async<typename Api::Value> request(Target target, typename Api::Key key, typename Api::Item item,
+                                     const char* operation, int queue = 0) {
+    try {
+      const auto to = broker(target);
+      auto pending = to->template batcher<Api>(queue).submit(key, std::move(item));
+      co_return co_await pending;
+    } catch (const Error& error) {
+      throw explain(error, Api::call.name, {operation, resource_of(key)});
+    }
+  }
+  // Adds the API, the cluster and the remedy for a denied request to an error's message.
+  Error explain(const Error& error, std::string_view api, const Acl& acl) const;
+
+ private:
+  struct Refresh {
+    std::optional<std::set<std::string>> topics = std::set<std::string>();  // none: all
+    Promise<Nothing> done;
+  };
+  struct Known {
+    std::shared_ptr<Broker> broker;
+    Scheduler::Time metadata_turn = {};  // the broker with the earliest turn gets the next Metadata request
+  };
+
+  static const std::string& resource_of(const std::string& name) { return name; }
+  static const std::string& resource_of(const TopicPartition& partition) { return partition.topic; }
+  Known& known(const config::HostPort& address);
+  Async<> send_refreshes();
+  Async<> send_refresh(const Refresh& wanted);
+  std::vector<config::HostPort> metadata_servers();
+  void update(const codec::MessageValue& response, bool has_all_topics);
+
+  EventLoop& loop_;
+  std::string role_;
+  std::vector<config::HostPort> bootstrap_servers_;
+  std::unique_ptr<const Access> access_;
+  FetchBudget budget_;
+  Metadata metadata_;
+  std::map<std::string, Known> brokers_;  // by address
+  std::optional<Refresh> next_refresh_;
+  Async<> refresher_;
+};
+
+}  // namespace proxy::kafka

@@ -1,0 +1,39 @@
+#include "proxy/clusters/client/error.hpp"
+
+#include <fmt/format.h>
+#include <librdkafka/rdkafka.h>
+
+namespace proxy::kafka {
+
+bool Error::is_authorization_failure() const {
+  return code_ == Code::topic_authorization_failed || code_ == Code::group_authorization_failed ||
+         code_ == Code::cluster_authorization_failed;
+}
+
+bool Error::is_retriable() const {
+  switch (code_) {
+    case Code::unsupported_api:
+    case Code::offset_out_of_range:
+    case Code::message_too_large:
+    case Code::offset_metadata_too_large:
+    case Code::invalid_topic:
+    case Code::record_list_too_large:
+    case Code::unknown_member_id:
+    case Code::invalid_timestamp:
+    case Code::unsupported_version:
+    case Code::invalid_config:
+    case Code::invalid_request:
+    case Code::policy_violation:
+    case Code::non_empty_group:
+    case Code::group_id_not_found:
+    case Code::invalid_record: return false;
+    default: return !is_authorization_failure();
+  }
+}
+
+Error broker_error(Code code, std::string_view message) {
+  if (message.empty()) message = rd_kafka_err2str(static_cast<rd_kafka_resp_err_t>(code));
+  return {code, fmt::format("error {} ({})", static_cast<int>(code), message)};
+}
+
+}  // namespace proxy::kafka

@@ -1,0 +1,56 @@
+#pragma once
+#include <cstdint>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+
+namespace proxy::kafka {
+
+// The error codes that the mirror tells apart. Brokers may send any other.
+enum class Code : std::int16_t {
+  unsupported_api = -3,  // raised by the client: the broker lacks the API or the version
+  no_response = -2,      // raised by the client: the request may or may not have taken effect
+  none = 0,
+  offset_out_of_range = 1,
+  corrupt_message = 2,
+  unknown_topic_or_partition = 3,
+  leader_not_available = 5,
+  not_leader_or_follower = 6,
+  message_too_large = 10,
+  offset_metadata_too_large = 12,
+  invalid_topic = 17,
+  record_list_too_large = 18,
+  unknown_member_id = 25,
+  topic_authorization_failed = 29,
+  group_authorization_failed = 30,
+  cluster_authorization_failed = 31,
+  invalid_timestamp = 32,
+  unsupported_version = 35,
+  topic_already_exists = 36,
+  invalid_partitions = 37,
+  invalid_config = 40,
+  invalid_request = 42,
+  policy_violation = 44,
+  non_empty_group = 68,
+  group_id_not_found = 69,
+  invalid_record = 87,
+};
+
+// A failed request. Once it leaves the Client, its message names the API, the cluster and any missing ACL.
+class Error : public std::runtime_error {
+ public:
+  Error(Code code, const std::string& message) : std::runtime_error(message), code_(code) {}
+
+  Code code() const { return code_; }
+  bool is_authorization_failure() const;
+  // Whether the same request may succeed without anybody changing a setting or a permission.
+  bool is_retriable() const;
+
+ private:
+  Code code_;
+};
+
+// The error that a broker's code and optional message stand for.
+Error broker_error(Code code, std::string_view message = {});
+
+}  // namespace proxy::kafka

@@ -1,0 +1,314 @@
+// The requests that go to group coordinators.
+#include "codec/group_messages.hpp"
+#include "codec/messages.hpp"
+#include "proxy/clusters/client/cluster.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+using codec::MessageValue;
+using codec::Version;
+using codec::Writer;
+
+template <typename Item, typename Value>
+using GroupApi = Api<Lane::groups, std::string, Item, Value>;
+
+struct FindCoordinator : GroupApi<Nothing, config::HostPort> {
+  static constexpr Call call{"FindCoordinator", {2, 4}, &codec::find_coordinator::response};
+  static std::size_t capacity(Version version) { return version >= 4 ? 1000 : 1; }
+
+  static void write(Writer& body, Version version, const Items& items) {
+    if (version < 4) body.string(items.begin()->first);
+    body.integer(std::int8_t{0});  // KeyType: group
+    if (version >= 4) {
+      body.array(items.size());
+      for (const auto& [group, item] : items) body.string(group);
+    }
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    const auto address = [](const MessageValue& fields) {
+      return result(fields, {string_of(fields["Host"]), static_cast<std::uint16_t>(fields["Port"].number)});
+    };
+    if (response["Coordinators"].name.empty()) return {{items.begin()->first, address(response)}};
+    Results results;
+    for (const auto& fields : response["Coordinators"].elements)
+      results.emplace(string_of(fields["Key"]), address(fields));
+    return results;
+  }
+};
+
+struct ListGroups : GroupApi<Nothing, std::vector<Group>> {
+  static constexpr Call call{"ListGroups", {2, 5}, &codec::list_groups::response};
+
+  static void write(Writer& body, Version version, const Items&) {
+    if (version >= 4) body.array(0);  // StatesFilter
+    if (version >= 5) body.array(0);  // TypesFilter
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    Value groups;
+    for (const auto& fields : response["Groups"].elements) {
+      const auto type = fields["GroupType"].text(), state = fields["GroupState"].text();
+      groups.push_back({string_of(fields["GroupId"]),
+                        type == "share"      ? GroupType::share
+                        : type == "streams"  ? GroupType::streams
+                        : type == "consumer" ? GroupType::consumer
+                                             : GroupType::classic,
+                        state == "Empty" || state == "Dead"});
+    }
+    return {{items.begin()->first, result(response, std::move(groups))}};
+  }
+};
+
+// ---- Offsets
+
+struct OffsetsApi : GroupApi<Nothing, std::shared_ptr<const GroupOffsets>> {
+  static std::size_t capacity(Version) { return 200; }
+
+  static void write_groups(Writer& body, const Items& items) {
+    body.array(items.size());
+    for (const auto& [group, item] : items) body.string(group).null_array().no_tags();
+  }
+  static std::variant<Value, Error> read_group(const MessageValue& group, std::string_view topic_name,
+                                               std::string_view offset_name) {
+    const auto offsets = std::make_shared<GroupOffsets>();
+    if (code_of(group) == Code::group_id_not_found) return offsets;
+    const auto* status = &group;  // the fields with the first error
+    const auto add = [&](TopicPartition partition, const MessageValue& fields) {
+      if (code_of(*status) == Code::none && code_of(fields) != Code::unknown_topic_or_partition) status = &fields;
+      if (code_of(fields) != Code::none || fields[offset_name].number < 0) return;
+      const auto& epoch = fields["CommittedLeaderEpoch"];
+      (*offsets)[std::move(partition)] = {fields[offset_name].number, string_of(fields["Metadata"]),
+                                          epoch.name.empty() ? -1 : int32_of(epoch)};
+    };
+    read_topics(group["Topics"], add, topic_name);
+    return result(*status, offsets);
+  }
+};
+
+struct OffsetFetch : OffsetsApi {
+  static constexpr Call call{"OffsetFetch", {5, 8}, &codec::offset_fetch::response};
+  static std::size_t capacity(Version version) { return version >= 8 ? OffsetsApi::capacity(version) : 1; }
+
+  static void write(Writer& body, Version version, const Items& items) {
+    if (version >= 8)
+      write_groups(body, items);
+    else
+      body.string(items.begin()->first).null_array();
+    if (version >= 7) body.integer(std::int8_t{0});  // RequireStable: a busy transactional group never is
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    if (response["Groups"].name.empty())
+      return {{items.begin()->first, read_group(response, "Name", "CommittedOffset")}};
+    Results results;
+    for (const auto& group : response["Groups"].elements)
+      results.emplace(string_of(group["GroupId"]), read_group(group, "Name", "CommittedOffset"));
+    return results;
+  }
+};
+
+struct DescribeShareGroupOffsets : OffsetsApi {
+  static constexpr Call call{"DescribeShareGroupOffsets", {0, 0}, &codec::describe_share_group_offsets::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    write_groups(body, items);
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& group : response["Groups"].elements)
+      results.emplace(string_of(group["GroupId"]), read_group(group, "TopicName", "StartOffset"));
+    return results;
+  }
+};
+
+struct Commit {
+  GroupOffsets offsets;
+};
+
+struct CommitApi : GroupApi<Commit, std::map<TopicPartition, Error>> {
+  static std::size_t capacity(Version) { return 1; }
+
+  static Results read_errors(const MessageValue& response, const MessageValue& topics, std::string_view topic_name,
+                             const Items& items) {
+    const auto& [group, commit] = *items.begin();
+    Value errors;
+    const Error missing(Code::no_response, "missing from the response");
+    for (const auto& [partition, offset] : commit.offsets) errors.emplace(partition, missing);
+    const auto add = [&](const TopicPartition& partition, const MessageValue& fields) {
+      errors.erase(partition);
+      if (code_of(fields) != Code::none) errors.emplace(partition, broker_error(code_of(fields)));
+    };
+    read_topics(topics, add, topic_name);
+    // OffsetCommit reports an error of the whole group, such as NOT_COORDINATOR, on every partition.
+    if (code_of(response) == Code::none && errors.size() == commit.offsets.size() &&
+        errors.begin()->second.code() != Code::topic_authorization_failed)
+      return {{group, errors.begin()->second}};
+    return {{group, result(response, std::move(errors))}};
+  }
+};
+
+struct OffsetCommit : CommitApi {
+  static constexpr Call call{"OffsetCommit", {7, 9}, &codec::offset_commit::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    constexpr std::int32_t no_generation = -1, no_leader_epoch = -1;
+    body.string(items.begin()->first).integer(no_generation).string("").null_string();
+    write_topics(body, items.begin()->second.offsets, [&](const CommittedOffset& committed) {
+      body.integer(committed.offset).integer(no_leader_epoch).string(committed.metadata).no_tags();
+    });
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    return read_errors(response, response["Topics"], "Name", items);
+  }
+};
+
+struct AlterShareGroupOffsets : CommitApi {
+  static constexpr Call call{"AlterShareGroupOffsets", {0, 0}, &codec::alter_share_group_offsets::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.string(items.begin()->first);
+    write_topics(body, items.begin()->second.offsets,
+                 [&](const CommittedOffset& start) { body.integer(start.offset).no_tags(); });
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    return read_errors(response, response["Responses"], "TopicName", items);
+  }
+};
+
+// ---- Subscriptions
+
+struct SubscriptionApi : GroupApi<Nothing, Subscription> {
+  static std::size_t capacity(Version) { return 200; }
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.array(items.size());
+    for (const auto& [group, item] : items) body.string(group);
+    body.integer(std::int8_t{0}).no_tags();  // IncludeAuthorizedOperations
+  }
+};
+
+struct DescribeGroups : SubscriptionApi {
+  static constexpr Call call{"DescribeGroups", {4, 5}, &codec::describe_groups::response};
+
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& group : response["Groups"].elements) {
+      Subscription subscription;
+      for (const auto& member : group["Members"].elements) {
+        if (group["ProtocolType"].text() != "consumer") break;
+        // The metadata begins with a version and the topics. It is empty during a rebalance.
+        codec::Cursor in(member["MemberMetadata"].bytes);
+        in.integer<std::int16_t>();
+        for (auto left = in.integer<std::int32_t>(); left > 0 && in.good(); --left) {
+          const auto name = in.take(in.integer<std::uint16_t>());
+          if (!name.empty()) subscription.topics.emplace(reinterpret_cast<const char*>(name.data()), name.size());
+        }
+        if (!in.good()) subscription.is_complete = false;
+      }
+      results.emplace(string_of(group["GroupId"]), result(group, std::move(subscription)));
+    }
+    return results;
+  }
+};
+
+struct ConsumerGroupDescribe : SubscriptionApi {
+  static constexpr Call call{"ConsumerGroupDescribe", {0, 0}, &codec::consumer_group_describe::response};
+
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& group : response["Groups"].elements) {
+      Subscription subscription;
+      for (const auto& member : group["Members"].elements) {
+        for (const auto& topic : member["SubscribedTopicNames"].elements)
+          subscription.topics.insert(string_of(topic["Value"]));
+        if (const auto& regex = member["SubscribedTopicRegex"]; !regex.bytes.empty())
+          subscription.patterns.push_back(string_of(regex));
+      }
+      results.emplace(string_of(group["GroupId"]), result(group, std::move(subscription)));
+    }
+    return results;
+  }
+};
+
+}  // namespace
+
+void Client::add_group_apis(std::vector<const Call*>& apis) {
+  apis.insert(apis.end(), {&FindCoordinator::call, &ListGroups::call, &OffsetFetch::call, &OffsetCommit::call});
+}
+
+template <typename Api>
+Async<typename Api::Value> Client::to_coordinator(std::string group, typename Api::Item item, Freshness freshness) {
+  constexpr std::size_t coordinators_max = 100'000;
+  if (freshness == Freshness::refreshed) {
+    coordinators_.erase(group);
+    co_await cluster_->refresh_brokers();
+  }
+  if (!coordinators_.contains(group)) {
+    auto lookup = cluster_->request<FindCoordinator>(metadata().controller, group, {}, "Read");
+    auto address = co_await lookup;
+    if (coordinators_.size() >= coordinators_max) coordinators_.clear();
+    coordinators_[group] = std::move(address);
+  }
+  auto pending = cluster_->request<Api>(coordinators_.at(group), group, std::move(item), "Read");
+  try {
+    co_return co_await pending;
+  } catch (const Error& error) {
+    if (error.is_retriable()) coordinators_.erase(group);
+    throw;
+  }
+}
+
+template <typename Api>
+Async<typename Api::Value> Client::to_coordinator(const std::string& group, typename Api::Item item) {
+  return retry([this, group = group, item = std::move(item)](Freshness freshness) {
+    return to_coordinator<Api>(group, item, freshness);
+  });
+}
+
+Async<GroupListing> Client::list_groups() {
+  std::map<std::int32_t, Async<std::vector<Group>>> pending;
+  for (const auto& broker : metadata().brokers)
+    pending[broker.first] = cluster_->request<ListGroups>(broker.first, "", {}, "Describe");
+  GroupListing listing;
+  for (auto& request : pending) {
+    try {
+      const auto groups = co_await request.second;
+      listing.groups.insert(listing.groups.end(), groups.begin(), groups.end());
+    } catch (const Error& error) {
+      listing.errors.emplace_back(error.code(), fmt::format("broker {}: {}", request.first, error.what()));
+    }
+  }
+  co_return listing;
+}
+
+Async<std::shared_ptr<const GroupOffsets>> Client::group_offsets(const Group& group) {
+  if (group.type == GroupType::share) return to_coordinator<DescribeShareGroupOffsets>(group.id, {});
+  return to_coordinator<OffsetFetch>(group.id, {});
+}
+
+Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets) {
+  std::map<TopicPartition, Error> errors;
+  if (offsets.empty()) co_return errors;
+  const Commit commit{std::move(offsets)};
+  auto pending = group.type == GroupType::share ? to_coordinator<AlterShareGroupOffsets>(group.id, commit)
+                                                : to_coordinator<OffsetCommit>(group.id, commit);
+  errors = co_await pending;
+  for (auto& entry : errors)
+    entry.second = cluster_->explain(entry.second, "OffsetCommit", {"Read", entry.first.topic});
+  co_return errors;
+}
+
+Async<Subscription> Client::subscription(Group group) {
+  if (group.is_empty || group.type == GroupType::share || group.type == GroupType::streams)
+    co_return Subscription{.is_complete = group.is_empty};
+  auto pending = group.type == GroupType::consumer ? to_coordinator<ConsumerGroupDescribe>(group.id, {})
+                                                   : to_coordinator<DescribeGroups>(group.id, {});
+  co_return co_await pending;
+}
+
+}  // namespace proxy::kafka

@@ -1,0 +1,152 @@
+#pragma once
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "mapping/topic_id.hpp"
+
+// The values in the client's requests and responses, independent of protocol versions and sockets.
+namespace proxy::kafka {
+
+struct TopicPartition {
+  std::string topic;
+  std::int32_t partition = 0;
+
+  auto operator<=>(const TopicPartition&) const = default;
+};
+inline std::string to_string(const TopicPartition& partition) {
+  return partition.topic + "-" + std::to_string(partition.partition);
+}
+
+// Where a partition's requests go. Reads carry the epoch, so a broker that knows of another epoch rejects them.
+struct Leader {
+  std::int32_t node = -1;
+  std::int32_t epoch = -1;
+  mapping::TopicId topic_id = {};  // zero before Kafka 2.8
+
+  bool operator==(const Leader&) const = default;
+};
+
+enum class Freshness { cached, refreshed };
+
+// ---- Reading
+
+enum class OffsetSpec {
+  log_start,
+  local_log_start,  // above the log start where older segments are in tiered storage
+  high_watermark,
+  last_stable,
+};
+
+// The response to OffsetForLeaderEpoch. For the current epoch, `offset` is the log end offset.
+struct EpochEnd {
+  std::int32_t epoch = -1;
+  std::int64_t offset = -1;
+};
+
+enum class FetchMode {
+  backlog,  // replication of a partition that lags; subject to the memory and rate limits
+  tail,     // the same at the end of the log: the broker waits for new records
+  lookup,   // a read below the last stable offset, outside those limits
+  alone,    // a lookup that shares its request with no other partition
+};
+
+// Every fetch is read_committed.
+struct FetchRequest {
+  std::int64_t offset = 0;
+  FetchMode mode = FetchMode::lookup;
+  std::int32_t size_max = 1 << 20;  // bytes; a larger first batch is returned whole
+  std::int32_t last_fetched_epoch = -1;
+};
+
+struct AbortedTransaction {
+  std::int64_t producer_id;
+  std::int64_t first_offset;
+};
+
+struct Fetched {
+  std::int64_t high_watermark = -1;
+  std::int64_t last_stable_offset = -1;
+  std::int64_t log_start_offset = -1;
+  std::vector<AbortedTransaction> aborted = {};
+  // The last batch may be incomplete. No records below the last stable offset does not mean that the log has none.
+  std::span<std::byte> records = {};
+  std::shared_ptr<const void> owner = {};  // keeps `records` alive
+  std::optional<EpochEnd> diverging_epoch = {};
+  bool is_by_topic_id = false;  // false before Fetch 13: the records may be from a recreated topic
+};
+
+// ---- Writing
+
+// Evaluated just before a queued write is sent. False fails the write without sending it.
+using SendGuard = std::function<bool()>;
+
+struct Produced {
+  std::int64_t base_offset = -1;
+  // Set if the topic uses LogAppendTime, and also if the broker took the batch for a duplicate.
+  std::int64_t log_append_time = -1;
+};
+
+struct ProducerState {
+  std::int64_t producer_id;
+  std::int32_t producer_epoch;
+  std::int32_t last_sequence;
+  std::int32_t coordinator_epoch;
+};
+
+// `count` abort markers, whose coordinator epochs rise by `step`.
+struct Markers {
+  std::int64_t producer_id;
+  std::int16_t producer_epoch;
+  std::int32_t coordinator_epoch;  // of the first marker
+  std::int32_t step;
+  std::int32_t count;
+};
+
+// ---- Topics and groups
+
+using Configs = std::map<std::string, std::string>;
+
+struct TopicConfig {
+  Configs values;
+  std::set<std::string> overrides = {};  // the keys set on the topic itself
+
+  // Empty if the broker does not know the key.
+  std::string value(const std::string& key) const {
+    const auto found = values.find(key);
+    return found == values.end() ? "" : found->second;
+  }
+};
+
+enum class AdminMode { apply, validate_only };
+
+enum class GroupType { classic, consumer, streams, share };
+
+struct Group {
+  std::string id;
+  GroupType type = GroupType::classic;
+  bool is_empty = false;  // known to have no members
+};
+
+struct CommittedOffset {
+  std::int64_t offset = -1;
+  std::string metadata = {};
+  std::int32_t leader_epoch = -1;  // read only: epochs mean nothing in another cluster, so commits carry none
+};
+using GroupOffsets = std::map<TopicPartition, CommittedOffset>;
+
+struct Subscription {
+  std::set<std::string> topics = {};
+  std::vector<std::string> patterns = {};
+  bool is_complete = true;  // false: the group has members whose topics are unknown
+};
+
+}  // namespace proxy::kafka
