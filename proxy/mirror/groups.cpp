@@ -24,57 +24,29 @@ Result<std::vector<std::string>> Groups::groups() {
   return groups;
 }
 
-Result<Groups::Offsets> Groups::offsets_of(AdminClient& cluster, const std::string& group, const std::string& prefix) {
-  const KafkaOwned<rd_kafka_ListConsumerGroupOffsets_t, rd_kafka_ListConsumerGroupOffsets_destroy> request(
-      rd_kafka_ListConsumerGroupOffsets_new(group.c_str(), nullptr));
-  const auto event =
-      cluster.ask(RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS, [&](auto* client, auto* options, auto* queue) {
-        auto* requests = request.get();
-        rd_kafka_ListConsumerGroupOffsets(client, &requests, 1, options, queue);
-      });
-  if (!event) return event.error();
-  std::size_t count = 0;
-  const auto** results = rd_kafka_ListConsumerGroupOffsets_result_groups(
-      rd_kafka_event_ListConsumerGroupOffsets_result(event->get()), &count);
+Result<Groups::Offsets> Groups::offsets_of(kafka::Client& cluster, const std::string& group,
+                                           const std::string& prefix) try {
   Offsets offsets;
-  if (count != 1) return offsets;
-  if (const auto* error = rd_kafka_group_result_error(results[0])) return Failure{rd_kafka_error_string(error)};
-  const auto* partitions = rd_kafka_group_result_partitions(results[0]);
-  for (int i = 0; partitions != nullptr && i < partitions->cnt; ++i) {
-    const auto& one = partitions->elems[i];
-    const std::string topic = one.topic;
-    if (one.err == RD_KAFKA_RESP_ERR_NO_ERROR && one.offset >= 0 && topic.starts_with(prefix))
-      offsets[{topic.substr(prefix.size()), one.partition}] = one.offset;
-  }
+  const auto found = loop_.run(cluster.group_offsets({group}));
+  for (const auto& [partition, committed] : *found)
+    if (partition.topic.starts_with(prefix))
+      offsets[{partition.topic.substr(prefix.size()), partition.partition}] = committed.offset;
   return offsets;
+} catch (const kafka::Error& error) {
+  return Failure{error.what()};
 }
 
-Result<> Groups::write(const std::string& group, const Offsets& offsets) {
-  const List list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
+Result<> Groups::write(const std::string& group, const Offsets& offsets) try {
+  kafka::GroupOffsets commit;
   for (const auto& [partition, offset] : offsets)
-    rd_kafka_topic_partition_list_add(list.get(), (config_.topic_prefix + partition.topic).c_str(), partition.partition)
-        ->offset = offset;
-  const KafkaOwned<rd_kafka_AlterConsumerGroupOffsets_t, rd_kafka_AlterConsumerGroupOffsets_destroy> request(
-      rd_kafka_AlterConsumerGroupOffsets_new(group.c_str(), list.get()));
-  const auto event =
-      destination_->ask(RD_KAFKA_ADMIN_OP_ALTERCONSUMERGROUPOFFSETS, [&](auto* client, auto* options, auto* queue) {
-        auto* requests = request.get();
-        rd_kafka_AlterConsumerGroupOffsets(client, &requests, 1, options, queue);
-      });
-  if (!event) return event.error();
-  std::size_t count = 0;
-  const auto** results = rd_kafka_AlterConsumerGroupOffsets_result_groups(
-      rd_kafka_event_AlterConsumerGroupOffsets_result(event->get()), &count);
-  if (count != 1) return Failure{"no answer"};
-  if (const auto* error = rd_kafka_group_result_error(results[0])) return Failure{rd_kafka_error_string(error)};
-  const auto* partitions = rd_kafka_group_result_partitions(results[0]);
-  for (int i = 0; partitions != nullptr && i < partitions->cnt; ++i) {
-    const auto& one = partitions->elems[i];
-    // A group that is active there has committed for itself, and a coordinator may still be loading.
-    if (one.err == RD_KAFKA_RESP_ERR_NO_ERROR)
-      known_[group].offsets[{std::string(one.topic).substr(config_.topic_prefix.size()), one.partition}] = one.offset;
-  }
+    commit[{config_.topic_prefix + partition.topic, partition.partition}].offset = offset;
+  const auto refused = loop_.run(destination_client_.commit_offsets({group}, commit));
+  if (!refused.empty()) return Failure{refused.begin()->second.what()};
+  for (const auto& [partition, offset] : offsets) known_[group].offsets[partition] = offset;
   return {};
+} catch (const kafka::Error& error) {
+  if (error.code() == kafka::Code::unknown_member_id) return {};  // the group is active at the destination
+  return Failure{error.what()};
 }
 
 Result<> Groups::sync(const Offsets& copied) {
@@ -92,7 +64,7 @@ Result<> Groups::sync(const Offsets& copied) {
   std::erase_if(known_, [&](const auto& entry) { return entry.second.look_at + renewal < now; });
   for (const auto& group : *all) {
     auto& known = known_[group];
-    const auto committed = offsets_of(*source_, group, "");
+    const auto committed = offsets_of(source_client_, group, "");
     if (!committed) return failure("group {} at the source: {}", group, committed.error().reason);
     const bool must_look = known.look_at <= now, must_renew = known.renew_at <= now;
     Offsets wanted;
@@ -105,7 +77,7 @@ Result<> Groups::sync(const Offsets& copied) {
     }
     if (must_look) known.look_at = now + interval;
     if (wanted.empty()) continue;
-    const auto there = offsets_of(*destination_, group, config_.topic_prefix);
+    const auto there = offsets_of(destination_client_, group, config_.topic_prefix);
     if (!there) return failure("group {} at the destination: {}", group, there.error().reason);
     for (const auto& [partition, offset] : *there) {
       const auto found = wanted.find(partition);

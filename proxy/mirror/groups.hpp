@@ -7,7 +7,9 @@
 
 #include "config/config.hpp"
 #include "proxy/clusters/admin_client.hpp"
+#include "proxy/clusters/client/client.hpp"
 #include "proxy/clusters/requests.hpp"
+#include "proxy/net/event_loop.hpp"
 
 namespace proxy {
 
@@ -32,7 +34,7 @@ class Groups {
 
  private:
   Result<std::vector<std::string>> groups();
-  Result<Offsets> offsets_of(AdminClient& cluster, const std::string& group, const std::string& prefix);
+  Result<Offsets> offsets_of(kafka::Client& cluster, const std::string& group, const std::string& prefix);
   Result<> write(const std::string& group, const Offsets& offsets);
 
   const config::Mirror& config_;
@@ -40,6 +42,9 @@ class Groups {
   const std::string own_group_;
   const std::atomic<bool>& is_stopping_;
   std::optional<AdminClient> source_, destination_;
+  EventLoop loop_;
+  kafka::Client source_client_{loop_, config_.source, "source"};
+  kafka::Client destination_client_{loop_, destination_config_, "destination"};
   struct Known {
     Offsets offsets;  // as they were written there, or found to be further
     // Brokers forget groups that are idle for long, and keep those that are written again.
