@@ -79,6 +79,8 @@ class Cluster:
     `extra` holds broker properties. Topics come from create_topic only. Everything lies in a temporary directory that
     goes away with the cluster. With `log_requests` request_versions can tell what each client has sent."""
 
+    is_kraft = True
+
     def __init__(
         self,
         version,
@@ -424,7 +426,7 @@ def _keep_classes(version):
 
 def start_all(clusters):
     """Starts clusters at the same time; when one fails, none is left behind."""
-    for version in {cluster.version for cluster in clusters}:
+    for version in {cluster.version for cluster in clusters if cluster.is_kraft}:
         _keep_classes(version)
     with contextlib.ExitStack() as stack:
         for cluster in clusters:
