@@ -1,0 +1,84 @@
+#include <fmt/format.h>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <cmath>
+
+#include "proxy/commands/mirror_common.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/mirror/verify/discovery.hpp"
+#include "proxy/mirror/verify/estimate.hpp"
+#include "proxy/net/event_loop.hpp"
+
+namespace proxy {
+namespace {
+
+using verification::Estimate;
+
+constexpr auto marker_limits =
+    "offsets without a committed record are filled with transaction markers: kafka-go and kafka-python 2.0.2 deliver "
+    "them as records, and a lookup by time may land early";
+
+const char* action_for(const SelectedTopic& topic) {
+  if (topic.destination_partitions == 0) return "make";
+  return topic.destination_partitions < topic.partitions ? "add partitions" : "is there";
+}
+
+void print_json(const std::vector<SelectedTopic>& topics, const std::vector<Estimate>& estimates) {
+  boost::json::array rows;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    boost::json::array warnings;
+    for (const auto& warning : estimates[i].warnings) warnings.emplace_back(warning);
+    if (estimates[i].markers > 0) warnings.emplace_back(marker_limits);
+    rows.push_back({{"topic", topics[i].name},
+                    {"destination_topic", topics[i].destination_name},
+                    {"action", action_for(topics[i])},
+                    {"partitions", topics[i].partitions},
+                    {"offsets", estimates[i].offsets},
+                    {"markers", std::llround(estimates[i].markers)},
+                    {"warnings", std::move(warnings)}});
+  }
+  print(boost::json::serialize(rows));
+}
+
+void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Estimate>& estimates) {
+  Estimate total;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    const auto& estimate = estimates[i];
+    total.add(estimate);
+    print(fmt::format("{}: {} at the destination, {} partitions, {} offsets to copy, about {:.0f} of them by markers{}",
+                      topics[i].name, action_for(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
+                      estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : ""));
+    std::fflush(stdout);  // keeps the order where both streams go to one file
+    for (const auto& warning : estimate.warnings) complain(fmt::format("warning: {}: {}", topics[i].name, warning));
+  }
+  if (total.markers > 0) complain(fmt::format("warning: {}", marker_limits));
+  print(
+      fmt::format("{} topics, {} offsets, about {:.0f} markers: {}, if brokers and network are as fast as the ones "
+                  "that this was measured with",
+                  topics.size(), total.offsets, total.markers, duration_text(total.seconds())));
+}
+
+}  // namespace
+
+int dry_run(const MirrorCommand& command) {
+  try {
+    EventLoop loop;
+    kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
+    const auto selection =
+        loop.run(verification::discover_topics(command.mirror, source, destination, kafka::Client::Use::write));
+    const auto estimates =
+        loop.run(verification::estimate_topics(command.mirror, source, destination, selection.topics));
+    if (command.format == Format::json)
+      print_json(selection.topics, estimates);
+    else
+      print_text(selection.topics, estimates);
+    return exit_done;
+  } catch (const std::runtime_error& error) {
+    complain(error.what());
+    return exit_failed;
+  }
+}
+
+}  // namespace proxy

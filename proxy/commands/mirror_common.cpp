@@ -1,0 +1,38 @@
+#include "proxy/commands/mirror_common.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/commands/configuration.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/mirror/mirror.hpp"
+
+namespace proxy {
+
+bool prepare(MirrorCommand& command) {
+  command.mirror.source.client_key = "--source-config";
+  command.destination.client_key = "--destination-config";
+  for (auto [file, cluster] : {std::pair(&command.source_properties, &command.mirror.source),
+                               std::pair(&command.destination_properties, &command.destination)}) {
+    if (file->empty()) continue;
+    auto properties = read_properties(*file);
+    if (!properties) {
+      complain(properties.error().reason);
+      return false;
+    }
+    cluster->client = std::move(*properties);
+  }
+  if (const auto checked = Mirror::check(command.mirror, command.destination); !checked) {
+    complain(checked.error().reason);
+    return false;
+  }
+  return true;
+}
+
+std::string duration_text(double seconds) {
+  if (seconds < 60) return fmt::format("{:.0f} s", seconds);
+  if (seconds < 3600) return fmt::format("{:.0f} min", seconds / 60);
+  if (seconds < 86400) return fmt::format("{:.1f} h", seconds / 3600);
+  return fmt::format("{:.1f} d", seconds / 86400);
+}
+
+}  // namespace proxy

@@ -1,0 +1,17 @@
+#pragma once
+#include <string>
+
+#include "proxy/commands/commands.hpp"
+
+// What `mirror`, `mirror --dry-run` and `verify` share.
+namespace proxy {
+
+// Loads the property files and checks the settings. Prints the reason and returns false if they are invalid.
+bool prepare(MirrorCommand& command);
+
+std::string duration_text(double seconds);
+
+// Prints what a prepared command would do, and returns the exit code.
+int dry_run(const MirrorCommand& command);
+
+}  // namespace proxy

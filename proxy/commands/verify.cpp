@@ -1,0 +1,122 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "proxy/base/finally.hpp"
+#include "proxy/commands/mirror_common.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/mirror/verify/comparison.hpp"
+#include "proxy/mirror/verify/discovery.hpp"
+#include "proxy/net/event_loop.hpp"
+
+namespace proxy {
+namespace {
+
+using verification::ComparedTopic;
+using verification::Comparison;
+using verification::JobPool;
+using verification::ReadBudget;
+
+void print_text(const kafka::TopicPartition& partition, const Comparison& result) {
+  for (const auto& [offset, what] : result.examples)
+    print(fmt::format("{} offset {}: {}", to_string(partition), offset, what));
+  auto line = fmt::format("{}: offsets {} to {}, {} records the same, {} different", to_string(partition), result.from,
+                          result.to, result.records, result.differences);
+  if (result.compacted > 0) line += fmt::format(", {} compacted on one side", result.compacted);
+  if (result.from > result.source_start)
+    line += fmt::format("; the destination begins {} offsets later", result.from - result.source_start);
+  if (result.expired > 0)
+    line += fmt::format("; {} records past the topic's retention are missing at the destination", result.expired);
+  if (result.retained > 0)
+    line += fmt::format("; the destination keeps {} records from before the source's log start", result.retained);
+  print(line);
+}
+
+boost::json::object to_json(const kafka::TopicPartition& partition, const Comparison& result) {
+  boost::json::array examples;
+  for (const auto& [offset, what] : result.examples) examples.push_back({{"offset", offset}, {"what", what}});
+  return {{"topic", partition.topic},
+          {"partition", partition.partition},
+          {"from", result.from},
+          {"to", result.to},
+          {"records", result.records},
+          {"compacted", result.compacted},
+          {"expired", result.expired},
+          {"retained", result.retained},
+          {"differences", result.differences},
+          {"examples", std::move(examples)}};
+}
+
+// Keeps a status line on the terminal until it is cancelled.
+Async<> show_progress(Scheduler& scheduler, kafka::TopicPartition partition, const ReadBudget& budget) {
+  if (isatty(STDERR_FILENO) != 1) co_return;
+  const Finally clear([] { log::show_below(""); });
+  for (;;) {
+    log::show_below(fmt::format("comparing {}, {} MiB read\n", to_string(partition), budget.bytes_read >> 20));
+    co_await scheduler.sleep(std::chrono::seconds(1));
+  }
+}
+
+int compare_topics(EventLoop& loop, kafka::Client& source, kafka::Client& destination,
+                   const std::vector<SelectedTopic>& selected, Format format) {
+  JobPool<ComparedTopic> descriptions(loop, selected.size(), [&](std::size_t i) {
+    return verification::describe_topic(source, destination, selected[i]);
+  });
+  std::map<std::string, ComparedTopic> topics;
+  std::vector<kafka::TopicPartition> partitions;
+  for (std::size_t i = 0; i < selected.size(); ++i) {
+    topics[selected[i].name] = loop.run(descriptions.result(i));
+    for (std::int32_t index = 0; index < std::max(selected[i].partitions, selected[i].destination_partitions); ++index)
+      partitions.push_back({selected[i].name, index});
+  }
+
+  ReadBudget budget(loop);
+  JobPool<Comparison> comparisons(loop, partitions.size(), [&](std::size_t i) {
+    return verification::compare_partition(source, destination, topics.at(partitions[i].topic), partitions[i].partition,
+                                           budget);
+  });
+  boost::json::array rows;
+  std::uint64_t differences = 0;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    auto progress = show_progress(loop, partitions[i], budget);
+    const auto result = loop.run(comparisons.result(i));
+    progress = {};
+    differences += result.differences;
+    if (format == Format::json)
+      rows.push_back(to_json(partitions[i], result));
+    else
+      print_text(partitions[i], result);
+  }
+  if (format == Format::json)
+    print(boost::json::serialize(rows));
+  else
+    print(differences == 0 ? "the same" : fmt::format("{} differences", differences));
+  return differences == 0 ? exit_done : exit_findings;
+}
+
+}  // namespace
+
+int verify(MirrorCommand command) {
+  log::configure(command.log_level, command.format == Format::json);
+  if (!prepare(command)) return exit_usage;
+  try {
+    EventLoop loop;
+    kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
+    const auto selection =
+        loop.run(verification::discover_topics(command.mirror, source, destination, kafka::Client::Use::read));
+    if (source.metadata().cluster_id == destination.metadata().cluster_id && command.mirror.topic_prefix.empty()) {
+      complain("--from and --to are the same cluster: each topic would be compared with itself");
+      return exit_usage;
+    }
+    return compare_topics(loop, source, destination, selection.topics, command.format);
+  } catch (const std::runtime_error& error) {
+    std::fflush(stdout);  // keeps the order where both streams go to one file
+    complain(error.what());
+    return exit_failed;
+  }
+}
+
+}  // namespace proxy

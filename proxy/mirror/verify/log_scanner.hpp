@@ -1,0 +1,73 @@
+#pragma once
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/mirror/record_digest.hpp"
+#include "proxy/mirror/replication/committed_filter.hpp"
+#include "proxy/mirror/verify/concurrency.hpp"
+
+namespace proxy::verification {
+
+struct Log {
+  kafka::Client& client;
+  kafka::TopicPartition partition;
+  const char* role;  // "source" or "destination"
+  bool is_compacted = false;
+};
+
+class UnreadableLog : public std::runtime_error {
+ public:
+  UnreadableLog(const Log& log, std::int64_t offset, std::string_view reason);
+};
+
+// Reads the committed records in a range of offsets, by batch or by record, and checks every CRC. It is independent of
+// the replicator's reader, so that a mistake about holes cannot confirm itself. Throws UnreadableLog or kafka::Error.
+class LogScanner {
+ public:
+  // `to` must not exceed the last stable offset. The scanners of one share must not fetch concurrently.
+  LogScanner(const Log& log, ReadShare& share, std::int64_t from, std::int64_t to)
+      : log_(log), share_(share), position_(from), to_(to), start_(from) {}
+
+  // Moves to the next batch unless there is a current one. False: fetch() must come first.
+  bool advance();
+  Async<> fetch();
+  bool is_at_end() const { return batch_.empty() && position_ >= to_; }
+
+  // The current batch if it lies within the range and none of its records was read, else empty.
+  std::span<const std::byte> whole_batch() const { return is_whole_ ? batch_ : std::span<const std::byte>(); }
+  void skip_batch();
+  // The current record. Null after the last one of the batch: advance() again.
+  const RecordDigest* record();
+  void skip_record() { record_.reset(); }
+
+  // The offset after the current batch.
+  std::int64_t position() const { return std::min(position_, to_); }
+  // The start of the range, or the log start offset if that has overtaken the scanner.
+  std::int64_t start() const { return start_; }
+  // The size of the batches so far, including markers and aborted ones.
+  std::int64_t bytes() const { return bytes_; }
+  // Where padding was first seen. Padding is not returned as records.
+  std::optional<std::int64_t> padding_offset() const { return padding_offset_; }
+
+ private:
+  void accept(std::span<const std::byte> batch);
+  Async<kafka::Fetched> fetch_within_budget(kafka::Leader leader, kafka::FetchMode mode);
+  Async<bool> try_fetch(kafka::FetchMode mode, kafka::Freshness freshness);
+
+  const Log& log_;
+  ReadShare& share_;
+  std::int64_t position_, to_, start_;
+  std::int64_t bytes_ = 0;
+  int fetches_ = 0;
+  std::optional<std::int64_t> padding_offset_;
+
+  kafka::Fetched fetched_;  // `records` is the unread rest
+  CommittedFilter filter_{{}};
+  bool is_first_batch_ = true;  // of the response; only that one may begin before the position
+
+  std::span<const std::byte> batch_;
+  std::int64_t batch_from_ = 0;  // earlier records of the batch are skipped
+  bool is_whole_ = false;
+  std::optional<codec::RecordReader> reader_;
+  std::optional<RecordDigest> record_;
+};
+
+}  // namespace proxy::verification
