@@ -27,9 +27,6 @@ class BatchWriter {
   void begin_record(std::int64_t timestamp, std::size_t content_size);
   void append_content(std::span<const std::byte> piece) { records_.append(piece); }
 
-  // Avoids reallocation for `size` bytes of records, counted after compression.
-  void reserve(std::size_t size) { records_.reserve(size); }
-
   std::int32_t count() const { return count_; }
   std::size_t size() const { return records_.size(); }  // bytes of records before compression
 

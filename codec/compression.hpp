@@ -1,9 +1,6 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <span>
-#include <vector>
 
 namespace codec {
 
@@ -12,10 +9,5 @@ enum class Compression : std::int16_t { none = 0, gzip = 1, snappy = 2, lz4 = 3,
 
 inline constexpr std::int16_t compression_mask = 7;
 inline constexpr std::size_t decompressed_max = 64 << 20;  // bytes
-
-std::vector<std::byte> compress(std::span<const std::byte> bytes, Compression compression);
-
-// Nothing: the bytes are damaged, or would be more than `decompressed_max`.
-std::optional<std::vector<std::byte>> decompress(std::span<const std::byte> bytes, Compression compression);
 
 }  // namespace codec

@@ -22,7 +22,6 @@ class Compressor {
   explicit Compressor(Compression compression, std::size_t prefix_size = 0)
       : compression_(compression), prefix_size_(prefix_size) {}
 
-  void reserve(std::size_t output_size) { output_.reserve(prefix_size_ + output_size); }
   void append(std::span<const std::byte> bytes);
 
   // Returns the output and leaves the compressor empty.

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "codec/byte_span.hpp"
 #include "codec/cursor.hpp"
-#include "codec/frame.hpp"
 #include "codec/record_batch.hpp"
 #include "codec/record_reader.hpp"
 #include "codec/varint.hpp"
@@ -42,68 +40,12 @@ std::optional<std::string> read_text(Cursor& in) {
   return std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size());
 }
 
-// A cursor can patch what it reads; none of these does.
-Cursor cursor(std::span<const std::byte> bytes) {
-  return Cursor({const_cast<std::byte*>(bytes.data()), bytes.size()});
-}
-
 void append_content(Bytes& out, RecordReader& reader) {
   for (auto piece = reader.read_content(); !piece.empty(); piece = reader.read_content())
     out.insert(out.end(), piece.begin(), piece.end());
 }
 
 }  // namespace
-
-std::span<const std::byte> key_of(RecordContent content) {
-  auto in = cursor(content);
-  const auto size = read_varint(in);
-  if (size > 0) in.take(static_cast<std::size_t>(size));
-  return content.first(in.position());
-}
-
-bool has_value(RecordContent content) {
-  auto in = cursor(content.subspan(key_of(content).size()));
-  return read_varint(in) >= 0;
-}
-
-Result<StoredRecords> read_stored(std::span<const std::byte> batch) {
-  if (batch.size() < sizeof(RecordBatchHeader)) return Error::truncated;
-  const auto header = load<RecordBatchHeader>(batch);
-  if (header.magic != 2 || std::cmp_not_equal(header.size(), batch.size())) return Error::bad_record_batch;
-  const bool is_compressed = (header.attributes & compression_mask) != 0;
-  StoredRecords stored;
-  std::vector<std::size_t> sizes;  // of the contents in `decompressed`, which moves while it grows
-  RecordReader reader(batch);
-  while (const auto head = reader.next()) {
-    stored.records.push_back({head->offset, head->timestamp, is_compressed ? RecordContent() : reader.read_content()});
-    if (!is_compressed) continue;
-    if (stored.decompressed.size() + sizes.size() * record_head_min + head->content_size > decompressed_max)
-      return Error::bad_records;
-    append_content(stored.decompressed, reader);
-    sizes.push_back(head->content_size);
-  }
-  if (reader.failed()) return Error::bad_records;
-  RecordContent contents = stored.decompressed;
-  for (std::size_t i = 0; i < sizes.size(); ++i) stored.records[i].content = take_front(contents, sizes[i]);
-  return stored;
-}
-
-void BatchBuilder::add(std::int64_t timestamp, RecordContent content) {
-  writer_.begin_record(timestamp, content.size());
-  writer_.append_content(content);
-}
-
-std::vector<std::byte> BatchBuilder::finish(const BatchOptions& options) {
-  auto plain = writer_.finish(options);
-  if (options.compression == Compression::none) return plain;
-  BatchWriter writer(options.compression);
-  RecordReader reader(plain);
-  while (const auto head = reader.next()) {
-    writer.begin_record(head->timestamp, head->content_size);
-    writer.append_content(reader.read_content());
-  }
-  return writer.finish(options);
-}
 
 std::vector<std::byte> build_batch(std::span<const Record> records, const BatchOptions& options) {
   BatchWriter writer(options.compression);
@@ -131,7 +73,7 @@ Result<std::vector<Record>> read_batch(std::span<const std::byte> batch) {
     if (size > std::max(decompressed_max, batch.size())) return Error::bad_records;
     Bytes content;
     append_content(content, reader);
-    auto in = cursor(content);
+    Cursor in(content);
     Record record{head->timestamp, read_text(in), {}};
     record.value = read_text(in).value_or("");
     for (auto headers = read_varint(in); headers > 0 && in.good(); --headers) {

@@ -53,26 +53,6 @@ TEST_CASE("a batch with a flipped bit is not read") {
   CHECK(read_batch(batch).error() == Error::bad_records);
 }
 
-TEST_CASE("records are moved from batch to batch with their times and contents, and nothing is decoded") {
-  const auto compression = GENERATE(Compression::none, Compression::gzip, Compression::snappy, Compression::zstd);
-  const auto records = some_records(5);
-  auto batch = build_batch(records, {.compression = compression});
-  auto header = load<RecordBatchHeader>(batch);
-  header.base_offset = 1000;
-  store(batch, header);
-  const auto stored = read_stored(batch);
-  REQUIRE(stored.has_value());
-  REQUIRE(stored->records.size() == 5);
-  BatchBuilder builder;
-  for (const auto& record : std::span(stored->records).subspan(2)) builder.add(record.timestamp, record.content);
-  const auto rest = read_batch(builder.finish({}));
-  REQUIRE(rest.has_value());
-  CHECK(*rest == std::vector(records.begin() + 2, records.end()));
-  CHECK(builder.count() == 0);
-  CHECK(stored->records[4].offset == 1004);
-  CHECK(has_value(stored->records[4].content));
-}
-
 TEST_CASE("a batch that the broker's clock stamped has one time for all its records") {
   auto batch = build_batch(some_records(3), {});
   const auto before = load<RecordBatchHeader>(batch);
@@ -81,9 +61,9 @@ TEST_CASE("a batch that the broker's clock stamped has one time for all its reco
   header.max_timestamp = 77;
   replace_header(before, header);
   store(batch, header);
-  const auto stored = read_stored(batch);
+  const auto stored = read_batch(batch);
   REQUIRE(stored.has_value());
-  for (const auto& record : stored->records) CHECK(record.timestamp == 77);
+  for (const auto& record : *stored) CHECK(record.timestamp == 77);
 }
 
 TEST_CASE("a header is replaced with the checksum repaired, and one that was wrong stays wrong") {
@@ -101,15 +81,21 @@ TEST_CASE("a header is replaced with the checksum repaired, and one that was wro
   CHECK(after.crc != crc32c(std::span(batch).subspan(21)));
 }
 
-TEST_CASE("damaged and endless bytes are not decompressed") {
+TEST_CASE("read_batch refuses a compressed payload that is cut short or empty") {
   const auto compression = GENERATE(Compression::gzip, Compression::snappy, Compression::lz4, Compression::zstd);
-  const std::vector<std::byte> zeros(decompressed_max + 1);
-  const auto packed = compress(zeros, compression);
-  CHECK_FALSE(decompress(packed, compression));
-  CHECK_FALSE(decompress(std::span(packed).first(packed.size() / 2), compression));
-  CHECK_FALSE(decompress({}, compression));
-  const auto allowed = compress(std::span(zeros).first(1000), compression);
-  CHECK(decompress(allowed, compression)->size() == 1000);
+  auto batch = build_batch(some_records(300), {.compression = compression});
+  auto header = load<RecordBatchHeader>(batch);
+  const auto removed = (batch.size() - sizeof(header)) / GENERATE(1U, 2U);
+  batch.resize(batch.size() - removed);
+  header.batch_length -= static_cast<std::int32_t>(removed);
+  header.crc = crc32c(std::span(batch).subspan(21));
+  store(batch, header);
+  CHECK(read_batch(batch).error() == Error::bad_records);
+}
+
+TEST_CASE("read_batch refuses a batch that decompresses beyond its limit") {
+  const std::vector<Record> records{{1, std::nullopt, std::string(decompressed_max, 'x')}};
+  CHECK(read_batch(build_batch(records, {.compression = Compression::zstd})).error() == Error::bad_records);
 }
 
 }  // namespace codec
