@@ -156,6 +156,7 @@ struct Mirror {
   std::uint64_t rate_max = 0;           // bytes a second, read from the source; 0: no limit
   std::uint64_t memory_max = 64 << 20;  // bytes of records at a time; 8 MiB to 64 GiB
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);  // 6 s to 5 min
+  std::optional<bool> follow_log_start = {};                             // unset: on, except for adopted copies
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the mirror's first key

@@ -98,6 +98,7 @@ mirrors:
     rate_max: 200MiB                  # a second; without it there is no limit
     memory_max: 64MiB                 # for records on their way; 8MiB to 64GiB
     session_timeout: 10s              # until another instance takes over; 6s to 5m
+    # follow_log_start: on            # delete from the copy what the source has deleted
 
 # /metrics /livez /readyz /api/v1/status; without this key there is no endpoint.
 admin:

@@ -1,5 +1,6 @@
 #include "config/mirrors.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/regex.hpp>
 #include <set>
 
@@ -27,7 +28,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   mirror.source.client_key = "mirrors[].source.client";
   const Section section(reader, node, node.place,
                         {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
-                         "memory_max", "session_timeout"});
+                         "memory_max", "session_timeout", "follow_log_start"});
   const auto name = section.read_required("name", mirror.name, parse_mirror_name);
   if (name && !names.insert(name->value).second)
     reader.complain(name->place, "name " + in_quotes(name->written) + " is already that of another mirror");
@@ -47,6 +48,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   section.read("rate_max", mirror.rate_max, parse_rate);
   section.read("memory_max", mirror.memory_max, parse_memory);
   section.read("session_timeout", mirror.session_timeout, parse_session_timeout);
+  section.read("follow_log_start", mirror.follow_log_start, parse_on_off);
   return mirror;
 }
 
@@ -78,6 +80,14 @@ Parsed<std::uint64_t> parse_memory(std::string_view text) {
 
 Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
   return parse_duration(text, std::chrono::seconds(6), std::chrono::minutes(5));
+}
+
+Parsed<bool> parse_on_off(std::string_view text) {
+  for (const auto* word : {"on", "true", "yes"})
+    if (boost::iequals(text, word)) return {true, {}};
+  for (const auto* word : {"off", "false", "no"})
+    if (boost::iequals(text, word)) return {false, {}};
+  return {{}, "is neither on nor off"};
 }
 
 std::vector<Mirror> read_mirrors(Reader& reader, const Entry& entry) {

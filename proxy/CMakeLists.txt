@@ -1,25 +1,38 @@
+# The mirror's logic. It uses no sockets, so the simulation links it alone and it compiles without Asio.
+file(GLOB replication_sources CONFIGURE_DEPENDS mirror/replication/*.cpp)
+add_library(replication base/scheduler.cpp clusters/client/error.cpp mirror/record_digest.cpp ${replication_sources})
+target_link_libraries(replication PUBLIC dev codec mapping OpenSSL::Crypto PkgConfig::rdkafka fmt::fmt)
+target_precompile_headers(replication PRIVATE
+  <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <fmt/format.h> <chrono> <functional> <list> <map> <memory> <set>)
+
+# The sync tasks and verify reach Kafka through the client's header alone, so they too compile without Asio.
+file(GLOB task_sources CONFIGURE_DEPENDS mirror/lifecycle/*.cpp mirror/sync/*.cpp mirror/verify/*.cpp)
+add_library(mirror_tasks OBJECT ${task_sources}
+  mirror/assignment.cpp mirror/catch_up.cpp mirror/clusters.cpp mirror/engine.cpp mirror/selection.cpp)
+target_link_libraries(mirror_tasks PRIVATE replication config Boost::json)
+get_target_property(replication_headers replication PRECOMPILE_HEADERS)
+target_precompile_headers(mirror_tasks PRIVATE ${replication_headers})
+
 # The rooms that sessions, tests and commands share, from the lowest up.
 add_library(proxy
   base/local_socket.cpp base/log.cpp base/recent.cpp base/signals.cpp
   net/asio.cpp net/connect.cpp net/listen.cpp net/proxy_header.cpp net/resolver.cpp
   net/stream.cpp net/tls.cpp
-  clusters/access.cpp clusters/admin_client.cpp clusters/broker_connection.cpp clusters/brokers.cpp clusters/cluster.cpp
-  clusters/login.cpp clusters/rdkafka_conf.cpp clusters/requests.cpp clusters/topic_client.cpp clusters/topic_configs.cpp
-  base/scheduler.cpp clusters/client/error.cpp mirror/record_digest.cpp
+  clusters/access.cpp clusters/broker_connection.cpp clusters/cluster.cpp
+  clusters/login.cpp clusters/rdkafka_conf.cpp clusters/topic_client.cpp clusters/topic_configs.cpp
   clusters/client/admin_requests.cpp clusters/client/channel.cpp clusters/client/client.cpp clusters/client/cluster.cpp
   clusters/client/fetcher.cpp clusters/client/group_requests.cpp clusters/client/log_requests.cpp
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
   state/setup.cpp state/writer.cpp
   filters/collisions.cpp filters/request_filter.cpp filters/response_filter.cpp filters/response_reader.cpp
   filters/sasl_tokens.cpp filters/topic_ids.cpp
-  mirror/appender.cpp mirror/comparison.cpp mirror/fetcher.cpp mirror/groups.cpp mirror/membership.cpp
-  mirror/mirror.cpp mirror/own_id.cpp mirror/partition.cpp mirror/plan.cpp mirror/takeover.cpp mirror/topics.cpp
+  mirror/membership.cpp mirror/mirror.cpp $<TARGET_OBJECTS:mirror_tasks>
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/opening.cpp
   session/session.cpp
   server/certificates.cpp server/door.cpp server/history.cpp server/server.cpp server/service.cpp
   server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/verbatim_mirror.cpp)
-target_link_libraries(proxy PUBLIC dev codec mapping config Boost::headers Boost::json Threads::Threads OpenSSL::SSL
+target_link_libraries(proxy PUBLIC replication dev codec mapping config Boost::headers Boost::json Threads::Threads OpenSSL::SSL
                                    PkgConfig::cares PkgConfig::rdkafka fmt::fmt)
 target_compile_definitions(proxy PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 
@@ -37,6 +50,7 @@ configure_file(commands/first_configuration.cpp.in first_configuration.cpp @ONLY
 add_executable(mirrorpid main.cpp ${CMAKE_CURRENT_BINARY_DIR}/first_configuration.cpp
   commands/check.cpp commands/configuration.cpp commands/decode.cpp commands/demo.cpp commands/health.cpp
   commands/map.cpp commands/mirror.cpp commands/producer_ids.cpp commands/serve.cpp commands/state_list.cpp
+  commands/dry_run.cpp commands/mirror_common.cpp commands/verify.cpp
   server/admin.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp server/traffic_metrics.cpp)
 # The status page as a string literal.
 file(READ server/page.html PAGE)
@@ -47,7 +61,3 @@ target_link_libraries(mirrorpid PRIVATE proxy CLI11::CLI11 prometheus-cpp::core)
 target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSION}")
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)
-# g++ 12 inlines one half of a coroutine frame's allocation, and finds that the other does not match.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  set_source_files_properties(mirror/comparison.cpp PROPERTIES COMPILE_OPTIONS -Wno-mismatched-new-delete)
-endif()

@@ -168,6 +168,11 @@ int main(int argc, char** argv) {
   mirror_command->add_option_function<std::string>("--session-timeout",
                                                    take(copying.mirror.session_timeout, config::parse_session_timeout),
                                                    "until another instance takes over, 10s by default");
+  mirror_command
+      ->add_option_function<std::string>(
+          "--follow-log-start", take(copying.mirror.follow_log_start, config::parse_on_off),
+          "delete from the copy what the source has deleted; on by default, off for adopted copies")
+      ->type_name("on|off");
   mirror_command->add_flag("--once", copying.is_once, "end when all is copied that is there now");
   mirror_command->add_flag("--dry-run", copying.is_dry_run, "only tell what would be made and copied");
   mirror_command->callback([&] { run_copying(mirror); });

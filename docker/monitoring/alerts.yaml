@@ -172,6 +172,15 @@ groups:
           description: >-
             They do not go on by themselves. `troubled` in /api/v1/status of {{ $labels.instance }} names each with its
             reason and what to do; restart the mirror after that.
+      - alert: MirrorpidPartitionsWaiting
+        expr: sum by (job, instance, mirror) (mirrorpid_mirror_partitions{state="waiting"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions of the mirror {{ $labels.mirror }} are blocked."
+          description: >-
+            `troubled` in /api/v1/status of {{ $labels.instance }} has each reason, such as a missing ACL or an offline
+            leader. They continue by themselves once the cause is removed.
       - alert: MirrorpidMirrorBehind
         expr: max by (job, instance, mirror) (mirrorpid_mirror_behind_seconds) > 300
         for: 10m

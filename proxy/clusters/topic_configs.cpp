@@ -35,8 +35,6 @@ TopicConfigs configs_in(rd_kafka_event_t* answer) {
     const auto* value = rd_kafka_ConfigEntry_value(entries[i]);
     if (value == nullptr) continue;
     configs.values.emplace(rd_kafka_ConfigEntry_name(entries[i]), value);
-    if (rd_kafka_ConfigEntry_source(entries[i]) == RD_KAFKA_CONFIG_SOURCE_DYNAMIC_TOPIC_CONFIG)
-      configs.own.emplace(rd_kafka_ConfigEntry_name(entries[i]));
   }
   return configs;
 }

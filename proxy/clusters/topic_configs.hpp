@@ -1,6 +1,5 @@
 #pragma once
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -13,7 +12,6 @@ struct TopicConfigs {
   rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
   std::string error_text;
   std::map<std::string, std::string, std::less<>> values;
-  std::set<std::string, std::less<>> own = {};  // names of those that were set for this topic; the others are defaults
 
   std::string value(std::string_view name) const {
     const auto at = values.find(name);

@@ -10,9 +10,6 @@
 namespace proxy {
 namespace {
 
-// Behind a topic's id, in the metadata of a commit.
-constexpr std::string_view is_no_copy = " is no copy";
-
 std::atomic<int> still_leaving = 0;
 
 using List = KafkaOwned<rd_kafka_topic_partition_list_t, rd_kafka_topic_partition_list_destroy>;
@@ -132,27 +129,6 @@ void Membership::subscribe_now() {
     log::error("cannot join the mirror's group", {{"mirror", config_.name}, {"reason", rd_kafka_err2str(error)}});
 }
 
-Result<Membership::Positions> Membership::committed(const Partitions& partitions) {
-  constexpr int timeout_ms = 5000;
-  const List list(rd_kafka_topic_partition_list_new(static_cast<int>(partitions.size())));
-  for (const auto& [topic, partition] : partitions)
-    rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition);
-  if (const auto error = rd_kafka_committed(consumer_.get(), list.get(), timeout_ms);
-      error != RD_KAFKA_RESP_ERR_NO_ERROR)
-    return Failure{rd_kafka_err2str(error)};
-  Positions positions;
-  for (int i = 0; i < list->cnt; ++i) {
-    const auto& one = list->elems[i];
-    if (one.err != RD_KAFKA_RESP_ERR_NO_ERROR || one.offset < 0) continue;
-    std::string_view metadata(static_cast<const char*>(one.metadata), one.metadata_size);
-    const bool is_copy = !metadata.ends_with(is_no_copy);
-    if (!is_copy) metadata.remove_suffix(is_no_copy.size());
-    positions[{one.topic, one.partition}] = {one.offset, mapping::TopicId::parse(metadata).value_or(mapping::TopicId{}),
-                                             is_copy};
-  }
-  return positions;
-}
-
 std::string Membership::problem() const {
   const std::lock_guard lock(mutex_);
   return problem_;
@@ -197,7 +173,7 @@ void Membership::commit() {
   const List list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
   for (const auto& [partition, position] : positions) {
     auto* one = rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition);
-    const auto copy = position.copy.text() + std::string(position.is_copy ? "" : is_no_copy);
+    const auto copy = metadata_of(position);
     one->offset = position.offset;
     one->metadata = strdup(copy.c_str());  // which the list frees
     one->metadata_size = copy.size();

@@ -11,8 +11,9 @@
 #include "config/config.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
-#include "proxy/clusters/requests.hpp"
+#include "proxy/mirror/checkpoint.hpp"
 #include "proxy/mirror/lease.hpp"
+#include "proxy/mirror/status.hpp"
 
 namespace proxy {
 
@@ -24,12 +25,7 @@ namespace proxy {
 class Membership {
  public:
   using Partitions = std::vector<TopicPartition>;
-  struct Position {
-    std::int64_t offset;
-    mapping::TopicId copy;  // the topic at the destination that has all before it
-    bool is_copy = true;    // false: what is there is something else, as its owner has found
-  };
-  using Positions = std::map<TopicPartition, Position>;
+  using Positions = std::map<TopicPartition, Checkpoint>;
   struct Calls {  // on the membership's thread
     std::function<void(const Partitions&)> assigned;
     std::function<void(const Partitions&)> revoked;  // returns when nothing of them is under way any more
@@ -51,9 +47,6 @@ class Membership {
   Result<> start();
   // On any thread: the topics to share from now on.
   void subscribe(std::set<std::string> topics);
-  // On any thread: what the instances have committed last for these partitions; those without are left out. Waits for
-  // the answer, for five seconds at most.
-  Result<Positions> committed(const Partitions& partitions);
   // On any thread: why it is no member, or empty.
   std::string problem() const;
 

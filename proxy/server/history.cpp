@@ -90,7 +90,7 @@ Sample take_sample(const std::deque<Totals>& totals, const Mirrors& mirrors) {
     auto& row = sample.mirrors.emplace_back();
     std::chrono::milliseconds behind{0};
     for (const auto& [partition, one] : status.partitions) {
-      row.lag_offsets += static_cast<std::uint64_t>(one.lag());
+      row.lag_offsets += static_cast<std::uint64_t>(one.lag().value_or(0));
       behind = std::max(behind, one.behind(sample.time));
       row.partitions_stopped += one.state == PartitionStatus::State::stopped ? 1 : 0;
     }

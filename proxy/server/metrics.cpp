@@ -141,7 +141,7 @@ struct MirrorState {
     const auto now = std::chrono::system_clock::now();
     for (const auto& [partition, one] : status.partitions) {
       ++partitions[static_cast<std::size_t>(one.state)];
-      lag += static_cast<std::uint64_t>(one.lag());
+      lag += static_cast<std::uint64_t>(one.lag().value_or(0));
       behind = std::max(behind, one.behind(now));
     }
   }
@@ -170,7 +170,10 @@ void add_mirrors(Families& families, const Mirrors& mirrors) {
       add(partitions, number(MirrorState(status).partitions[i]),
           {{"mirror", status.name}, {"state", PartitionStatus::state_names[i]}});
   auto& lag = gauge("lag_offsets", "Offsets that the source has and the copy has not, of this instance's partitions.");
-  for (const auto& status : all) add(lag, number(MirrorState(status).lag), {{"mirror", status.name}});
+  for (const auto& status : all) {
+    const auto offsets = MirrorState(status).lag;
+    add(lag, offsets > 0 || status.is_lag_known() ? number(offsets) : std::nan(""), {{"mirror", status.name}});
+  }
   auto& behind =
       gauge("behind_seconds", "How old the last record copied is, of the partition that is furthest behind.");
   for (const auto& status : all)
@@ -178,7 +181,7 @@ void add_mirrors(Families& families, const Mirrors& mirrors) {
   auto& problem = gauge("problem",
                         "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not "
                         "begun: the lag says nothing.");
-  for (const auto& status : all) add(problem, status.trouble().empty() ? 0 : 1, {{"mirror", status.name}});
+  for (const auto& status : all) add(problem, status.is_lag_known() ? 0 : 1, {{"mirror", status.name}});
   for (const auto& row : mirror_counters) {
     auto& family =
         add_family(families, std::string("mirror_") + row.name + "_total", row.help, prometheus::MetricType::Counter);
@@ -199,6 +202,7 @@ boost::json::array mirrors_array(const Mirrors& mirrors) {
     for (std::size_t i = 0; i < std::size(PartitionStatus::state_names); ++i)
       object[std::string("partitions_") + PartitionStatus::state_names[i]] = state.partitions[i];
     object["lag_offsets"] = state.lag;
+    object["lag_known"] = status.is_lag_known();
     object["behind_seconds"] = std::chrono::duration<double>(state.behind).count();
     for (const auto& row : mirror_counters) object[row.name] = status.total.*row.value;
     boost::json::array troubled;  // the others need nobody's attention

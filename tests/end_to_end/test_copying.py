@@ -184,7 +184,7 @@ class Copying:
             produce(self.source, topic, [(b"k", b"later")])
         self.wait_copied(other)
         wait_until(lambda: f"stopped {watched}-0: " in mirror.log(), TIMEOUT, "the stop")
-        self.assertRegex(mirror.log(), "[Ss]omebody else (writes|has written)")
+        self.assertIn("another producer", mirror.log())
         self.assertIn("producer id 77", mirror.log())
 
     def test_a_source_topic_that_was_made_anew_is_not_mixed_with_the_old_one(self):
@@ -198,7 +198,7 @@ class Copying:
         self.source.create_topic(topic)
         produce(self.source, topic, [(b"k", b"new")] * 9)
         wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
-        self.assertIn("made anew", mirror.log())
+        self.assertIn("recreated", mirror.log())
         self.assertEqual(self.destination.end_offset(topic, 0), 3)
         self.destination.delete_topic(topic)
         self.wait_copied(topic)
@@ -322,7 +322,7 @@ class Copying:
             self.mirror(topic)
         produce(self.source, topic, [(b"k", b"lost")] * 5)
         self.assertEqual(self.source.delete_records(topic, 8), 0)
-        self.assertIn("offsets=2", self.mirror(topic))
+        self.assertIn("offsets=2", self.mirror(topic, "--follow-log-start", "off"))
         self.assertEqual(self.destination.start_offset(topic, 0), 0)
 
     def test_records_that_the_destination_alone_has_are_a_difference(self):

@@ -1,4 +1,4 @@
-#include "proxy/mirror/own_id.hpp"
+#include "proxy/mirror/replication/own_id.hpp"
 
 #include "tests/support/catch.hpp"
 

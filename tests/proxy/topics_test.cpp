@@ -1,4 +1,4 @@
-#include "proxy/mirror/topics.hpp"
+#include "proxy/mirror/selection.hpp"
 
 #include <string>
 

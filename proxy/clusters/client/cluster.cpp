@@ -57,7 +57,8 @@ Cluster::Cluster(EventLoop& loop, const config::Cluster& config, std::string rol
     : loop_(loop),
       role_(std::move(role)),
       bootstrap_servers_(config.bootstrap_servers),
-      budget_{Semaphore(loop, limits.memory_max), limits.rate_max} {
+      budget_{Semaphore(loop, limits.memory_max), limits.rate_max},
+      refresh_(loop, [this] { return send_refresh(); }, 50ms) {
   auto access = Access::make(config);
   if (!access) throw Error(Code::invalid_config, access.error().reason);
   access_ = std::move(*access);
@@ -91,36 +92,17 @@ std::shared_ptr<Broker> Cluster::broker(std::int32_t node) {
 }
 
 Async<Nothing> Cluster::refresh_brokers() {
-  if (!next_refresh_) next_refresh_ = Refresh();
-  if (refresher_.is_done()) refresher_ = send_refreshes();
-  return next_refresh_->done.get(loop_);
+  return refresh_();
 }
 
 Async<Nothing> Cluster::refresh_all() {
-  auto done = refresh_brokers();
-  next_refresh_->topics.reset();
-  return done;
+  stale_topics_.reset();
+  return refresh_();
 }
 
 Async<Nothing> Cluster::refresh(const std::string& topic) {
-  auto done = refresh_brokers();
-  if (next_refresh_->topics) next_refresh_->topics->insert(topic);
-  return done;
-}
-
-Async<> Cluster::send_refreshes() {
-  while (next_refresh_) {
-    co_await loop_.yield();
-    const auto wanted = std::move(*next_refresh_);
-    next_refresh_.reset();
-    try {
-      co_await send_refresh(wanted);
-      wanted.done.set({});
-    } catch (const std::exception&) {
-      wanted.done.fail(std::current_exception());
-    }
-    co_await loop_.sleep(50ms);
-  }
+  if (stale_topics_) stale_topics_->insert(topic);
+  return refresh_();
 }
 
 std::vector<config::HostPort> Cluster::metadata_servers() {
@@ -133,9 +115,10 @@ std::vector<config::HostPort> Cluster::metadata_servers() {
   return servers;
 }
 
-Async<> Cluster::send_refresh(const Refresh& wanted) {
-  const BrokerConnection::WriteBody write = [&wanted](codec::Writer& body, codec::Version version) {
-    write_metadata(body, version, wanted.topics);
+Async<Nothing> Cluster::send_refresh() {
+  const auto topics = std::exchange(stale_topics_, std::set<std::string>());
+  const BrokerConnection::WriteBody write = [&topics](codec::Writer& body, codec::Version version) {
+    write_metadata(body, version, topics);
   };
   Error last(Code::no_response, "no bootstrap server");
   const auto servers = metadata_servers();
@@ -146,8 +129,8 @@ Async<> Cluster::send_refresh(const Refresh& wanted) {
     try {
       co_await channel.ready(metadata_call);
       const auto response = co_await channel.send(metadata_call, write);
-      update(response->fields, !wanted.topics);
-      co_return;
+      update(response->fields, !topics);
+      co_return Nothing();
     } catch (const Error& error) {
       known(address).metadata_turn = loop_.now() + 30s;
       last = error;

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/base/coalesced.hpp"
 #include "proxy/clusters/client/broker.hpp"
 #include "proxy/clusters/client/client.hpp"
 
@@ -42,10 +43,6 @@ class Cluster {
   Error explain(const Error& error, std::string_view api, const Acl& acl) const;
 
  private:
-  struct Refresh {
-    std::optional<std::set<std::string>> topics = std::set<std::string>();  // none: all
-    Promise<Nothing> done;
-  };
   struct Known {
     std::shared_ptr<Broker> broker;
     Scheduler::Time metadata_turn = {};  // the broker with the earliest turn gets the next Metadata request
@@ -54,8 +51,7 @@ class Cluster {
   static const std::string& resource_of(const std::string& name) { return name; }
   static const std::string& resource_of(const TopicPartition& partition) { return partition.topic; }
   Known& known(const config::HostPort& address);
-  Async<> send_refreshes();
-  Async<> send_refresh(const Refresh& wanted);
+  Async<Nothing> send_refresh();
   std::vector<config::HostPort> metadata_servers();
   void update(const codec::MessageValue& response, bool has_all_topics);
 
@@ -65,9 +61,9 @@ class Cluster {
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
   Metadata metadata_;
-  std::map<std::string, Known> brokers_;  // by address
-  std::optional<Refresh> next_refresh_;
-  Async<> refresher_;
+  std::map<std::string, Known> brokers_;                              // by address
+  std::optional<std::set<std::string>> stale_topics_{std::in_place};  // of the next refresh; none: all
+  Coalesced<Nothing> refresh_;
 };
 
 }  // namespace proxy::kafka

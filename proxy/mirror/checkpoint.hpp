@@ -1,0 +1,22 @@
+#pragma once
+#include "proxy/mirror/replication/logs.hpp"
+
+// The metadata string of the mirror group's commits. Instances of different releases share it, so it must not change.
+namespace proxy {
+
+inline constexpr std::string_view diverged_suffix = " is no copy";
+
+inline std::string metadata_of(const Checkpoint& checkpoint) {
+  return checkpoint.copy.text() + std::string(checkpoint.is_copy ? "" : diverged_suffix);
+}
+
+// Empty if a mirror did not make the commit.
+inline std::optional<Checkpoint> parse_checkpoint(std::int64_t offset, std::string_view metadata) {
+  const bool is_copy = !metadata.ends_with(diverged_suffix);
+  if (!is_copy) metadata.remove_suffix(diverged_suffix.size());
+  const auto copy = mapping::TopicId::parse(metadata);
+  if (!copy) return std::nullopt;
+  return Checkpoint{offset, *copy, is_copy};
+}
+
+}  // namespace proxy

@@ -1,0 +1,90 @@
+#pragma once
+#include <stdexcept>
+
+#include "mapping/producer_id.hpp"
+#include "proxy/base/log.hpp"
+#include "proxy/base/scheduler.hpp"
+#include "proxy/mirror/replication/logs.hpp"
+#include "proxy/mirror/status.hpp"
+
+namespace proxy {
+
+// What the topic task tells the replicators of one topic. It updates the object in place, and creates a new one for a
+// recreated destination topic.
+struct TopicSettings {
+  mapping::TopicId source_id = {};  // zero if the source has no topic ids
+  mapping::TopicId destination_id = {};
+  bool is_adopted = false;  // the copy began without a topic record
+  bool follows_log_start = false;
+  // By partition, the source's log start offset when the copy began. Offsets below it are not lost records.
+  std::vector<std::int64_t> initial_offsets = {};
+  bool is_source_compacted = false;
+  bool is_destination_compacted = false;
+  std::int64_t delete_retention_ms = 0;  // of the source
+  std::size_t batch_size_max = 1 << 20;  // of the destination
+  std::string write_block = {};          // why nothing may be written now
+  // The age up to which the destination keeps every record. 0 if it has a size limit.
+  std::int64_t assured_retention_ms = 0;
+
+  std::int64_t initial_offset(std::int32_t partition) const {
+    const auto index = static_cast<std::size_t>(partition);
+    return index < initial_offsets.size() ? initial_offsets[index] : 0;
+  }
+};
+
+// What the replicators of one instance share.
+struct ReplicationContext {
+  Scheduler& scheduler;
+  std::string mirror;      // its name, for the log
+  mapping::Region region;  // of the source
+  Semaphore& comparisons;  // limits the memory of concurrent recoveries
+  // The lease's era while the instance may write. The era changes when the lease has lapsed.
+  std::function<std::optional<std::uint64_t>()> lease;
+  std::function<std::uint32_t()> random;
+  std::function<void(log::Level, std::string_view, log::Fields)> log;
+};
+
+// One partition at both clusters.
+struct PartitionLink {
+  const ReplicationContext& context;
+  TopicPartition name;  // at the source
+  std::shared_ptr<const TopicSettings> settings;
+  std::unique_ptr<SourceLog> source;
+  std::unique_ptr<DestinationLog> destination;
+};
+
+// The replicator recovers its position and continues.
+struct RetriableError : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+// The replicator continues once somebody has removed the cause.
+struct BlockedError : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+// The replicator stops. What it has copied is right.
+struct FatalError : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+// The replicator stops, because the destination's log is not a copy of the source's.
+struct DivergedError : std::runtime_error {
+  explicit DivergedError(const std::string& finding)
+      : runtime_error(
+            finding +
+            ". To copy the topic again, delete it at the destination; to keep it, exclude it or use a prefix") {}
+};
+
+// The source's log had leader epoch `epoch` up to at least `offset`.
+struct EpochMark {
+  std::int32_t epoch = -1;
+  std::int64_t offset = -1;
+};
+
+// Identifies a source batch, and with it the topic where Fetch has no topic ids.
+struct BatchFingerprint {
+  std::int64_t last_offset;
+  std::uint32_t crc;
+
+  bool operator==(const BatchFingerprint&) const = default;
+};
+
+}  // namespace proxy

@@ -1,0 +1,62 @@
+#include "proxy/mirror/replication/gap_filler.hpp"
+
+#include "proxy/mirror/replication/padding.hpp"
+
+namespace proxy {
+namespace {
+
+constexpr std::int64_t markers_per_round = 100'000;
+constexpr std::int64_t padding_batches_per_round = 200;
+constexpr std::int64_t quick_markers_max = 1'000'000;  // under a minute
+
+Async<> fill_with_padding(DestinationWriter& writer, std::int64_t to, std::int64_t count_max) {
+  std::vector<std::byte> prototype;  // compressing each batch would take longer than writing it
+  while (writer.end() < to) {
+    const auto count = std::min(to - writer.end(), count_max);
+    if (prototype.empty() || count < count_max) prototype = make_padding(static_cast<std::int32_t>(count));
+    const auto batch = std::make_shared<std::vector<std::byte>>(prototype);
+    Write write{Write::Kind::padding, writer.end(), writer.end() + count, -1, *batch, batch};
+    co_await writer.send(std::move(write));
+  }
+}
+
+}  // namespace
+
+Async<> fill_with_markers(DestinationWriter& writer, std::int64_t to) {
+  while (writer.end() < to) {
+    Write write{Write::Kind::markers, writer.end(), std::min(to, writer.end() + DestinationWriter::markers_max)};
+    co_await writer.send(std::move(write));
+  }
+}
+
+Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination, DestinationWriter& writer,
+                                 std::int64_t source_start) {
+  const auto& settings = *link.settings;
+  const auto from = writer.end();
+  const auto initial = settings.initial_offset(link.name.partition);
+  const auto start = co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::log_start);
+  // A compacted topic refuses padding. Its copy has the delete policy only until it reaches the initial offset.
+  const bool can_pad =
+      !settings.is_destination_compacted && (from < initial || (start >= from && !settings.is_source_compacted));
+  auto subscribers = Subscribers::none;
+  if (can_pad) subscribers = co_await link.destination->subscribers();
+  const bool is_visible = subscribers == Subscribers::some ||
+                          (subscribers == Subscribers::unknown && source_start - from <= quick_markers_max);
+  if (!can_pad || is_visible) {
+    co_await fill_with_markers(writer, std::min(source_start, from + markers_per_round));
+    co_await writer.flush();
+    co_return is_visible;
+  }
+
+  // Deletes nothing, but proves the permission before there is padding to delete.
+  co_await link.destination->delete_records(destination.leader, start);
+  const std::int64_t count_max = padding_count_max(settings.batch_size_max);
+  auto to = std::min(source_start, from + count_max * padding_batches_per_round);
+  if (settings.is_source_compacted) to = std::min(to, initial);
+  co_await fill_with_padding(writer, to, count_max);
+  co_await writer.flush();
+  co_await link.destination->delete_records(destination.leader, to);
+  co_return false;
+}
+
+}  // namespace proxy

@@ -1,0 +1,17 @@
+#pragma once
+#include "proxy/mirror/replication/destination_writer.hpp"
+
+namespace proxy {
+
+// Writes markers from the writer's end up to `to`.
+Async<> fill_with_markers(DestinationWriter& writer, std::int64_t to);
+
+// Advances the destination towards `source_start`, the source's log start offset, by a few seconds' work.
+//
+// Padding is hundreds of times faster than markers, but consumers can read it until it is deleted, and deleting it
+// deletes everything before it. So it is used only in a log without records that no group is subscribed to.
+// Returns true if subscribers forced markers.
+Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination, DestinationWriter& writer,
+                                 std::int64_t source_start);
+
+}  // namespace proxy

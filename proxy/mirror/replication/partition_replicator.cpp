@@ -1,0 +1,250 @@
+#include "proxy/mirror/replication/partition_replicator.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/replication/gap_filler.hpp"
+#include "proxy/mirror/replication/source_reader.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::Code;
+using kafka::Freshness;
+
+constexpr auto idle_check_interval = 4s;
+constexpr int refusals_max = 5;
+
+}  // namespace
+
+PartitionReplicator::PartitionReplicator(PartitionLink link, EpochMark last_sent)
+    : link_(std::move(link)),
+      scheduler_(link_.context.scheduler),
+      progress_(link_),
+      id_(link_.context.region),
+      last_sent_(last_sent),
+      task_(run()),
+      watcher_(watch_source_end()) {}
+
+Async<> PartitionReplicator::close() {
+  task_ = {};
+  watcher_ = {};
+  return close_writer();
+}
+
+Async<> PartitionReplicator::run() {
+  for (auto state = State::recovering; state != State::stopped;) {
+    std::exception_ptr error;
+    try {
+      state = co_await run(state);
+      continue;
+    } catch (const std::exception&) {
+      error = std::current_exception();
+    }
+    co_await close_writer();
+    state = status().has_diverged() ? State::stopped : handle(error);
+  }
+}
+
+Async<PartitionReplicator::State> PartitionReplicator::run(State state) {
+  switch (state) {
+    case State::recovering: return recover_position();
+    case State::awaiting_lease: return await_lease();
+    case State::copying: return copy();
+    case State::skipping_deleted: return skip_deleted();
+    case State::backing_off: return pause(progress_.failing_for() < 3s ? 100ms : 1000ms);
+    case State::blocked: return pause(3s);
+    case State::stopped: break;
+  }
+  throw std::logic_error("a stopped replicator does not run");
+}
+
+PartitionReplicator::State PartitionReplicator::handle(const std::exception_ptr& error) {
+  try {
+    std::rethrow_exception(error);
+  } catch (const kafka::Error& failed) {
+    const bool is_invalid = failed.code() == Code::corrupt_message || failed.code() == Code::invalid_record;
+    if (failed.is_authorization_failure() || failed.code() == Code::unsupported_api) {
+      progress_.blocked(failed.what());
+      return State::blocked;
+    }
+    if (!is_invalid || ++refusals_ <= refusals_max) {
+      progress_.retrying(failed.what());
+      return State::backing_off;
+    }
+    progress_.stopped(failed.what());
+  } catch (const RetriableError& retriable) {
+    progress_.retrying(retriable.what());
+    return State::backing_off;
+  } catch (const BlockedError& blocked) {
+    progress_.blocked(blocked.what());
+    return State::blocked;
+  } catch (const DivergedError& diverged) {
+    progress_.diverged(diverged.what());
+  } catch (const FatalError& fatal) {
+    progress_.stopped(fatal.what());
+  } catch (const std::exception& unexpected) {  // one partition must not end the others
+    progress_.stopped(std::string("internal error: ") + unexpected.what());
+  }
+  return State::stopped;
+}
+
+// Partitions that failed together retry together, and so share their requests.
+Async<PartitionReplicator::State> PartitionReplicator::pause(Scheduler::Duration duration) {
+  co_await scheduler_.sleep_until(scheduler_.next_tick(duration));
+  co_return State::recovering;
+}
+
+Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
+  const auto logs = co_await find_leaders(link_, std::exchange(metadata_, Freshness::refreshed));
+  std::optional<Checkpoint> checkpoint = Checkpoint{status().position, status().copy};
+  if (status().position < 0) checkpoint = co_await load_checkpoint(link_);
+  co_await check_truncation(logs.source, last_sent_);
+  const auto end = co_await find_stable_end(link_, logs.destination);
+  tail_ = co_await compare_tails(link_, logs, end.offset, checkpoint);
+  if (tail_.ends_with_padding) {
+    co_await link_.destination->delete_records(logs.destination.leader, end.offset);
+    // An adopted copy has no initial offset that tells padding from lost records.
+    if (link_.settings->is_adopted) progress_.expect_padding_deletion();
+  }
+  if (tail_.source_epoch.offset > last_sent_.offset) last_sent_ = tail_.source_epoch;
+  id_.take_over(end.producers, end.offset);
+  logs_.emplace(logs);
+  progress_.recovered(end.offset, tail_.timestamp);
+  co_return State::awaiting_lease;
+}
+
+// Another owner may write until the lease begins. The writer checks the log end offset before its first write.
+Async<PartitionReplicator::State> PartitionReplicator::await_lease() {
+  const auto deadline = scheduler_.now() + 10s;
+  auto era = link_.context.lease();
+  for (; !era; era = link_.context.lease()) {
+    if (scheduler_.now() > deadline) throw BlockedError("commits to the mirror's group at the source do not succeed");
+    co_await scheduler_.sleep_until(scheduler_.next_tick(50ms));
+  }
+  writer_.emplace(link_, logs_->destination, id_, status().position, *era, changed_, [this](const Write& write) {
+    refusals_ = 0;
+    progress_.written(write);
+  });
+  co_return State::copying;
+}
+
+Async<PartitionReplicator::State> PartitionReplicator::copy() {
+  std::optional<SourceReader> reader;
+  reader.emplace(logs_->source, writer_->end(), tail_, changed_,
+                 [this](const kafka::Fetched& response) { progress_.fetched(response); });
+  for (auto idle_check = scheduler_.next_tick(idle_check_interval);;) {
+    writer_->poll();
+    std::optional<LogSlice> slice;
+    try {
+      slice = reader->next();
+    } catch (const kafka::Error& error) {
+      if (error.code() != Code::offset_out_of_range) throw;
+      co_return State::skipping_deleted;
+    } catch (const FatalError&) {
+      if (writer_->is_idle()) throw;  // otherwise it is thrown again after the records before it are written
+    }
+    if (slice) {
+      const auto long_hole_end = co_await write_slice(std::move(*slice));
+      if (!long_hole_end) continue;
+      reader.reset();  // frees the records that would wait in memory meanwhile
+      co_await fill_with_markers(*writer_, *long_hole_end);
+      co_return State::copying;
+    }
+    if (scheduler_.now() < idle_check) {
+      co_await scheduler_.wait(changed_, idle_check);
+    } else {
+      idle_check = scheduler_.next_tick(idle_check_interval);
+      if (writer_->is_idle()) co_await check_idle_logs();
+    }
+  }
+}
+
+// Ends early at a hole that takes several requests, and returns that hole's end.
+Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice slice) {
+  WritePlan plan(slice, link_.settings->batch_size_max);
+  if (plan.has_compaction_gaps()) progress_.met_compaction_gap();
+  for (auto write = plan.next(); write; write = plan.next()) {
+    progress_.sending(*write);
+    const auto previous = last_sent_;
+    if (write->source_epoch >= 0 && write->to > last_sent_.offset) last_sent_ = {write->source_epoch, write->to};
+    if (write->kind == Write::Kind::markers && write->to - write->from > DestinationWriter::markers_max)
+      co_return write->to;
+    try {
+      co_await writer_->send(std::move(*write));
+    } catch (const std::exception&) {
+      last_sent_ = previous;  // send() throws only before it sends
+      throw;
+    }
+  }
+  if (plan.obstacle() == WritePlan::Obstacle::none) co_return std::nullopt;
+  co_await writer_->flush();
+  if (plan.obstacle() == WritePlan::Obstacle::corrupt_batch)
+    throw FatalError(fmt::format("the source's batch at offset {} is corrupt", writer_->end()));
+  progress_.expect_padding_deletion();
+  throw RetriableError(
+      fmt::format("the source has another mirror's padding at offset {}. That mirror deletes it; if "
+                  "none does, delete it with kafka-delete-records.sh",
+                  writer_->end()));
+}
+
+Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
+  co_await writer_->flush();
+  const auto start = co_await link_.source->list_offset(logs_->source.leader, kafka::OffsetSpec::log_start);
+  if (start <= writer_->end())
+    throw RetriableError(fmt::format("offset {} is out of range at the source", writer_->end()));
+  co_await find_leaders(link_, Freshness::refreshed);  // ListOffsets goes by name: this checks the topic id
+  progress_.source_deleted_up_to(start);
+  for (bool has_warned = false; writer_->end() < start;) {
+    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, start);
+    progress_.advanced(writer_->end());
+    if (is_slow && writer_->end() < start && !std::exchange(has_warned, true))
+      progress_.warn(
+          "a consumer group at the destination would receive padding, so markers advance the copy to the "
+          "source's log start offset. Stop the group to make that much faster",
+          start - writer_->end());
+  }
+  tail_.source_batch.reset();
+  co_return State::copying;
+}
+
+// An idle partition gets no error from a deposed leader that is cut off, or from a changed destination.
+Async<> PartitionReplicator::check_idle_logs() {
+  const auto current = co_await find_leaders(link_, Freshness::cached);
+  if (current.source.leader != logs_->source.leader || current.destination.leader != logs_->destination.leader)
+    throw RetriableError("a leader changed");
+  co_await writer_->check_log_end();
+}
+
+Async<> PartitionReplicator::close_writer() {
+  if (!writer_) co_return;
+  try {
+    co_await writer_->close();
+  } catch (const DivergedError& diverged) {
+    progress_.diverged(diverged.what());
+  }
+  writer_.reset();
+}
+
+// Keeps the lag current while no fetch does: when the partition is blocked, throttled, padding or stopped.
+Async<> PartitionReplicator::watch_source_end() {
+  constexpr auto interval = 2s;
+  for (;;) {
+    if (status().source_end < 0 || progress_.source_end_age() >= interval / 2) {
+      const auto requested_at = scheduler_.now();
+      std::optional<std::int64_t> end;
+      try {
+        const auto leader = co_await link_.source->leader(Freshness::cached);
+        end = co_await link_.source->list_offset(leader, kafka::OffsetSpec::high_watermark);
+      } catch (const std::exception&) {
+        if (progress_.source_end_age() >= interval) progress_.lost_source_end();
+      }
+      // A Fetch response that arrived meanwhile may be newer.
+      const auto elapsed = scheduler_.now() - requested_at;
+      if (end && progress_.source_end_age() >= elapsed) progress_.saw_source_end(*end);
+    }
+    co_await scheduler_.sleep_until(scheduler_.next_tick(interval));
+  }
+}
+
+}  // namespace proxy

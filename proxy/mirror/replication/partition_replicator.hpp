@@ -1,0 +1,67 @@
+#pragma once
+#include "proxy/mirror/replication/destination_writer.hpp"
+#include "proxy/mirror/replication/progress.hpp"
+#include "proxy/mirror/replication/recovery.hpp"
+
+namespace proxy {
+
+// Replicates one partition while this instance owns it: the same records at the same offsets, each once.
+//
+//   recovering -> awaiting_lease -> copying <-> skipping_deleted
+//        ^                             |
+//        +-- backing_off, blocked <----+----> stopped            (from any state, on an error)
+//
+// The position is the destination's log end offset. After any error or unclear response the replicator waits for its
+// writes in flight and recovers the position from the two logs. Brokers reject or deduplicate late writes; see OwnId.
+class PartitionReplicator {
+ public:
+  // Starts at once. Destruction without close() is as safe as a crash.
+  // `last_sent` is that of the partition's previous replicator in this instance, if any.
+  explicit PartitionReplicator(PartitionLink link, EpochMark last_sent = {});
+  PartitionReplicator(const PartitionReplicator&) = delete;
+  PartitionReplicator& operator=(const PartitionReplicator&) = delete;
+
+  // Ends replication and waits for the writes in flight. At most one call may be in progress.
+  Async<> close();
+
+  const PartitionStatus& status() const { return progress_.status(); }
+  const PartitionLink& link() const { return link_; }
+  EpochMark last_sent() const { return last_sent_; }
+
+ private:
+  enum class State { recovering, awaiting_lease, copying, skipping_deleted, backing_off, blocked, stopped };
+
+  Async<> run();
+  Async<State> run(State state);
+  Async<State> recover_position();
+  Async<State> await_lease();
+  Async<State> copy();
+  Async<State> skip_deleted();
+  Async<State> pause(Scheduler::Duration duration);
+  State handle(const std::exception_ptr& error);
+
+  Async<std::optional<std::int64_t>> write_slice(LogSlice slice);
+  Async<> check_idle_logs();
+  Async<> close_writer();
+  Async<> watch_source_end();
+
+  PartitionLink link_;
+  Scheduler& scheduler_;
+  PartitionProgress progress_;
+  OwnId id_;
+  Signal changed_;
+
+  // Kept across recoveries.
+  kafka::Freshness metadata_ = kafka::Freshness::cached;
+  EpochMark last_sent_;  // detects a truncation of the source below anything that may reach the destination
+  int refusals_ = 0;     // of the next batch as invalid
+
+  // Set by each recovery.
+  std::optional<LogPair> logs_;
+  Tail tail_;
+  std::optional<DestinationWriter> writer_;
+
+  Async<> task_, watcher_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,51 @@
+#pragma once
+#include "proxy/mirror/replication/write_plan.hpp"
+
+namespace proxy {
+
+// Turns a replicator's events into its status and its log lines.
+class PartitionProgress {
+ public:
+  explicit PartitionProgress(const PartitionLink& link);
+
+  const PartitionStatus& status() const { return status_; }
+  // How long the current run of errors has lasted.
+  Scheduler::Duration failing_for() const;
+  Scheduler::Duration source_end_age() const;
+
+  void recovered(std::int64_t position, std::int64_t last_timestamp);
+  void saw_source_end(std::int64_t high_watermark);
+  void lost_source_end();
+  void fetched(const kafka::Fetched& response);
+  void sending(const Write& write);
+  void written(const Write& write);
+  void advanced(std::int64_t position);
+
+  // The source begins at `source_start`, after the position.
+  void source_deleted_up_to(std::int64_t source_start);
+  // The next deletion at the source removes padding and loses no records.
+  void expect_padding_deletion() { is_padding_next_ = true; }
+  void met_compaction_gap();
+
+  // Most errors end within seconds, so only lasting ones are reported.
+  void retrying(const std::string& reason);
+  void blocked(const std::string& reason);
+  void stopped(const std::string& reason);
+  void diverged(const std::string& reason);
+  void warn(std::string_view message, std::int64_t offsets) const;
+
+ private:
+  void succeeded();
+
+  const PartitionLink& link_;
+  PartitionStatus status_;
+  std::optional<Scheduler::Time> failing_since_;
+  Scheduler::Time source_end_seen_at_;
+  bool has_record_timestamp_ = false;  // whether `reached_timestamp` is a record's
+  std::int64_t expired_to_ = 0;        // deleted offsets before this one are counted
+  bool is_padding_next_ = false;
+  // When the copy last had every tombstone that concerns it. Empty once the risk of a missed one is reported.
+  std::optional<std::int64_t> tombstones_complete_at_;
+};
+
+}  // namespace proxy

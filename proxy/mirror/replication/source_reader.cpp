@@ -1,0 +1,74 @@
+#include "proxy/mirror/replication/source_reader.hpp"
+
+#include "codec/frame.hpp"
+#include "codec/record_batch.hpp"
+#include "proxy/base/finally.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::FetchMode;
+
+BatchFingerprint fingerprint_of(std::span<const std::byte> batch) {
+  const auto header = codec::load<codec::RecordBatchHeader>(batch);
+  return {header.last_offset(), header.crc};
+}
+
+}  // namespace
+
+SourceReader::SourceReader(LogView source, std::int64_t from, const Tail& tail, Signal& changed,
+                           std::function<void(const kafka::Fetched&)> on_response)
+    : source_(source),
+      changed_(changed),
+      on_response_(std::move(on_response)),
+      task_(run({from, from < tail.source_stable_offset ? FetchMode::backlog : FetchMode::tail}, tail.source_batch)) {}
+
+std::optional<LogSlice> SourceReader::next() {
+  if (slices_.empty()) {
+    if (task_.is_done()) task_.result();
+    return std::nullopt;
+  }
+  auto slice = std::move(slices_.front());
+  slices_.pop_front();
+  consumed_.notify();
+  return slice;
+}
+
+Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFingerprint> last_batch) {
+  const Finally notify([this] { changed_.notify(); });
+  auto& scheduler = source_.scheduler;
+  for (auto responded_at = Scheduler::Time::min();;) {
+    while (!slices_.empty()) co_await scheduler.wait(consumed_);
+    auto slice = co_await read_slice(source_, request);
+    // Fetching by name fails while a topic is deleted, but a pause between two fetches can miss that.
+    const bool has_paused = std::exchange(responded_at, scheduler.now()) + 1s < scheduler.now();
+    if (!slice.fetched.is_by_topic_id && has_paused) co_await check_same_topic(last_batch);
+    on_response_(slice.fetched);
+    request.mode = slice.to < slice.fetched.last_stable_offset ? FetchMode::backlog : FetchMode::tail;
+    if (slice.to == slice.from) continue;
+    request.offset = slice.to;
+    request.last_fetched_epoch = -1;
+    if (!slice.last_batch.empty()) {
+      request.last_fetched_epoch = codec::load<codec::RecordBatchHeader>(slice.last_batch).partition_leader_epoch;
+      last_batch = fingerprint_of(slice.last_batch);
+    }
+    slices_.push_back(std::move(slice));
+    changed_.notify();
+  }
+}
+
+Async<> SourceReader::check_same_topic(std::optional<BatchFingerprint> last_batch) {
+  if (source_.leader.topic_id != mapping::TopicId()) {
+    const auto leader = co_await source_.log.leader(kafka::Freshness::refreshed);
+    if (leader != source_.leader) throw RetriableError("the source's leader or topic id changed");
+  } else if (last_batch) {
+    const kafka::FetchRequest request{last_batch->last_offset, FetchMode::lookup, 16 << 10};
+    auto slice = co_await read_slice(source_, request);
+    const auto batch = codec::take_batch(slice.fetched.records);
+    if (batch.empty() || fingerprint_of(batch) != *last_batch)
+      throw RetriableError("the last fetched batch changed at the source");
+  }
+}
+
+}  // namespace proxy

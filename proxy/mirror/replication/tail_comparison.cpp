@@ -1,0 +1,201 @@
+#include "proxy/mirror/replication/tail_comparison.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "proxy/mirror/replication/log_cursor.hpp"
+#include "proxy/mirror/replication/own_id.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::OffsetSpec;
+using Entry = LogCursor::Entry;
+
+constexpr std::int64_t unconfirmed_offsets_max = 100'000;
+constexpr std::array<std::int64_t, 3> look_backs{1, 100, 20'000};  // the last exceeds one request's markers
+
+DivergedError foreign_write(std::int64_t offset, std::int64_t producer_id) {
+  return DivergedError(
+      fmt::format("the destination holds other records than the source: another producer ({}) wrote "
+                  "offset {}",
+                  describe_producer(producer_id), offset));
+}
+
+class TailComparison {
+ public:
+  TailComparison(const PartitionLink& link, LogPair logs, std::int64_t end, std::optional<Checkpoint> checkpoint)
+      : link_(link), logs_(logs), end_(end), checkpoint_(checkpoint) {}
+
+  Async<Tail> run() {
+    auto stable = link_.source->list_offset(logs_.source.leader, OffsetSpec::last_stable);
+    auto source_start = link_.source->list_offset(logs_.source.leader, OffsetSpec::log_start);
+    copy_start_ = co_await link_.destination->list_offset(logs_.destination.leader, OffsetSpec::log_start);
+    source_start_ = co_await source_start;
+    tail_.source_stable_offset = co_await stable;
+    if (end_ == 0) co_return tail_;
+    if (tail_.source_stable_offset < end_) co_await explain_short_source();
+    if (copy_start_ >= end_)
+      co_await check_empty_copy();
+    else
+      co_await compare();
+    if (checkpoint_ && !checkpoint_->is_copy && !is_last_record_same_)
+      throw DivergedError(
+          "the destination was found to differ from the source before, and its last record is not at "
+          "the source");
+    co_return tail_;
+  }
+
+ private:
+  bool is_own(std::int64_t producer_id) const {
+    return OwnId::is_one(producer_id) && OwnId::region_of(producer_id) == link_.context.region;
+  }
+
+  DivergedError difference(std::int64_t offset, std::int64_t producer_id) const {
+    if (!is_own(producer_id)) return foreign_write(offset, producer_id);
+    return DivergedError(
+        fmt::format("the destination holds other records than the source at offset {}: a log was "
+                    "truncated, the source topic was recreated, or another producer wrote to the copy",
+                    offset));
+  }
+
+  // Always throws. A new leader's high watermark lags for a moment, and a deposed leader's log is short.
+  Async<> explain_short_source() {
+    for (int attempt = 0;; ++attempt) {
+      const auto source_end = co_await log_end_offset(logs_.source);
+      if (attempt == 0 && copy_start_ < end_) {
+        LogCursor copy(logs_.destination, end_ - 1, end_);
+        co_await copy.advance();
+        if (source_end < end_ && copy.batch() && !is_own(copy.batch()->producer_id))
+          throw foreign_write(end_ - 1, copy.batch()->producer_id);
+      }
+      const auto leader = co_await link_.source->leader(kafka::Freshness::refreshed);
+      if (source_end >= end_ || leader != logs_.source.leader)
+        throw RetriableError(fmt::format("the source has not committed offset {}, which is copied", end_ - 1));
+      if (attempt == 5)
+        throw DivergedError(
+            fmt::format("the source ends at offset {}, and the destination has {} already: the source "
+                        "was truncated or recreated",
+                        source_end, end_ - 1));
+      co_await link_.context.scheduler.sleep_until(link_.context.scheduler.next_tick(1s));
+    }
+  }
+
+  // The records of a copy may have expired. An emptied topic that never was a copy would lack records.
+  Async<> check_empty_copy() {
+    if (source_start_ >= end_ || (checkpoint_ && checkpoint_->offset >= end_)) co_return;
+    const auto producers = co_await link_.destination->producers(logs_.destination.leader);
+    const auto own = [this](const kafka::ProducerState& state) { return is_own(state.producer_id); };
+    if (std::ranges::any_of(producers, own) || (producers.empty() && !link_.settings->is_adopted)) co_return;
+    throw BlockedError(
+        fmt::format("the destination is empty and ends at offset {}, and the source begins at {}, so the "
+                    "records in between would be missing. Delete the topic at the destination",
+                    end_, source_start_));
+  }
+
+  Async<> compare() {
+    const auto permit = co_await link_.context.comparisons.acquire(1);
+    const auto confirmed = checkpoint_ ? std::clamp(checkpoint_->offset, end_ - unconfirmed_offsets_max, end_) : end_;
+    for (const auto look_back : look_backs) {
+      const auto from = std::max(copy_start_, confirmed - look_back);
+      co_await compare_from(from);
+      if (has_same_record_ || from <= std::max(copy_start_, source_start_)) break;
+    }
+    if (foreign_record_) throw foreign_write(foreign_record_->first, foreign_record_->second);
+    if (!skipped_keys_.empty()) co_await check_skipped_keys();
+  }
+
+  Async<> compare_from(std::int64_t from) {
+    LogCursor copy(logs_.destination, from, end_);
+    co_await copy.advance();
+    if (!copy.entry()) co_return;
+    const auto first = std::max(source_start_, link_.settings->initial_offset(link_.name.partition));
+    LogCursor source(logs_.source, std::max(first, copy.entry()->from), end_);
+    co_await source.advance();
+    while (copy.entry()) {
+      const auto copied = *copy.entry();
+      const auto producer_id = copy.batch()->producer_id.value();
+      note_copied(copied, producer_id);
+      while (source.entry() && source.entry()->from < copied.to) {
+        const auto original = *source.entry();
+        if (original.to > std::max(first, copied.from)) compare_entries(original, copied, producer_id);
+        if (original.to > copied.to) break;
+        co_await source.advance();
+      }
+      co_await copy.advance();
+    }
+    if (const auto& batch = source.batch()) {
+      tail_.source_epoch = {batch->partition_leader_epoch, std::min(end_, batch->last_offset() + 1)};
+      tail_.source_batch = BatchFingerprint{batch->last_offset(), batch->crc};
+    }
+  }
+
+  void note_copied(const Entry& copied, std::int64_t producer_id) {
+    tail_.ends_with_padding = copied.kind == Entry::Kind::padding && end_ <= source_start_;
+    if (is_own(producer_id) && !checkpoint_) foreign_record_.reset();
+    if (copied.kind != Entry::Kind::record) return;
+    is_last_record_same_ = false;
+    tail_.timestamp = std::max(tail_.timestamp, copied.record.timestamp);
+    if (!is_own(producer_id) && (!checkpoint_ || copied.from >= checkpoint_->offset))
+      foreign_record_ = {copied.from, producer_id};
+  }
+
+  // Takes entries whose offsets overlap.
+  void compare_entries(const Entry& original, const Entry& copied, std::int64_t producer_id) {
+    using enum Entry::Kind;
+    if (original.kind != record) {
+      if (copied.kind == record && original.kind == uncommitted) throw difference(copied.from, producer_id);
+    } else if (copied.kind == record) {
+      if (original.record.timestamp != copied.record.timestamp || original.record.content != copied.record.content)
+        throw difference(copied.from, producer_id);
+      has_same_record_ = is_last_record_same_ = true;
+      foreign_record_.reset();
+    } else {
+      if (copied.kind != marker || !logs_.source.is_compacted) throw difference(original.from, producer_id);
+      if (original.record.has_key) skipped_keys_[original.record.key] = original.record;
+    }
+  }
+
+  // Each replica compacts on its own, so a new leader may have a record that the old one had removed. A marker in its
+  // place is right only if a later record replaces it, or if it is a tombstone old enough to have been removed.
+  Async<> check_skipped_keys() {
+    const auto horizon = link_.context.scheduler.timestamp() - link_.settings->delete_retention_ms;
+    std::erase_if(skipped_keys_,
+                  [&](const auto& entry) { return !entry.second.has_value && entry.second.timestamp < horizon; });
+    auto from = end_;
+    for (const auto& entry : skipped_keys_) from = std::min(from, entry.second.offset);
+    LogCursor source(logs_.source, from, tail_.source_stable_offset);
+    while (!skipped_keys_.empty()) {
+      co_await source.advance();
+      const auto& entry = source.entry();
+      if (!entry) throw difference(skipped_keys_.begin()->second.offset, OwnId(link_.context.region).producer_id());
+      if (entry->kind != Entry::Kind::record) continue;
+      const auto skipped = skipped_keys_.find(entry->record.key);
+      if (skipped != skipped_keys_.end() && skipped->second.offset < entry->from) skipped_keys_.erase(skipped);
+    }
+  }
+
+  const PartitionLink& link_;
+  LogPair logs_;
+  std::int64_t end_;
+  std::optional<Checkpoint> checkpoint_;
+  std::int64_t source_start_ = 0, copy_start_ = 0;
+
+  Tail tail_;
+  bool has_same_record_ = false, is_last_record_same_ = false;
+  // The offset and producer id of a record that this mirror did not write and that the source does not confirm.
+  std::optional<std::pair<std::int64_t, std::int64_t>> foreign_record_;
+  std::map<decltype(RecordDigest::key), RecordDigest> skipped_keys_;  // source records where the copy has a marker
+};
+
+}  // namespace
+
+Async<Tail> compare_tails(const PartitionLink& link, LogPair logs, std::int64_t end,
+                          std::optional<Checkpoint> checkpoint) {
+  TailComparison comparison(link, logs, end, checkpoint);
+  co_return co_await comparison.run();
+}
+
+}  // namespace proxy

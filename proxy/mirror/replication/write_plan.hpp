@@ -1,0 +1,62 @@
+#pragma once
+#include "codec/batch_writer.hpp"
+#include "codec/record_reader.hpp"
+#include "proxy/mirror/replication/read.hpp"
+
+namespace proxy {
+
+// One write to the destination, covering the offsets [from, to).
+struct Write {
+  enum class Kind { records, markers, padding };
+
+  Kind kind;
+  std::int64_t from;
+  std::int64_t to;
+  std::int32_t source_epoch = -1;  // of the source batch that accounts for the last offset
+  std::span<std::byte> batch = {};
+  std::shared_ptr<const void> owner = {};  // keeps `batch` alive
+};
+
+// Turns a slice of the source into consecutive writes, one at a time, so that memory stays at the slice's size.
+//
+// A batch is passed on as it is, without its transactional and delete horizon bits. It is rewritten if the destination
+// would refuse or change it: partly compacted, too large, or with LogAppendTime. Small neighbours are merged, because
+// a Produce request takes one batch per partition. Every record keeps its offset, timestamp, key, value and headers.
+class WritePlan {
+ public:
+  // What ends the plan before the end of its slice.
+  enum class Obstacle { none, corrupt_batch, padding };
+
+  WritePlan(const LogSlice& slice, std::size_t batch_size_max);
+
+  std::optional<Write> next();
+
+  Obstacle obstacle() const { return obstacle_; }
+  // Whether compaction has removed records from the slice.
+  bool has_compaction_gaps() const { return has_compaction_gaps_; }
+
+ private:
+  void select_batches(const LogSlice& slice);
+  codec::RecordBatchHeader header() const;
+  bool is_mergeable(std::size_t index, codec::Compression compression) const;
+  bool needs_rewrite() const;
+  void open_batch();
+  void next_record();
+  Write markers_up_to(std::int64_t end, std::int32_t epoch);
+  Write pass_batch();
+  Write rewrite_records();
+
+  std::shared_ptr<const void> owner_;
+  std::size_t batch_size_max_;
+  std::vector<std::span<std::byte>> batches_;  // those with committed records
+  std::int64_t position_;
+  EpochMark end_;
+  Obstacle obstacle_ = Obstacle::none;
+  bool has_compaction_gaps_ = false;
+
+  std::size_t index_ = 0;                      // of the current batch
+  std::optional<codec::RecordReader> reader_;  // set while the current batch is being rewritten
+  codec::RecordHead record_{};                 // the reader's current record
+};
+
+}  // namespace proxy

@@ -1,0 +1,80 @@
+#include "proxy/mirror/selection.hpp"
+
+#include <fmt/ranges.h>
+
+#include <boost/regex.hpp>
+
+#include "proxy/base/log.hpp"
+
+namespace proxy {
+namespace {
+
+bool is_internal(const std::string& topic) {
+  return topic.starts_with("__");
+}
+
+// The cache also remembers topics that were requested by name and are missing or hidden.
+bool exists(const kafka::TopicMetadata& topic) {
+  return topic.error != kafka::Code::unknown_topic_or_partition &&
+         topic.error != kafka::Code::topic_authorization_failed && topic.error != kafka::Code::invalid_topic;
+}
+
+const boost::regex& compiled(const std::string& pattern) {
+  constexpr std::size_t cached_max = 10'000;
+  thread_local std::map<std::string, boost::regex> cache;
+  if (cache.size() > cached_max) cache.clear();
+  return cache.try_emplace(pattern, pattern).first->second;
+}
+
+}  // namespace
+
+bool matches(const std::vector<std::string>& patterns, const std::string& name, bool if_too_complex) {
+  return std::ranges::any_of(patterns, [&](const std::string& pattern) {
+    try {
+      return boost::regex_match(name, compiled(pattern));
+    } catch (const std::runtime_error&) {
+      thread_local log::Limit limit;
+      limit.write(log::Level::warn, "left out, because the pattern is too complex to match: simplify it",
+                  {{"name", name}, {"pattern", pattern}});
+      return if_too_complex;
+    }
+  });
+}
+
+std::string Selection::unmatched_message() const {
+  return fmt::format("the source has no topic to copy that matches {}", fmt::join(unmatched, ", "));
+}
+
+Selection select_topics(const config::Mirror& config, const kafka::Metadata& source,
+                        const kafka::Metadata& destination) {
+  Selection selection;
+  selection.unmatched = config.topics;
+  for (const auto& entry : source.topics) {
+    const auto& name = entry.first;
+    if (!exists(entry.second) || is_internal(name) || !matches(config.topics, name)) continue;
+    std::erase_if(selection.unmatched, [&](const std::string& pattern) { return matches({pattern}, name); });
+    if (matches(config.exclude, name, true)) continue;
+    SelectedTopic topic{name, config.topic_prefix + name, entry.second.partitions(), 0, entry.second.id};
+    if (is_internal(topic.destination_name) || topic.destination_name == config.state_topic) {
+      selection.reserved.push_back(name);
+      continue;
+    }
+    if (const auto copy = destination.topics.find(topic.destination_name);
+        copy != destination.topics.end() && exists(copy->second)) {
+      topic.destination_partitions = copy->second.partitions();
+      topic.destination_id = copy->second.id;
+    }
+    selection.topics.push_back(std::move(topic));
+  }
+  if (selection.topics.empty()) selection.unmatched = config.topics;
+  return selection;
+}
+
+Async<Selection> fetch_selection(const config::Mirror& config, kafka::Client& source, kafka::Client& destination) {
+  auto pending = destination.refresh_metadata();
+  co_await source.refresh_metadata();
+  co_await pending;
+  co_return select_topics(config, source.metadata(), destination.metadata());
+}
+
+}  // namespace proxy

@@ -1,0 +1,77 @@
+#pragma once
+#include <algorithm>
+#include <chrono>
+
+#include "proxy/clusters/client/types.hpp"
+
+namespace proxy {
+
+using kafka::TopicPartition;
+
+struct Copied {
+  std::uint64_t records = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t markers = 0;
+  std::uint64_t expired = 0;  // offsets that the source deleted before they were copied
+
+  Copied& operator+=(const Copied& other) {
+    records += other.records;
+    bytes += other.bytes;
+    markers += other.markers;
+    expired += other.expired;
+    return *this;
+  }
+};
+
+struct PartitionStatus : Copied {
+  enum class State { starting, copying, waiting, stopped };
+  static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped"};
+
+  State state = State::starting;
+  std::string reason = {};       // why the partition waits or has stopped
+  std::int64_t position = -1;    // the next offset to copy; -1: unknown, or the destination is not a copy
+  mapping::TopicId copy = {};    // the destination topic that `position` refers to
+  std::int64_t source_end = -1;  // the source's high watermark; -1: not known recently
+  // Milliseconds since 1970: the newest record copied, else the first one to copy, else when lag was first seen.
+  std::int64_t reached_timestamp = 0;
+
+  bool has_diverged() const { return state == State::stopped && position < 0; }
+  std::optional<std::int64_t> lag() const {
+    if (position < 0 || source_end < position) return std::nullopt;
+    return source_end - position;
+  }
+  std::chrono::milliseconds behind(std::chrono::system_clock::time_point now) const {
+    if (lag() == 0 || reached_timestamp <= 0) return {};
+    const auto since_1970 = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch());
+    return std::max(since_1970 - std::chrono::milliseconds(reached_timestamp), std::chrono::milliseconds(0));
+  }
+};
+
+enum class MirrorOutcome {
+  running,           // or stopped on request
+  copied,            // `--once` has copied everything
+  copied_committed,  // `--once` has copied everything before open transactions
+  failed,            // the log says why
+};
+
+struct MirrorStatus {
+  MirrorOutcome outcome = MirrorOutcome::running;
+  std::string name;
+  std::string group;               // empty until both clusters have responded
+  std::size_t refused_topics = 0;  // topics that cannot be mirrored; the log has the reasons
+  std::string problem;             // a failure of a cluster or of a sync task
+  bool has_begun = false;          // the instance has been a member of its group
+  // Why the instance has no assignment. Empty once it has one, even one without partitions.
+  std::string idle = "fetching the metadata of both clusters";
+  std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
+  Copied total;                                          // since the start, including revoked partitions
+
+  const std::string& trouble() const { return problem.empty() ? idle : problem; }
+  // False: the sum of the partitions' lags is only a lower bound.
+  bool is_lag_known() const {
+    return trouble().empty() &&
+           std::ranges::all_of(partitions, [](const auto& entry) { return entry.second.lag().has_value(); });
+  }
+};
+
+}  // namespace proxy

@@ -1,0 +1,181 @@
+#include "proxy/mirror/sync/group_sync.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/selection.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::Code;
+
+constexpr auto interval = 3s;
+constexpr auto check_interval = 15s;   // of the destination, for a group that does not move
+constexpr auto renewal_interval = 1h;  // brokers expire the offsets of a group without members
+constexpr std::chrono::milliseconds journal_retention = 24h * 30;
+
+std::string journal_key(const std::string& group, const TopicPartition& partition) {
+  return fmt::format("{}:{}:{}", partition.topic, partition.partition, group);
+}
+
+}  // namespace
+
+GroupSync::GroupSync(MirrorClusters& clusters)
+    : clusters_(clusters),
+      journal_(clusters, "__mirrorpid_group_offsets",
+               {{"cleanup.policy", "compact,delete"}, {"retention.ms", std::to_string(journal_retention.count())}},
+               "a group that is reset at the source while no mirror runs is not reset at the destination"),
+      journal_table_(clusters.scheduler, [this] { return read_journal(); }),
+      tasks_(clusters.scheduler, clusters.config.name) {}
+
+Async<> GroupSync::run(std::function<CopiedPartitions()> copied) {
+  while (!clusters_.config.groups.empty()) {
+    tasks_.start("listing groups", [&] { return start_round(std::make_shared<CopiedPartitions>(copied())); });
+    co_await clusters_.scheduler.sleep(interval);
+  }
+}
+
+Async<> GroupSync::sync_now(CopiedPartitions copied) {
+  if (clusters_.config.groups.empty()) co_return;
+  // A run in progress may have read the source too early. One that hangs must not cost the others their sync.
+  co_await finishes_within(clusters_.scheduler, 2s, tasks_.wait_for_all());
+  tasks_.cancel_running();
+  for (auto& entry : memories_) entry.second->next_check = {};
+  tasks_.start("listing groups", [&] { return start_round(std::make_shared<CopiedPartitions>(std::move(copied))); });
+  co_await tasks_.wait_for_all();
+}
+
+Async<> GroupSync::start_round(Snapshot copied) {
+  kafka::GroupListing listing;
+  if (!copied->empty()) {
+    listing = co_await clusters_.source.list_groups();
+    // Brokers list only the groups that may be described. Asking for a named one reveals the missing ACL.
+    for (const auto& pattern : clusters_.config.groups)
+      if (pattern.find_first_of(R"(\^$.*+?()[]{}|)") == std::string::npos) listing.groups.push_back({pattern});
+  }
+  decltype(memories_) listed;
+  for (const auto& group : listing.groups) {
+    if (group.id == clusters_.group || group.id.starts_with(mirror_group_prefix) || listed.contains(group.id) ||
+        !matches(clusters_.config.groups, group.id))
+      continue;
+    const auto known = memories_.find(group.id);
+    const auto memory = listed[group.id] = known == memories_.end() ? std::make_shared<Memory>() : known->second;
+    tasks_.start("group " + group.id, [&] { return sync(group, copied, memory); });
+  }
+  // A group is missing from the listing while its coordinator moves.
+  std::erase_if(memories_,
+                [&](const auto& entry) { return entry.second->next_check + 10min < clusters_.scheduler.now(); });
+  memories_.merge(listed);
+  tasks_.sweep();
+  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
+  // No broker lists the groups of an offline partition of the offsets topic.
+  const auto& metadata = clusters_.source.metadata();
+  if (const auto offsets = metadata.topics.find("__consumer_offsets"); offsets != metadata.topics.end())
+    for (const auto& leader : offsets->second.leaders)
+      if (!metadata.brokers.contains(leader.node)) throw RetriableError("a group coordinator of the source is offline");
+}
+
+Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory) {
+  try {
+    co_await sync_offsets(group, *copied, *memory);
+  } catch (const kafka::Error& error) {
+    const auto code = error.code();
+    if (code == Code::unknown_member_id || code == Code::non_empty_group)
+      warn_once(*memory, "group " + group.id + " has members at the destination, so its offsets are not synced");
+    else if (group.type == kafka::GroupType::share &&
+             (code == Code::unsupported_api || code == Code::unsupported_version))
+      warn_once(*memory, "the start offsets of share group " + group.id + " are not synced: " + error.what());
+    else
+      throw;
+  }
+}
+
+Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory) {
+  const auto source = co_await clusters_.source.group_offsets(group);
+  States states;
+  bool has_moved = false;
+  for (const auto& entry : *source) {
+    const auto copy = copied.find(entry.first);
+    if (copy == copied.end()) continue;
+    auto partition = clusters_.at_destination(entry.first);
+    OffsetState state{entry.second, copy->second.position};
+    const auto synced = memory.synced.find(partition);
+    if (synced != memory.synced.end()) state.synced = synced->second.offset;
+    has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.source.metadata;
+    states.emplace(std::move(partition), std::move(state));
+  }
+  std::erase_if(memory.synced, [&](const auto& entry) { return !states.contains(entry.first); });
+  if (states.empty() || (!has_moved && clusters_.scheduler.now() < memory.next_check)) co_return;
+
+  const auto destination = co_await clusters_.destination.group_offsets(group);
+  for (const auto& entry : *destination)
+    if (const auto state = states.find(entry.first); state != states.end()) state->second.destination = entry.second;
+  co_await consult_journal(group.id, states, memory);
+  co_await apply(group, states, memory);
+  memory.next_check = clusters_.scheduler.now() + check_interval;
+}
+
+Async<> GroupSync::consult_journal(const std::string& group, States& states, const Memory& memory) {
+  std::shared_ptr<InternalTopic::Table> table;
+  for (auto& entry : states) {
+    auto& state = entry.second;
+    if (decide(state) != OffsetAction::leave_ahead || memory.left.contains(entry.first)) continue;
+    if (!table) table = co_await journal_table_();
+    const auto found = table->values.find(journal_key(group, entry.first));
+    if (found != table->values.end() && found->second == std::to_string(state.destination->offset))
+      state.synced = state.destination->offset;
+  }
+}
+
+Async<std::shared_ptr<InternalTopic::Table>> GroupSync::read_journal() {
+  const auto table = std::make_shared<InternalTopic::Table>();
+  co_await journal_.update(*table);
+  co_return table;
+}
+
+Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory& memory) {
+  const bool renews = clusters_.scheduler.now() >= memory.next_renewal;
+  kafka::GroupOffsets commits, synced;
+  std::set<TopicPartition> left;
+  for (const auto& entry : states) {
+    const auto& state = entry.second;
+    const auto action = decide(state);
+    const kafka::CommittedOffset target{state.target(), state.source.metadata};
+    if (action == OffsetAction::commit) {
+      commits[entry.first] = synced[entry.first] = target;
+    } else if (action != OffsetAction::none) {
+      if (memory.left.empty() && left.empty())
+        clusters_.warn(
+            fmt::format("group {} has committed at the destination, so its offset for {} stays at {}; the "
+                        "source has {}. To sync it again, delete the group at the destination",
+                        group.id, to_string(entry.first), state.destination->offset, state.source.offset));
+      left.insert(entry.first);
+    } else if (state.destination->offset == target.offset) {
+      if (renews || state.synced != target.offset) synced[entry.first] = target;
+      // Altering a share group would discard its delivery state, and its offsets do not expire.
+      if (renews && state.destination->leader_epoch < 0 && group.type != kafka::GroupType::share)
+        commits[entry.first] = target;
+    }
+  }
+  memory.left = std::move(left);
+
+  const auto refused = co_await clusters_.destination.commit_offsets(group, commits);
+  if (!commits.empty()) memory.warning.clear();
+  Async<bool> journaled;  // one flush takes all of them
+  for (const auto& entry : synced) {
+    if (refused.contains(entry.first)) continue;
+    memory.synced[entry.first] = entry.second;
+    journaled = journal_.put(journal_key(group.id, entry.first), std::to_string(entry.second.offset));
+  }
+  if (!journaled.is_done()) co_await journaled;
+  if (!refused.empty()) throw kafka::Error(refused.begin()->second);
+  if (renews) memory.next_renewal = clusters_.scheduler.now() + renewal_interval;
+}
+
+void GroupSync::warn_once(Memory& memory, const std::string& message) const {
+  memory.next_check = clusters_.scheduler.now() + check_interval;
+  if (std::exchange(memory.warning, message) != message) clusters_.warn(message);
+}
+
+}  // namespace proxy

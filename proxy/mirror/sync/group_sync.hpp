@@ -1,0 +1,49 @@
+#pragma once
+#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/mirror/sync/item_tasks.hpp"
+#include "proxy/mirror/sync/offset_decision.hpp"
+
+namespace proxy {
+
+// The group task: copies the committed offsets of the selected groups, each group independently; see decide().
+//
+// To tell its own commits from the group's after a restart or a rebalance, it keeps a journal at the destination. The
+// journal is read only when a destination offset is ahead of the source's.
+class GroupSync {
+ public:
+  explicit GroupSync(MirrorClusters& clusters);
+
+  // Runs until it is cancelled.
+  Async<> run(std::function<CopiedPartitions()> copied);
+  // Syncs the offsets as they are now, and waits for the result. run() must have been cancelled.
+  Async<> sync_now(CopiedPartitions copied);
+
+  Problem problem() const { return tasks_.problem(); }
+
+ private:
+  using Snapshot = std::shared_ptr<const CopiedPartitions>;
+  using States = std::map<TopicPartition, OffsetState>;  // by destination name
+
+  struct Memory {
+    std::map<TopicPartition, kafka::CommittedOffset> synced;
+    std::set<TopicPartition> left;  // where the group has committed at the destination
+    std::string warning;            // the last one logged
+    Scheduler::Time next_check, next_renewal;
+  };
+
+  Async<> start_round(Snapshot copied);
+  Async<> sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory);
+  Async<> sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory);
+  Async<> consult_journal(const std::string& group, States& states, const Memory& memory);
+  Async<> apply(const kafka::Group& group, const States& states, Memory& memory);
+  Async<std::shared_ptr<InternalTopic::Table>> read_journal();
+  void warn_once(Memory& memory, const std::string& message) const;
+
+  MirrorClusters& clusters_;
+  InternalTopic journal_;
+  Coalesced<std::shared_ptr<InternalTopic::Table>> journal_table_;
+  std::map<std::string, std::shared_ptr<Memory>> memories_;
+  ItemTasks tasks_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,306 @@
+#include "proxy/mirror/sync/mirrored_topic.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/replication/recovery.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::Code;
+using kafka::OffsetSpec;
+
+constexpr auto check_interval = 25s;
+
+// Retrying does not help, as with a name that collides with another in '.' and '_'.
+bool is_refusal(const kafka::Error& error) {
+  return !error.is_retriable() && !error.is_authorization_failure() && error.code() != Code::offset_out_of_range;
+}
+
+}  // namespace
+
+bool MirroredTopic::is_due(const SelectedTopic& topic) const {
+  return state_ == State::pending || clusters_.scheduler.now() >= next_check_ || topic.id != topic_.id ||
+         topic.destination_id != topic_.destination_id || topic.partitions != topic_.partitions ||
+         topic.destination_partitions != topic_.destination_partitions;
+}
+
+Async<> MirroredTopic::reconcile(SelectedTopic topic) {
+  topic_ = std::move(topic);
+  next_check_ = clusters_.scheduler.now() + check_interval;
+  if (state_ == State::in_sync) state_ = State::pending;
+  try {
+    const auto state = co_await synchronize();
+    enter(state, state == State::left_out ? "left out: another mirror copies it here from the destination" : "");
+  } catch (const DivergedError& error) {
+    enter(State::frozen,
+          std::string("its partitions and configuration at the destination stay as they are: ") + error.what());
+  } catch (const FatalError& error) {
+    enter(State::refused, std::string("not copied: ") + error.what());
+  } catch (const kafka::Error& error) {
+    if (!is_refusal(error)) throw;
+    enter(settings_ && topic_.destination_partitions > 0 ? State::frozen : State::refused, error.what());
+  }
+}
+
+void MirroredTopic::enter(State state, const std::string& reason) {
+  state_ = state;
+  if (std::exchange(reason_, reason) == reason || reason.empty()) return;
+  log::write(state == State::left_out ? log::Level::info : log::Level::error, "topic " + topic_.name + ": " + reason,
+             {{"mirror", clusters_.config.name}});
+}
+
+Async<MirroredTopic::State> MirroredTopic::synchronize() {
+  if (topic_.partitions == 0) throw RetriableError("the source does not list its partitions");
+  if (topic_.destination_partitions > topic_.partitions)
+    throw FatalError(
+        fmt::format("it has {} partitions at the destination and {} at the source: delete it at the "
+                    "destination, or use a prefix",
+                    topic_.destination_partitions, topic_.partitions));
+  const auto source = co_await clusters_.source.describe_config(topic_.name);
+  if (topic_.destination_partitions == 0) {
+    const bool is_returning = co_await is_copy_of_destination();
+    if (is_returning) co_return State::left_out;
+    co_await create(source);
+  }
+  auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
+  const auto stored = co_await load_record();
+  const bool is_new = !record_ || record_->destination_topic_id != topic_.destination_id;
+  if (stored)
+    record_ = settled_record_ = stored;
+  else if (is_new)
+    co_await begin_record(source);
+
+  // Replicators start only after this attempt, so that the topic is configured before their first write.
+  std::exception_ptr error;
+  try {
+    co_await update(source, destination);
+  } catch (const std::exception&) {
+    error = std::current_exception();
+  }
+  publish(settings_for(source, destination));
+  if (error) std::rethrow_exception(error);
+  // The permission to store the record may have been granted since, or the records deleted.
+  if (!stored && !is_new) co_await records_.store(topic_.destination_name, *record_);
+  co_return record_->state == TopicRecord::State::mirroring ? State::in_sync : State::pending;
+}
+
+// Two mirrors that copied each other's copies would never end. The other one's group at the destination has this
+// source's cluster id and the prefix in its name.
+Async<bool> MirroredTopic::is_copy_of_destination() {
+  std::set<std::string> groups;
+  for (std::size_t size = 1; size < topic_.name.size(); ++size) {
+    const auto& topics = clusters_.destination.metadata().topics;
+    if (const auto found = topics.find(topic_.name.substr(size));
+        found != topics.end() && found->second.partitions() > 0)
+      groups.insert(fmt::format("{}{}-{}", mirror_group_prefix, clusters_.source.metadata().cluster_id,
+                                topic_.name.substr(0, size)));
+  }
+  if (groups.empty()) co_return false;
+  if (state_ == State::left_out) co_return true;
+  const auto listing = co_await clusters_.destination.list_groups();
+  for (const auto& group : listing.groups)
+    if (groups.contains(group.id)) co_return true;
+  for (const auto& error : listing.errors)
+    if (error.is_retriable()) throw RetriableError(error.what());
+  co_return false;
+}
+
+Async<> MirroredTopic::create(const kafka::TopicConfig& source) {
+  auto& client = clusters_.destination;
+  const auto configs = desired_config(source, {clusters_.config.follow_log_start.value_or(true)});
+  const auto adjustments =
+      co_await apply_config(client, topic_.destination_name, topic_.partitions, configs, kafka::AdminMode::apply);
+  keep(adjustments);
+  auto pending =
+      client.retry([&](kafka::Freshness freshness) { return client.topic(topic_.destination_name, freshness); });
+  const auto created = co_await pending;
+  topic_.destination_id = created.id;
+  topic_.destination_partitions = created.partitions();
+  log::info("created a topic at the destination", {{"mirror", clusters_.config.name},
+                                                   {"topic", topic_.destination_name},
+                                                   {"partitions", std::to_string(topic_.partitions)}});
+}
+
+// A record of a deleted topic does not count. Neither does one of another source: the last cluster of a chain can be
+// switched to the first, which has the same offsets.
+Async<std::optional<TopicRecord>> MirroredTopic::load_record() {
+  auto record = co_await records_.load(topic_.destination_name);
+  if (record && (record->destination_topic_id != topic_.destination_id ||
+                 record->source_cluster_id != clusters_.source.metadata().cluster_id))
+    record.reset();
+  co_return record;
+}
+
+// Stores the record of an empty topic. A topic with records is adopted, and update() stores its record after comparing.
+Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
+  std::vector<Async<std::int64_t>> starts, ends;
+  for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
+    starts.push_back(source_start(copy.partition));
+    if (copy.partition < topic_.destination_partitions)
+      ends.push_back(clusters_.destination.offset(copy, OffsetSpec::high_watermark));
+  }
+  TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
+  record.initial_offsets = co_await gather(std::move(starts));
+  const auto copied = co_await gather(std::move(ends));
+  // Another instance stores its record before it writes.
+  settled_record_ = co_await load_record();
+  if (settled_record_) {
+    record_ = settled_record_;
+    co_return;
+  }
+  for (std::size_t i = 0; i < copied.size(); ++i) {
+    if (copied[i] == 0) continue;
+    record.is_adopted = true;
+    record.initial_offsets[i] = 0;
+  }
+  while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
+  if (is_compacted(source) && !record.initial_offsets.empty()) record.state = TopicRecord::State::padding;
+  if (!record.is_adopted) {
+    const ConfigPolicy policy{clusters_.config.follow_log_start.value_or(true), !record.initial_offsets.empty()};
+    record.original_configs = overridden_config(source, desired_config(source, policy));
+    const bool is_stored = co_await records_.store(topic_.destination_name, record);
+    record.is_adopted = !is_stored;
+    settled_record_ = record;
+  }
+  record_ = std::move(record);
+}
+
+// An offline partition must not keep the others from starting. With 0, its missing beginning is reported as lost.
+Async<std::int64_t> MirroredTopic::source_start(std::int32_t partition) {
+  const TopicPartition name{topic_.name, partition};
+  try {
+    co_return co_await clusters_.source.offset(name, OffsetSpec::log_start);
+  } catch (const kafka::Error& error) {
+    if (error.code() != Code::leader_not_available) throw;
+    co_return 0;
+  }
+}
+
+Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
+  if (is_source_recreated()) throw DivergedError("the source topic was deleted and recreated");
+  auto& record = *record_;
+  if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
+  record.original_configs = overridden_config(source, desired(source));
+  const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
+  if (record_ == settled_record_ && record.state == TopicRecord::State::mirroring && !lacks_partitions &&
+      config_changes(desired(source), destination).empty())
+    co_return;
+
+  const auto settings = std::make_shared<const TopicSettings>(settings_for(source, destination));
+  std::vector<Async<std::int64_t>> pending;
+  pending.reserve(static_cast<std::size_t>(topic_.destination_partitions));
+  for (std::int32_t i = 0; i < topic_.destination_partitions; ++i) pending.push_back(copied_up_to(i, settings));
+  auto positions = co_await gather(std::move(pending));
+  positions.resize(record.initial_offsets.size());
+  if (std::ranges::equal(positions, record.initial_offsets, std::greater_equal())) {
+    record.state = TopicRecord::State::mirroring;
+    record.original_configs = overridden_config(source, desired(source));
+  }
+  if (record_ != settled_record_) co_await records_.store(topic_.destination_name, record);
+  settled_record_ = record;
+  co_await alter(source, destination);
+  if (!lacks_partitions) co_return;
+  const bool has_added = co_await clusters_.destination.create_partitions(topic_.destination_name, topic_.partitions);
+  topic_.destination_partitions = topic_.partitions;
+  if (has_added)
+    log::info("added partitions at the destination", {{"mirror", clusters_.config.name},
+                                                      {"topic", topic_.destination_name},
+                                                      {"partitions", std::to_string(topic_.partitions)}});
+}
+
+// Throws DivergedError if the partition is not a copy.
+Async<std::int64_t> MirroredTopic::copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings) {
+  const TopicPartition name{topic_.name, partition};
+  if (const auto* owned = find_owned_(name); owned != nullptr && owned->copy == topic_.destination_id)
+    if (owned->has_diverged()) throw DivergedError(to_string(name) + " is not a copy of the source");
+  const auto link = clusters_.link(name, std::move(settings));
+  auto pending = clusters_.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
+  try {
+    co_return co_await pending;
+  } catch (const FatalError& error) {
+    throw BlockedError(to_string(name) + ": " + error.what());  // the other partitions continue
+  }
+}
+
+// Returns when a broker reports the new configuration.
+Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
+  auto& client = clusters_.destination;
+  auto changes = config_changes(desired(source), destination);
+  if (changes.empty()) co_return;
+  const auto adjustments =
+      co_await apply_config(client, topic_.destination_name, std::nullopt, changes, kafka::AdminMode::apply);
+  keep(adjustments);
+  if (config_changes(desired(source), destination).empty()) co_return;
+  for (const auto deadline = clusters_.scheduler.now() + 5s; !changes.empty();) {
+    if (clusters_.scheduler.now() > deadline)
+      throw RetriableError("the destination does not report the new value of " + changes.begin()->first);
+    co_await clusters_.scheduler.sleep_until(clusters_.scheduler.next_tick(100ms) + 100ms);
+    destination = co_await client.describe_config(topic_.destination_name);
+    changes = config_changes(desired(source), destination);
+    std::erase_if(changes, [&](const auto& change) { return !destination.values.contains(change.first); });
+  }
+  log::info("updated the topic's configuration at the destination",
+            {{"mirror", clusters_.config.name}, {"topic", topic_.destination_name}});
+}
+
+bool MirroredTopic::follows_log_start() const {
+  return clusters_.config.follow_log_start.value_or(!record_->is_adopted);
+}
+
+bool MirroredTopic::is_source_recreated() const {
+  const mapping::TopicId none;
+  return record_->source_topic_id != topic_.id && record_->source_topic_id != none && topic_.id != none;
+}
+
+kafka::Configs MirroredTopic::desired(const kafka::TopicConfig& source) const {
+  auto configs = desired_config(source, {follows_log_start(), record_->state == TopicRecord::State::padding});
+  for (const auto& [key, adjustment] : adjustments_) adjustment.apply(configs);
+  return configs;
+}
+
+void MirroredTopic::keep(const std::vector<ConfigAdjustment>& adjustments) {
+  for (const auto& adjustment : adjustments) {
+    clusters_.warn("topic " + topic_.name + ": " + adjustment.describe());
+    adjustments_.insert_or_assign(adjustment.key, adjustment);
+  }
+}
+
+TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
+                                          const kafka::TopicConfig& destination) const {
+  TopicSettings settings{record_->source_topic_id, topic_.destination_id, record_->is_adopted};
+  const bool has_delete_policy = destination.value("cleanup.policy").find("delete") != std::string::npos;
+  settings.follows_log_start = follows_log_start() && has_delete_policy;
+  settings.initial_offsets = record_->initial_offsets;
+  settings.is_source_compacted = is_compacted(source);
+  settings.is_destination_compacted = is_compacted(destination);
+  settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
+  settings.batch_size_max = static_cast<std::size_t>(std::min(number_of(destination, "max.message.bytes", 1 << 20),
+                                                              number_of(destination, "segment.bytes", INT32_MAX)));
+  if (has_delete_policy && number_of(destination, "retention.bytes", 0) < 0) {
+    const auto retention = number_of(destination, "retention.ms", 0);
+    settings.assured_retention_ms = retention < 0 ? INT64_MAX : retention;
+  }
+  const auto changes = config_changes(desired(source), destination);
+  if (const auto key = harmful_setting(changes, destination))
+    settings.write_block = fmt::format("{}={} at the destination would delete or change records; it must be {}", *key,
+                                       destination.value(*key), changes.at(*key));
+  return settings;
+}
+
+void MirroredTopic::publish(TopicSettings settings) {
+  if (settings_ && settings_->destination_id == settings.destination_id) {
+    *settings_ = std::move(settings);
+    return;
+  }
+  settings_ = std::make_shared<TopicSettings>(std::move(settings));
+  if (record_->is_adopted && record_ == settled_record_ && !clusters_.config.follow_log_start)
+    clusters_.warn(
+        fmt::format("topic {}: the copy began without a topic record, so records deleted at the source stay "
+                    "in it and markers count towards its retention.bytes. Set follow_log_start "
+                    "(--follow-log-start) to choose",
+                    topic_.name));
+}
+
+}  // namespace proxy

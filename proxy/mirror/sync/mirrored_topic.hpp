@@ -1,0 +1,69 @@
+#pragma once
+#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/sync/topic_config.hpp"
+
+namespace proxy {
+
+// The status of a partition that this instance owns, or null.
+using FindOwned = std::function<const PartitionStatus*(const TopicPartition&)>;
+
+// Keeps one destination topic like its source: creates it, keeps its topic record, adds partitions and corrects its
+// configuration. It changes an existing topic only if every partition is a copy, because the source's retention could
+// delete records that exist nowhere else.
+class MirroredTopic {
+ public:
+  enum class State {
+    pending,  // something remains to be done
+    in_sync,
+    left_out,  // it is the copy of a destination topic
+    frozen,    // the destination topic cannot be changed; the partitions that are copies continue
+    refused,   // nothing is copied
+  };
+
+  MirroredTopic(MirrorClusters& clusters, TopicRecords& records, const FindOwned& find_owned)
+      : clusters_(clusters), records_(records), find_owned_(find_owned) {}
+
+  bool is_due(const SelectedTopic& topic) const;
+  // Throws the errors that may end; the others become the state.
+  Async<> reconcile(SelectedTopic topic);
+
+  State state() const { return state_; }
+  const SelectedTopic& topic() const { return topic_; }
+  // Null while the topic must have no replicators.
+  std::shared_ptr<const TopicSettings> settings() const { return state_ == State::refused ? nullptr : settings_; }
+
+ private:
+  Async<State> synchronize();
+  Async<bool> is_copy_of_destination();
+  Async<> create(const kafka::TopicConfig& source);
+  Async<std::optional<TopicRecord>> load_record();
+  Async<> begin_record(const kafka::TopicConfig& source);
+  Async<> update(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
+  Async<> alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
+  Async<std::int64_t> source_start(std::int32_t partition);
+  Async<std::int64_t> copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings);
+
+  bool follows_log_start() const;
+  bool is_source_recreated() const;
+  kafka::Configs desired(const kafka::TopicConfig& source) const;
+  TopicSettings settings_for(const kafka::TopicConfig& source, const kafka::TopicConfig& destination) const;
+  void publish(TopicSettings settings);
+  void keep(const std::vector<ConfigAdjustment>& adjustments);
+  void enter(State state, const std::string& reason);
+
+  MirrorClusters& clusters_;
+  TopicRecords& records_;
+  const FindOwned& find_owned_;
+
+  SelectedTopic topic_;
+  State state_ = State::pending;
+  std::string reason_;  // the last one logged
+  Scheduler::Time next_check_;
+  std::optional<TopicRecord> record_;
+  std::optional<TopicRecord> settled_record_;            // the last one stored, or refused by the destination
+  std::map<std::string, ConfigAdjustment> adjustments_;  // by key
+  std::shared_ptr<TopicSettings> settings_;
+};
+
+}  // namespace proxy

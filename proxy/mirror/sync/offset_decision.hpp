@@ -1,0 +1,39 @@
+#pragma once
+#include <algorithm>
+
+#include "proxy/clusters/client/types.hpp"
+
+namespace proxy {
+
+// One group's offsets for one partition.
+struct OffsetState {
+  kafka::CommittedOffset source;
+  std::int64_t position;  // the end of the copy
+  std::optional<kafka::CommittedOffset> destination = {};
+  std::optional<std::int64_t> synced = {};  // the offset that a mirror last left at the destination
+
+  // An offset past the end of the copy would be out of range, and consumers would reset it.
+  std::int64_t target() const { return std::min(source.offset, position); }
+  // The mirror commits without a leader epoch.
+  bool is_mirrors_commit() const { return destination->offset == synced && destination->leader_epoch < 0; }
+};
+
+enum class OffsetAction {
+  none,
+  commit,
+  leave_ahead,   // the group has committed at the destination, beyond the source
+  leave_behind,  // the group was reset at the destination, and has not moved at the source since
+};
+
+// The destination follows the source forwards, and backwards unless the group has committed there itself.
+inline OffsetAction decide(const OffsetState& state) {
+  using enum OffsetAction;
+  if (!state.destination) return commit;
+  const auto current = state.destination->offset;
+  if (current > state.source.offset) return state.is_mirrors_commit() ? commit : leave_ahead;
+  if (current > state.target()) return state.is_mirrors_commit() ? commit : none;
+  if (current < state.target()) return state.synced == state.target() ? leave_behind : commit;
+  return state.destination->metadata != state.source.metadata && state.destination->leader_epoch < 0 ? commit : none;
+}
+
+}  // namespace proxy

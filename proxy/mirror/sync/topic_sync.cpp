@@ -1,0 +1,77 @@
+#include "proxy/mirror/sync/topic_sync.hpp"
+
+#include <fmt/ranges.h>
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+using State = MirroredTopic::State;
+
+TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
+    : clusters_(clusters),
+      find_owned_(std::move(find_owned)),
+      records_(clusters),
+      tasks_(clusters.scheduler, clusters.config.name) {}
+
+Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
+  auto& scheduler = clusters_.scheduler;
+  for (;;) {
+    tasks_.start("listing topics", [this] { return start_round(); });
+    // Each change of the subscription is a rebalance, so topics that are ready within moments join together.
+    co_await finishes_within(scheduler, 3s, tasks_.wait_for_all());
+    std::set<std::string> ready;
+    for (const auto& entry : topics_)
+      if (entry.second.settings()) ready.insert(entry.first);
+    subscribe(std::move(ready));
+    const bool is_busy = !selection_ || (count(State::pending) > 0 && problem().text.empty()) || problem().is_retriable;
+    const auto pause = is_busy ? 1s : 5s;
+    co_await scheduler.sleep(pause);
+  }
+}
+
+Async<> TopicSync::start_round() {
+  auto selection = co_await fetch_selection(clusters_.config, clusters_.source, clusters_.destination);
+  if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
+    log::warn("the source has no topic to copy that matches",
+              {{"mirror", clusters_.config.name}, {"topics", fmt::format("{}", fmt::join(selection.unmatched, ", "))}});
+  if (!selection_ || selection_->reserved != selection.reserved)
+    for (const auto& name : selection.reserved)
+      log::error("topic " + name + ": left out: its name at the destination is reserved; choose another prefix",
+                 {{"mirror", clusters_.config.name}});
+  selection_ = std::move(selection);
+  for (const auto& selected : selection_->topics) {
+    listed_at_[selected.name] = clusters_.scheduler.now();
+    auto& topic = topics_.try_emplace(selected.name, clusters_, records_, find_owned_).first->second;
+    if (topic.is_due(selected)) tasks_.start("topic " + selected.name, [&] { return topic.reconcile(selected); });
+  }
+  forget_deleted_topics();
+}
+
+// A broker that has just started may not list a topic yet, so one listing without it is no proof.
+void TopicSync::forget_deleted_topics() {
+  std::erase_if(listed_at_, [this](const auto& entry) {
+    if (clusters_.scheduler.now() - entry.second < 15s) return false;
+    clusters_.warn("topic " + entry.first +
+                   " is no longer mirrored: it was deleted at the source, or may not be "
+                   "described. Its copy stays");
+    tasks_.cancel("topic " + entry.first);
+    topics_.erase(entry.first);
+    return true;
+  });
+}
+
+std::shared_ptr<const TopicSettings> TopicSync::settings(const std::string& topic) const {
+  const auto found = topics_.find(topic);
+  return found == topics_.end() ? nullptr : found->second.settings();
+}
+
+std::size_t TopicSync::count(State state) const {
+  return static_cast<std::size_t>(
+      std::ranges::count(topics_, state, [](const auto& entry) { return entry.second.state(); }));
+}
+
+std::size_t TopicSync::refused_count() const {
+  return count(State::refused) + count(State::frozen) + (selection_ ? selection_->reserved.size() : 0);
+}
+
+}  // namespace proxy

@@ -1,0 +1,36 @@
+#pragma once
+#include "proxy/mirror/sync/item_tasks.hpp"
+#include "proxy/mirror/sync/mirrored_topic.hpp"
+
+namespace proxy {
+
+// The topic task: finds the source topics that match, and reconciles each one independently.
+class TopicSync {
+ public:
+  TopicSync(MirrorClusters& clusters, FindOwned find_owned);
+
+  // Runs until it is cancelled. After each round it calls `subscribe` with the topics that can be replicated.
+  Async<> run(std::function<void(std::set<std::string>)> subscribe);
+
+  const std::map<std::string, MirroredTopic>& topics() const { return topics_; }
+  std::shared_ptr<const TopicSettings> settings(const std::string& topic) const;
+  // Empty until both clusters have listed their topics.
+  const std::optional<Selection>& selection() const { return selection_; }
+  std::size_t count(MirroredTopic::State state) const;
+  std::size_t refused_count() const;
+  Problem problem() const { return tasks_.problem(); }
+
+ private:
+  Async<> start_round();
+  void forget_deleted_topics();
+
+  MirrorClusters& clusters_;
+  FindOwned find_owned_;
+  TopicRecords records_;
+  std::optional<Selection> selection_;
+  std::map<std::string, MirroredTopic> topics_;
+  std::map<std::string, Scheduler::Time> listed_at_;
+  ItemTasks tasks_;
+};
+
+}  // namespace proxy
