@@ -275,7 +275,8 @@ class Copying:
         produce(self.source, topic, [(b"k", b"v")] * 3)
         mirror = self.start(topic)  # which knows nothing of the first one
         wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
-        self.assertIn("the source ends at offset 3, and the destination has 9 already", mirror.log())
+        self.assertIn("recreated", mirror.log())
+        self.assertEqual(self.destination.end_offset(topic, 0), 10)
 
     def test_a_batch_that_the_destination_does_not_take_is_named_and_copied_when_it_may_be(self):
         topic = f"heavy-{self.versions[0]}"

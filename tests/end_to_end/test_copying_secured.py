@@ -26,7 +26,7 @@ from tests.support.authority import Authority
 from tests.support.process import temporary_directory, wait_until
 
 TIMEOUT = 120
-# As proxy/mirror/README.md lists them: operations by what they are about.
+# As docs/mirror.md lists them: operations by what they are about.
 AT_SOURCE = {TOPIC: [READ, DESCRIBE_CONFIGS], GROUP: [READ]}
 AT_DESTINATION = {TOPIC: [READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS], GROUP: [READ]}
 MARKERS = {CLUSTER: [ALTER]}
@@ -94,7 +94,7 @@ class Secured(unittest.TestCase):
         allow(self.destination, {TOPIC: [CREATE]}, name="barred.barred", permission=DENY)
         for options, reason in (
             (["--group", "barred"], "cannot join its group at the source: "),
-            (["--prefix", "barred."], "it takes Create on the topic"),
+            (["--prefix", "barred."], "--operation Create --topic barred.barred"),
         ):
             mirror = copying.Mirror(*self.addresses, "barred", *options, *self.options)
             self.addCleanup(mirror.kill)

@@ -2,6 +2,7 @@
 #include "codec/group_messages.hpp"
 #include "codec/messages.hpp"
 #include "proxy/clusters/client/cluster.hpp"
+#include "proxy/clusters/rdkafka_conf.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -201,6 +202,7 @@ struct DescribeGroups : SubscriptionApi {
       Subscription subscription;
       for (const auto& member : group["Members"].elements) {
         if (group["ProtocolType"].text() != "consumer") break;
+        if (member["ClientId"].text() == own_client_id) continue;  // a mirror reads nothing through its group
         // The metadata begins with a version and the topics. It is empty during a rebalance.
         codec::Cursor in(member["MemberMetadata"].bytes);
         in.integer<std::int16_t>();
