@@ -97,6 +97,9 @@ Async<PartitionReplicator::State> PartitionReplicator::pause(Scheduler::Duration
 
 Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   const auto logs = co_await find_leaders(link_, std::exchange(metadata_, Freshness::refreshed));
+  // A deposed leader's short log would pass for lost records. The time limit is for a cluster restored from a backup.
+  if (logs_ && logs.destination.leader.epoch < logs_->destination.leader.epoch && progress_.failing_for() < 30s)
+    throw RetriableError("the destination's metadata names a former leader");
   std::optional<Checkpoint> checkpoint = Checkpoint{status().position, status().copy};
   if (status().position < 0) checkpoint = co_await load_checkpoint(link_);
   co_await check_truncation(logs.source, last_sent_);
@@ -204,6 +207,7 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
           "source's log start offset. Stop the group to make that much faster",
           start - writer_->end());
   }
+  tail_.source_start = start;
   tail_.source_batch.reset();
   co_return State::copying;
 }

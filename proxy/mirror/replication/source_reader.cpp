@@ -20,6 +20,7 @@ BatchFingerprint fingerprint_of(std::span<const std::byte> batch) {
 SourceReader::SourceReader(LogView source, std::int64_t from, const Tail& tail, Signal& changed,
                            std::function<void(const kafka::Fetched&)> on_response)
     : source_(source),
+      log_start_(tail.source_start),
       changed_(changed),
       on_response_(std::move(on_response)),
       task_(run({from, from < tail.source_stable_offset ? FetchMode::backlog : FetchMode::tail}, tail.source_batch)) {}
@@ -38,12 +39,18 @@ std::optional<LogSlice> SourceReader::next() {
 Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFingerprint> last_batch) {
   const Finally notify([this] { changed_.notify(); });
   auto& scheduler = source_.scheduler;
-  for (auto responded_at = Scheduler::Time::min();;) {
+  for (auto previous_sent_at = Scheduler::Time::min();;) {
     while (!slices_.empty()) co_await scheduler.wait(consumed_);
+    const auto sent_at = scheduler.now();
     auto slice = co_await read_slice(source_, request);
-    // Fetching by name fails while a topic is deleted, but a pause between two fetches can miss that.
-    const bool has_paused = std::exchange(responded_at, scheduler.now()) + 1s < scheduler.now();
+    // Fetching by name fails while a topic is deleted, but a pause between two fetches can miss that. The broker may
+    // have read its log as soon as the previous request was sent.
+    const bool has_paused = std::exchange(previous_sent_at, sent_at) + 1s < scheduler.now();
     if (!slice.fetched.is_by_topic_id && has_paused) co_await check_same_topic(last_batch);
+    // This shows a recreated topic when retention has left no batch to recognise the old one by.
+    const auto log_start = slice.fetched.log_start_offset;
+    if (source_.leader.topic_id == mapping::TopicId() && log_start >= 0 && log_start < log_start_)
+      throw RetriableError("the source's log start offset went backwards");
     on_response_(slice.fetched);
     request.mode = slice.to < slice.fetched.last_stable_offset ? FetchMode::backlog : FetchMode::tail;
     if (slice.to == slice.from) continue;

@@ -20,6 +20,7 @@ class SourceReader {
   Async<> check_same_topic(std::optional<BatchFingerprint> last_batch);
 
   LogView source_;
+  std::int64_t log_start_;
   Signal& changed_;
   std::function<void(const kafka::Fetched&)> on_response_;
   std::list<LogSlice> slices_;

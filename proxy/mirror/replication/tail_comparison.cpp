@@ -33,7 +33,7 @@ class TailComparison {
     auto stable = link_.source->list_offset(logs_.source.leader, OffsetSpec::last_stable);
     auto source_start = link_.source->list_offset(logs_.source.leader, OffsetSpec::log_start);
     copy_start_ = co_await link_.destination->list_offset(logs_.destination.leader, OffsetSpec::log_start);
-    source_start_ = co_await source_start;
+    tail_.source_start = co_await source_start;
     tail_.source_stable_offset = co_await stable;
     if (end_ == 0) co_return tail_;
     if (tail_.source_stable_offset < end_) co_await explain_short_source();
@@ -61,38 +61,43 @@ class TailComparison {
                     offset));
   }
 
+  // A deposed leader that is cut off still responds. It lacks the newest records, and has some that its successor has
+  // deleted or compacted. Before such a finding stops the partition, the metadata gets time to name the successor.
+  Async<> confirm_source_leader() {
+    auto& scheduler = link_.context.scheduler;
+    for (int attempt = 0; attempt <= 5; ++attempt) {
+      if (attempt > 0) co_await scheduler.sleep_until(scheduler.next_tick(1s));
+      const auto leader = co_await link_.source->leader(kafka::Freshness::refreshed);
+      if (leader != logs_.source.leader) throw RetriableError("the source's leader changed");
+    }
+  }
+
   // Always throws. A new leader's high watermark lags for a moment, and a deposed leader's log is short.
   Async<> explain_short_source() {
-    for (int attempt = 0;; ++attempt) {
-      const auto source_end = co_await log_end_offset(logs_.source);
-      if (attempt == 0 && copy_start_ < end_) {
-        LogCursor copy(logs_.destination, end_ - 1, end_);
-        co_await copy.advance();
-        if (source_end < end_ && copy.batch() && !is_own(copy.batch()->producer_id))
-          throw foreign_write(end_ - 1, copy.batch()->producer_id);
-      }
-      const auto leader = co_await link_.source->leader(kafka::Freshness::refreshed);
-      if (source_end >= end_ || leader != logs_.source.leader)
-        throw RetriableError(fmt::format("the source has not committed offset {}, which is copied", end_ - 1));
-      if (attempt == 5)
-        throw DivergedError(
-            fmt::format("the source ends at offset {}, and the destination has {} already: the source "
-                        "was truncated or recreated",
-                        source_end, end_ - 1));
-      co_await link_.context.scheduler.sleep_until(link_.context.scheduler.next_tick(1s));
+    const auto source_end = co_await log_end_offset(logs_.source);
+    if (source_end >= end_)
+      throw RetriableError(fmt::format("the source has not committed offset {}, which is copied", end_ - 1));
+    if (copy_start_ < end_) {
+      LogCursor copy(logs_.destination, end_ - 1, end_);
+      co_await copy.advance();
+      if (copy.batch() && !is_own(copy.batch()->producer_id)) throw foreign_write(end_ - 1, copy.batch()->producer_id);
     }
+    co_await confirm_source_leader();
+    throw DivergedError(fmt::format(
+        "the source ends at offset {}, and the destination has {} already: the source was truncated or recreated",
+        source_end, end_ - 1));
   }
 
   // The records of a copy may have expired. An emptied topic that never was a copy would lack records.
   Async<> check_empty_copy() {
-    if (source_start_ >= end_ || (checkpoint_ && checkpoint_->offset >= end_)) co_return;
+    if (tail_.source_start >= end_ || (checkpoint_ && checkpoint_->offset >= end_)) co_return;
     const auto producers = co_await link_.destination->producers(logs_.destination.leader);
     const auto own = [this](const kafka::ProducerState& state) { return is_own(state.producer_id); };
     if (std::ranges::any_of(producers, own) || (producers.empty() && !link_.settings->is_adopted)) co_return;
     throw BlockedError(
         fmt::format("the destination is empty and ends at offset {}, and the source begins at {}, so the "
                     "records in between would be missing. Delete the topic at the destination",
-                    end_, source_start_));
+                    end_, tail_.source_start));
   }
 
   Async<> compare() {
@@ -101,17 +106,21 @@ class TailComparison {
     for (const auto look_back : look_backs) {
       const auto from = std::max(copy_start_, confirmed - look_back);
       co_await compare_from(from);
-      if (has_same_record_ || from <= std::max(copy_start_, source_start_)) break;
+      if (has_same_record_ || missing_record_ || from <= copy_start_) break;
+      if (checkpoint_ && from <= tail_.source_start) break;  // without one, earlier producer ids are still evidence
     }
     if (foreign_record_) throw foreign_write(foreign_record_->first, foreign_record_->second);
     if (!skipped_keys_.empty()) co_await check_skipped_keys();
+    if (!missing_record_) co_return;
+    co_await confirm_source_leader();
+    throw difference(*missing_record_, OwnId(link_.context.region).producer_id());
   }
 
   Async<> compare_from(std::int64_t from) {
     LogCursor copy(logs_.destination, from, end_);
     co_await copy.advance();
     if (!copy.entry()) co_return;
-    const auto first = std::max(source_start_, link_.settings->initial_offset(link_.name.partition));
+    const auto first = std::max(tail_.source_start, link_.settings->initial_offset(link_.name.partition));
     LogCursor source(logs_.source, std::max(first, copy.entry()->from), end_);
     co_await source.advance();
     while (copy.entry()) {
@@ -133,13 +142,24 @@ class TailComparison {
   }
 
   void note_copied(const Entry& copied, std::int64_t producer_id) {
-    tail_.ends_with_padding = copied.kind == Entry::Kind::padding && end_ <= source_start_;
-    if (is_own(producer_id) && !checkpoint_) foreign_record_.reset();
+    tail_.ends_with_padding = copied.kind == Entry::Kind::padding && end_ <= tail_.source_start;
+    if (is_own(producer_id) && !checkpoint_) forget_inherited_record();
     if (copied.kind != Entry::Kind::record) return;
     is_last_record_same_ = false;
     tail_.timestamp = std::max(tail_.timestamp, copied.record.timestamp);
-    if (!is_own(producer_id) && (!checkpoint_ || copied.from >= checkpoint_->offset))
+    // A checkpoint beyond the end predates a truncation of the destination, and confirms nothing.
+    const bool is_confirmed = checkpoint_ && copied.from < checkpoint_->offset && checkpoint_->offset <= end_;
+    if (!is_own(producer_id) && !(is_confirmed && may_be_inherited(producer_id)))
       foreign_record_ = {copied.from, producer_id};
+  }
+
+  // Whether a record may be from before this mirror took the copy over. A copy that began empty has only mirrors' ids.
+  bool may_be_inherited(std::int64_t producer_id) const {
+    return link_.settings->is_adopted || OwnId::is_one(producer_id);
+  }
+
+  void forget_inherited_record() {
+    if (foreign_record_ && may_be_inherited(foreign_record_->second)) foreign_record_.reset();
   }
 
   // Takes entries whose offsets overlap.
@@ -151,10 +171,13 @@ class TailComparison {
       if (original.record.timestamp != copied.record.timestamp || original.record.content != copied.record.content)
         throw difference(copied.from, producer_id);
       has_same_record_ = is_last_record_same_ = true;
-      foreign_record_.reset();
-    } else {
-      if (copied.kind != marker || !logs_.source.is_compacted) throw difference(original.from, producer_id);
+      if (!is_own(producer_id)) foreign_record_.reset();
+      forget_inherited_record();
+    } else if (copied.kind == marker && logs_.source.is_compacted) {
       if (original.record.has_key) skipped_keys_[original.record.key] = original.record;
+    } else {
+      if (!is_own(producer_id)) throw foreign_write(original.from, producer_id);
+      if (!missing_record_) missing_record_ = original.from;
     }
   }
 
@@ -170,23 +193,35 @@ class TailComparison {
     while (!skipped_keys_.empty()) {
       co_await source.advance();
       const auto& entry = source.entry();
-      if (!entry) throw difference(skipped_keys_.begin()->second.offset, OwnId(link_.context.region).producer_id());
+      if (!entry) {
+        missing_record_ = skipped_keys_.begin()->second.offset;
+        co_return co_await check_not_compacted(*missing_record_);
+      }
       if (entry->kind != Entry::Kind::record) continue;
       const auto skipped = skipped_keys_.find(entry->record.key);
       if (skipped != skipped_keys_.end() && skipped->second.offset < entry->from) skipped_keys_.erase(skipped);
     }
   }
 
+  // The cleaner may remove a record and its tombstone while the search is between the two.
+  Async<> check_not_compacted(std::int64_t offset) {
+    LogCursor source(logs_.source, offset, offset + 1);
+    co_await source.advance();
+    while (source.entry() && source.entry()->from < offset) co_await source.advance();
+    if (!source.entry()) throw RetriableError("the source was compacted during the comparison");
+  }
+
   const PartitionLink& link_;
   LogPair logs_;
   std::int64_t end_;
   std::optional<Checkpoint> checkpoint_;
-  std::int64_t source_start_ = 0, copy_start_ = 0;
+  std::int64_t copy_start_ = 0;
 
   Tail tail_;
   bool has_same_record_ = false, is_last_record_same_ = false;
   // The offset and producer id of a record that this mirror did not write and that the source does not confirm.
   std::optional<std::pair<std::int64_t, std::int64_t>> foreign_record_;
+  std::optional<std::int64_t> missing_record_;  // the offset of a source record that the copy should not have skipped
   std::map<decltype(RecordDigest::key), RecordDigest> skipped_keys_;  // source records where the copy has a marker
 };
 

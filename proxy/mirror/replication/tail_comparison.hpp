@@ -11,6 +11,7 @@ struct LogPair {
 
 // What the comparison learned about the end of the copy.
 struct Tail {
+  std::int64_t source_start = 0;
   std::int64_t source_stable_offset = 0;
   bool ends_with_padding = false;
   std::int64_t timestamp = 0;  // of the newest record compared

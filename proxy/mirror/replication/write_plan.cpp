@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "codec/crc32c.hpp"
 #include "codec/frame.hpp"
 #include "proxy/mirror/replication/committed_filter.hpp"
 #include "proxy/mirror/replication/padding.hpp"
@@ -18,6 +19,11 @@ constexpr std::size_t lagging_batch_count = 32;
 
 Compression compression_of(const RecordBatchHeader& header) {
   return static_cast<Compression>(header.attributes & codec::compression_mask);
+}
+
+bool has_valid_crc(std::span<const std::byte> batch) {
+  return codec::crc32c(batch.subspan(offsetof(RecordBatchHeader, attributes))) ==
+         codec::load<RecordBatchHeader>(batch).crc;
 }
 
 bool is_dense(const RecordBatchHeader& header) {
@@ -135,7 +141,8 @@ Write WritePlan::rewrite_records() {
       writer.append_content(piece);
     ++position_;
     next_record();
-    if (!reader_ && is_mergeable(index_, compression)) open_batch();
+    // A corrupt neighbour must not take the records before it down with it.
+    if (!reader_ && is_mergeable(index_, compression) && has_valid_crc(batches_[index_])) open_batch();
   } while (reader_ && record_.offset == position_ && headers_size + writer.size() + record_.content_size <= size_max);
   const auto batch = std::make_shared<std::vector<std::byte>>(writer.finish());
   write.to = position_;
