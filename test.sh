@@ -75,6 +75,7 @@ done
 build build-dev dev
 step clang-tidy check 1800 scripts/lint.py --only clang-tidy --jobs "$jobs"  # uses the build's precompiled headers
 unit_tests unit-tests dev
+step planted-bugs check 600 tests/simulation/planted_bugs.py build/dev
 python_tests script-tests 300 build/dev/mirrorpid "$jobs" tests/scripts tests/support
 python_tests proxy-tests 600 build/dev/mirrorpid "$jobs" tests/proxy
 

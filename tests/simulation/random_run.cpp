@@ -1,0 +1,198 @@
+// Each run enables a random subset of the faults, so that rare combinations are not drowned by the others.
+#include "tests/simulation/world.hpp"
+
+namespace simulation {
+namespace {
+
+using FormerLeader = Partition::FormerLeader;
+
+void end_transaction(World& world, std::int64_t producer_id) {
+  const bool aborts = world.happens(40, "aborted transaction");
+  world.source.append({aborts ? Batch::Type::abort : Batch::Type::commit, producer_id}, world.timestamp());
+}
+
+void produce(World& world, bool has_transactions) {
+  for (auto batches = world.random(1, 4); batches > 0; --batches) {
+    Batch batch;
+    if (has_transactions && world.random(0, 2) > 0) batch = {Batch::Type::transactional, world.random(1, 2)};
+    if (world.random(0, 15) == 0) batch.compression = static_cast<codec::Compression>(world.random(1, 4));
+    std::string keys(static_cast<std::size_t>(world.random(1, world.random(0, 9) == 0 ? 14 : 3)), 0);
+    for (auto& key : keys) key = "aaaabbbccdefgABC"[world.random(0, 15)];
+    world.produce(world.source, keys, batch);
+    if (batch.producer_id > 0 && world.random(0, 3) > 0) end_transaction(world, batch.producer_id);
+  }
+  if (world.random(0, 1) == 0) world.source.replicate();
+}
+
+Partition& either(World& world) {
+  return world.random(0, 1) == 0 ? world.source : world.destination;
+}
+
+// The high watermark, or often an offset before it.
+Offset some_offset(World& world, const Log& log) {
+  return world.random(0, 2) == 0 ? log.high_watermark : world.random(log.start, log.high_watermark);
+}
+
+void elect(World& world, FormerLeader former) {
+  auto& partition = either(world);
+  partition.replicate(world.random(partition.follower.end, partition.log.end));
+  partition.elect(former, static_cast<int>(world.random(0, former == FormerLeader::follows ? 2 : 1)));
+  if (former == FormerLeader::deposed)
+    world.after(world.random(100, 4000) * 1ms, [&partition] { partition.stale.reset(); });
+}
+
+void compact(World& world) {
+  auto& partition = world.settings->is_destination_compacted ? either(world) : world.source;
+  auto& replica = world.random(0, 2) == 0 ? partition.follower : partition.log;
+  if (world.options.is_compacted) world.compact(partition, replica, some_offset(world, replica));
+}
+
+void expire_destination(World& world) {
+  const auto offset = some_offset(world, world.destination.log);
+  world.destination.delete_before(offset, world.timestamp());
+  world.oracle.destination_expired_to = std::max(world.oracle.destination_expired_to, offset);
+}
+
+void expire_producers(World& world) {
+  world.destination.expire_producers();
+  ++world.oracle.state_losses;
+}
+
+void offload(World& world) {
+  // Kafka does not tier compacted topics.
+  auto& log = either(world).log;
+  if (!world.options.is_compacted) log.local_start = std::max(log.local_start, some_offset(world, log));
+}
+
+// A log that has regrown is harder to tell from the old one than a short one, and more so once it is compacted.
+void regrow(World& world, Offset to) {
+  if (world.random(0, 3) == 0) return;
+  while (world.source.log.end < to) produce(world, world.random(0, 3) == 0);
+  if (!world.options.is_compacted || world.random(0, 1) == 0) return;
+  world.produce(world.source, "abcdefg");
+  world.source.replicate();
+  world.compact(world.source, world.source.log);
+}
+
+void truncate_source(World& world) {
+  const auto end = world.source.log.end;
+  world.truncate_source(end - world.random(1, 20));
+  regrow(world, end);
+}
+
+void recreate_source(World& world) {
+  const auto end = world.source.log.end;
+  world.recreate_source();
+  regrow(world, end);
+}
+
+struct Event {
+  const char* name;
+  void (*apply)(World&);
+};
+
+constexpr Event benign_events[] = {
+    {"kill", [](World& world) { world.kill(world.random(0, 2000) * 1ms); }},
+    {"pause", [](World& world) { world.pause(world.random(1, 5000) * 1ms); }},
+    {"handover", [](World& world) { world.hand_over(); }},
+    {"failing commits", [](World& world) { world.commits_fail_until = world.now + world.random(1, 4000) * 1ms; }},
+    {"leader change", [](World& world) { elect(world, FormerLeader::follows); }},
+    {"stale follower", [](World& world) { elect(world, FormerLeader::stale_follower); }},
+    {"deposed leader", [](World& world) { elect(world, FormerLeader::deposed); }},
+    {"new replica", [](World& world) { either(world).rebuild_follower(); }},
+    {"source retention",
+     [](World& world) { world.source.delete_before(some_offset(world, world.source.log), world.timestamp()); }},
+    {"destination retention", expire_destination},
+    {"producer id expiry", expire_producers},
+};
+
+constexpr Event destructive_events[] = {
+    {"source truncation", truncate_source},
+    {"source recreation", recreate_source},
+    {"destination truncation",
+     [](World& world) { world.truncate_destination(world.destination.log.end - world.random(1, 20)); }},
+    {"destination recreation", [](World& world) { world.recreate_destination(); }},
+    {"foreign write", [](World& world) { world.write_foreign("ax", world.random(-1, 0)); }},
+};
+
+Options draw_options(std::uint64_t seed) {
+  std::mt19937_64 random(~seed);
+  Options options{seed};
+  if (random() % 3 == 0) options.source_start = static_cast<Offset>(random() % 100);
+  options.is_compacted = random() % 2 == 0;
+  options.has_append_time = random() % 5 == 0;
+  options.fetch_version = std::min(13, 11 + static_cast<int>(random() % 5));
+  options.has_topic_ids = options.fetch_version > 11;
+  if (random() % 3 == 0) options.batch_size_max = 300;
+  if (random() % 2 == 0) options.subscribers = static_cast<proxy::Subscribers>(random() % 3);
+  return options;
+}
+
+void draw_request_faults(World& world) {
+  auto& faults = world.faults;
+  for (auto* rare : {&faults.error, &faults.lost_response, &faults.throttled})
+    if (world.random(0, 2) == 0) *rare = static_cast<int>(world.random(1, 5));
+  for (auto* frequent : {&faults.late_request, &faults.slow_replication, &faults.stale_metadata, &faults.empty_response,
+                         &faults.partial_response, &faults.slow_remote_read, &faults.partial_markers})
+    if (world.random(0, 1) == 0) *frequent = static_cast<int>(world.random(5, 50));
+}
+
+}  // namespace
+
+Outcome run_random(std::uint64_t seed, bool prints_trace) {
+  auto options = draw_options(seed);
+  options.prints_trace = prints_trace;
+  World world(options);
+  world.count(options.has_topic_ids ? "topic ids" : "no topic ids");
+  world.count(options.has_append_time ? "LogAppendTime" : "CreateTime");
+  world.count(options.subscribers == proxy::Subscribers::none ? "no subscribers" : "subscribers");
+  world.trace("Fetch version " + std::to_string(options.fetch_version));
+  draw_request_faults(world);
+
+  const auto duration_ms = world.random(1000, 16'000);
+  const auto schedule = [&](Event event, std::int64_t times) {
+    for (; times > 0; --times)
+      world.after(world.random(0, duration_ms) * 1ms, [&world, event] {
+        world.count(event.name);
+        event.apply(world);
+      });
+  };
+  const Event plain{"plain load", [](World& target) { produce(target, false); }};
+  const Event transactional{"transactional load", [](World& target) { produce(target, true); }};
+  const auto load = world.random(0, 2) == 0 ? plain : transactional;
+  schedule(load, world.random(3, 20));
+  schedule(options.is_compacted ? Event{"compaction", compact} : Event{"tiering", offload}, world.random(0, 12));
+  for (const auto& event : benign_events)
+    if (world.random(0, 2) == 0) schedule(event, world.random(1, 4));
+  if (world.random(0, 1) == 0)
+    for (const auto& event : destructive_events)
+      if (world.random(0, 3) == 0) schedule(event, 1);
+  world.run_for((duration_ms + 1) * 1ms);
+
+  world.trace("the faults end");
+  world.faults = {};
+  while (!world.source.log.open_transactions.empty())
+    end_transaction(world, world.source.log.open_transactions.begin()->first);
+  world.run_for(10s);  // every late request has arrived, and every pause has ended
+  if (!world.oracle.verdict().empty()) world.run_for(20s);
+  const auto violation = world.oracle.verdict();
+  world.count(world.status().state == State::copying ? "ended copying" : "ended stopped");
+  return {violation, world.trace_hash, world.counts};
+}
+
+std::vector<std::string> fault_names() {
+  std::vector<std::string> names{"error code",       "lost response",
+                                 "late request",     "throttled response",
+                                 "slow replication", "stale metadata",
+                                 "empty response",   "partial response",
+                                 "slow remote read", "partly written markers",
+                                 "duplicate batch",  "aborted transaction",
+                                 "compaction",       "tiering",
+                                 "no topic ids",     "LogAppendTime",
+                                 "subscribers",      "padding"};
+  for (const auto& event : benign_events) names.emplace_back(event.name);
+  for (const auto& event : destructive_events) names.emplace_back(event.name);
+  return names;
+}
+
+}  // namespace simulation

@@ -1,0 +1,180 @@
+#pragma once
+#include <random>
+
+#include "proxy/mirror/replication/context.hpp"
+#include "tests/simulation/log.hpp"
+
+namespace proxy {
+class PartitionReplicator;
+}
+
+namespace simulation {
+
+using namespace std::chrono_literals;
+using Time = proxy::Scheduler::Time;
+using Duration = proxy::Scheduler::Duration;
+using State = proxy::PartitionStatus::State;
+
+class Clock : public proxy::Scheduler {
+ public:
+  explicit Clock(const Time& time) : time_(time) {}
+  Time now() const override { return time_; }
+  std::int64_t timestamp() const override { return 1'700'000'000'000 + time_.time_since_epoch() / 1ms; }
+
+ private:
+  const Time& time_;
+};
+
+struct Options {
+  std::uint64_t seed = 0;
+  Offset source_start = 0;
+  bool is_compacted = false;
+  bool has_append_time = false;
+  bool has_topic_ids = true;  // at the source
+  int fetch_version = 13;     // at the source: 12 has DivergingEpoch, 13 topic ids
+  std::size_t batch_size_max = 1 << 20;
+  proxy::Subscribers subscribers = proxy::Subscribers::none;
+  bool prints_trace = false;
+};
+
+// What goes wrong with requests. The numbers are percentages.
+struct RequestFaults {
+  int error = 0, lost_response = 0, late_request = 0, throttled = 0, slow_replication = 0, stale_metadata = 0;
+  int empty_response = 0, partial_response = 0, slow_remote_read = 0, partial_markers = 0;
+  std::map<std::string, int> refused = {};  // error codes by request name, such as "destination Produce"
+};
+
+// A write of the mirror that the destination's leader is about to append.
+struct Landing {
+  const Batch& batch;
+  Offset meant_for;
+  Offset request_from;  // what the request's first batch or marker is meant for
+  int state_losses;     // Oracle::state_losses when the sender last read the producers' state
+};
+
+class World;
+
+// Judges a run from the logs' journals. It shares no code with the replicator.
+class Oracle {
+ public:
+  explicit Oracle(World& world) : world_(world) {}
+
+  // An event after which the partition may stop.
+  void damage(const std::string& cause);
+  void source_truncated();
+  void check_write(const Landing& landing);
+  void check_deletion(Offset before);
+  void check_status();
+  // What is wrong once the faults have ended and the mirror has had time; empty if nothing is.
+  std::string verdict();
+
+  int state_losses = 0;  // how often the destination lost producer state: expiry, truncation, recreation
+  bool has_destination_lost_records = false;
+  Offset destination_expired_to = 0;  // by its own retention
+
+ private:
+  void fail(const std::string& finding);
+  std::map<Offset, const Record*> committed_records() const;
+  std::string compare_logs();
+  bool is_undetectable(Offset offset, const Record* original, const Batch& copy);
+
+  World& world_;
+  std::string violation_;
+  bool is_damaged_ = false, has_unchecked_write_ = false;
+  std::map<Time, Offset> source_ends_;
+  std::set<Offset> in_place_of_markers_;  // batches that took the offsets of refused markers
+  std::set<Offset> reopened_;             // records of transactions that were open after a truncation of the source
+};
+
+// One process of the mirror. It has its own scheduler, which does not run while the process is paused.
+struct Instance {
+  Instance(World& world, const std::string& name);
+  ~Instance();
+  void drop_partition();
+
+  Clock clock;
+  proxy::Semaphore comparisons{clock, 1};
+  proxy::ReplicationContext context;
+  Time paused_until{}, lease_until{};
+  std::uint64_t era = 0;
+  int generation = 0;
+  Offset acknowledged_to = 0;       // the end of the records that this replicator has written
+  std::optional<Offset> lost_from;  // where the source lost some of those
+  std::unique_ptr<proxy::PartitionReplicator> replicator;
+  std::optional<proxy::Async<>> closing;
+};
+
+// One partition at two clusters, two instances with their group, and the time.
+class World {
+ public:
+  static constexpr std::int64_t delete_retention_ms = 3000;
+  static constexpr auto session_timeout = 3s;
+
+  explicit World(const Options& chosen = {});
+
+  void run_for(Duration duration);
+  void after(Duration delay, std::function<void()> event);
+  std::int64_t timestamp() const { return Clock(now).timestamp(); }
+  std::int64_t random(std::int64_t min, std::int64_t max);
+  // Draws whether a fault happens, and counts it.
+  bool happens(int percent, const char* fault);
+  void count(const std::string& event);
+  void trace(const std::string& line);
+
+  // Appends a batch with one record per key; an upper-case key is the tombstone of the lower-case one.
+  void produce(Partition& partition, std::string_view keys, Batch batch = {});
+  // The source offset that produce() wrote into a record's header.
+  static std::optional<Offset> origin(const Record& record);
+  void compact(Partition& partition, Log& replica, Offset to = INT64_MAX);
+  void truncate_source(Offset to);
+  void truncate_destination(Offset to);
+  void recreate_source();
+  void recreate_destination();
+  void write_foreign(std::string_view keys, std::int64_t producer_id = -1);
+
+  Instance& owner() { return instances[static_cast<std::size_t>(generation_ % 2)]; }
+  proxy::PartitionStatus status();
+  void kill(Duration outage);
+  void pause(Duration duration);
+  void hand_over();
+
+  Options options;
+  RequestFaults faults;
+  Time now{1h};
+  Time commits_fail_until{}, source_missing_until{};
+  Partition source, destination;
+  std::shared_ptr<proxy::TopicSettings> settings;
+  std::optional<proxy::Checkpoint> checkpoint;
+  Oracle oracle{*this};
+  std::map<std::string, int> counts;
+  std::string messages;  // the mirror's log
+  std::uint64_t trace_hash = 0;
+  std::array<Instance, 2> instances;
+
+ private:
+  void tick();
+  void sync_topic();
+  void heartbeat(Instance& instance);
+
+  std::mt19937_64 random_;
+  std::multimap<Time, std::function<void()>> events_;
+  int generation_ = 0;  // of the group
+  Time session_until_ = now + session_timeout, unassigned_until_{};
+  std::uint8_t last_topic_id_ = 2;
+  int records_produced_ = 0;
+};
+
+// The instance's connections to both clusters.
+proxy::PartitionLink connect(World& world, Instance& instance);
+
+struct Outcome {
+  std::string violation;
+  std::uint64_t trace_hash;
+  std::map<std::string, int> counts;
+};
+// Draws a topic, a load and faults from the seed.
+Outcome run_random(std::uint64_t seed, bool prints_trace = false);
+// The names under which random runs count their faults.
+std::vector<std::string> fault_names();
+
+}  // namespace simulation
