@@ -36,7 +36,8 @@ TEST_CASE("every kind of fault occurs in the random runs") {
   auto missing = fault_names();
   for (std::uint64_t seed = 0; seed < 500 && !missing.empty(); ++seed)
     for (const auto& entry : run_random(seed).counts) std::erase(missing, entry.first);
-  CHECK(missing == std::vector<std::string>());
+  CAPTURE(missing);
+  CHECK(missing.empty());
 }
 
 }  // namespace simulation

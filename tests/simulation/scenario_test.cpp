@@ -14,12 +14,17 @@ struct Scenario : World {
     for (int i = 0; i < records; i += 10) produce(source, keys);
     source.replicate();
   }
+  void check_invariant() {
+    const auto violation = oracle.verdict();
+    INFO(violation);
+    REQUIRE(violation.empty());
+  }
   void check_copied(Offset end) {
     run_for(10s);
     INFO(messages);
     CHECK(status().state == State::copying);
     CHECK(status().position == end);
-    CHECK(oracle.verdict() == std::string_view());
+    check_invariant();
   }
   void copy(int records) {
     load(records);
@@ -30,7 +35,7 @@ struct Scenario : World {
     INFO(messages);
     CHECK(status().has_diverged());
     CHECK(status().reason.find(reason) != std::string::npos);
-    CHECK(oracle.verdict() == std::string_view());
+    check_invariant();
   }
   bool has_logged(std::string_view text) const { return messages.find(text) != std::string::npos; }
 };
@@ -317,7 +322,7 @@ TEST_CASE("copying survives every error code from every request") {
       REQUIRE(world.counts.contains("refused request"));
       world.faults = {};
       world.run_for(4s);
-      REQUIRE(world.oracle.verdict() == std::string_view());
+      world.check_invariant();
     }
   }
 }
