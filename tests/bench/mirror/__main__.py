@@ -1,0 +1,79 @@
+"""Measures `mirrorpid mirror` beside MirrorMaker 2. docs/benchmarks.md describes the loads and the method."""
+
+import argparse
+import contextlib
+import os
+import sys
+import time
+from functools import partial
+
+from tests.bench.mirror import partition_loads, record_loads
+from tests.bench.mirror.cluster import VERSION, DistantCluster
+from tests.bench.mirror.harness import HEADER, Copy, Harness
+from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
+from tests.end_to_end import kafka
+from tests.support import mirrorpid
+
+# Thousands of partitions slow the brokers down for the rest of the run, so those loads come last.
+LOADS = {
+    "loopback-16k": partial(record_loads.loopback, partitions=1, batch_records=16, size=1000),
+    "loopback-100k": partial(record_loads.loopback, partitions=20, batch_records=100, size=1000),
+    "loopback-single": partial(record_loads.loopback, partitions=1, batch_records=1, size=100),
+    "distant": record_loads.distant,
+    "live": record_loads.live,
+    "fairness": record_loads.fairness,
+    "log-start": record_loads.log_start,
+    "compacted": record_loads.compacted,
+    "transactions": record_loads.transactions,
+    "partitions-500": partial(partition_loads.scaling, partitions=500),
+    "cluster": partition_loads.whole_cluster,
+    "partitions-5000": partial(partition_loads.scaling, partitions=5000),
+}
+
+
+def _parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__)
+    parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
+    parser.add_argument("--without-mirror-maker", action="store_true")
+    parser.add_argument("--scale", type=float, default=1, help="multiplies the size of each load (default: 1)")
+    parser.add_argument("--timeout", type=float, default=90, help="seconds for each measurement (default: 90)")
+    arguments = parser.parse_args()
+    if unknown := set(arguments.loads) - set(LOADS):
+        parser.error(f"unknown load {', '.join(sorted(unknown))}; choose from {', '.join(LOADS)}")
+    if arguments.scale <= 0 or arguments.timeout <= 0:
+        parser.error("--scale and --timeout must be positive")
+    if not mirrorpid.program().is_file():
+        parser.error(f"{mirrorpid.program()} does not exist; build it or set MIRRORPID")
+    return arguments
+
+
+def _add_mirror_maker(bench: Harness) -> None:
+    with bench.attempt("worker start-up", MirrorMaker.name):
+        begin = time.monotonic()
+        worker = MirrorMaker(bench.direct.destination, bench.destination.directory / "log4j2.properties")
+        bench.mirrors.append(worker)
+        cost = Copy(seconds=time.monotonic() - begin, cpu=worker.cpu_seconds())
+        bench.row("worker start-up", worker.name, f"version {MIRROR_MAKER_VERSION}", copy=cost)
+
+
+def main() -> int:
+    arguments = _parse_arguments()
+    begin = time.monotonic()
+    print(f"{mirrorpid.program()}, Kafka {VERSION}, {os.cpu_count()} cores, scale {arguments.scale:g}\n\n{HEADER}")
+    source, destination = DistantCluster(round_trip=0.060), DistantCluster(round_trip=0.002)
+    kafka.start_all([source, destination])
+    with contextlib.closing(source), contextlib.closing(destination):
+        bench = Harness(source, destination, arguments.scale, arguments.timeout)
+        if not arguments.without_mirror_maker:
+            _add_mirror_maker(bench)
+        record_loads.warm_up(bench)
+        for name, load in LOADS.items():
+            if name in (arguments.loads or LOADS):
+                with bench.attempt(name):
+                    load(bench, name)
+    print(f"\nThe run took {time.monotonic() - begin:.0f} s.")
+    return int(bench.has_failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

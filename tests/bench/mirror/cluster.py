@@ -1,0 +1,102 @@
+"""A single broker with a direct listener and a delayed one, and bulk operations on its topics."""
+
+import contextlib
+import dataclasses
+import os
+from collections.abc import Iterable
+from unittest import mock
+
+from tests.bench.mirror.relay import Relay
+from tests.end_to_end import admin, kafka
+from tests.support import ports
+from tests.support.process import Process, wait_until
+
+VERSION = "4.4.0"
+Topics = dict[str, int]  # partition counts by name
+
+_JVM_OPTIONS = "-XX:TieredStopAtLevel=4 -Xms1g -Xmx2g"
+_IN_FLIGHT = 5
+
+
+@dataclasses.dataclass(frozen=True)
+class Route:
+    """The bootstrap addresses that a mirror is given."""
+
+    source: str
+    destination: str
+
+
+class DistantCluster(kafka.Cluster):
+    def __init__(self, round_trip: float) -> None:
+        super().__init__(VERSION)
+        relay_port, self._listener_port = ports.free_ports(), ports.free_ports()
+        self.relay = Relay(relay_port, self._listener_port, round_trip)
+        self.relay_address = f"127.0.0.1:{relay_port}"
+
+    def _properties(self, node: int) -> dict[str, object]:
+        properties = super()._properties(node)
+        properties["listeners"] += f",RELAYED://127.0.0.1:{self._listener_port}"
+        properties["advertised.listeners"] += f",RELAYED://{self.relay_address}"
+        properties["listener.security.protocol.map"] += ",RELAYED:PLAINTEXT"
+        for name in ("log.segment.bytes", "log.index.size.max.bytes", "log.cleaner.dedupe.buffer.size"):
+            del properties[name]  # Kafka's defaults
+        return properties | {
+            "log.cleaner.backoff.ms": 500,
+            "log.initial.task.delay.ms": 1000,
+            "socket.send.buffer.bytes": -1,
+            "socket.receive.buffer.bytes": -1,
+        }
+
+    def _spawn(self, node: int, with_format: bool) -> Process:
+        # This variable overrides the command line, where the tests trade the full JIT for a quick start.
+        with mock.patch.dict(os.environ, _JAVA_OPTIONS=_JVM_OPTIONS):
+            return super()._spawn(node, with_format)
+
+    def create_topics(self, topics: Topics) -> None:
+        rows = [{"name": name, "num_partitions": count} for name, count in topics.items()]
+        admin.call(self, "CreateTopics", 5, {"topics": rows})
+        wait_until(lambda: min(self.end_offsets(topics)) == 0, 300, "the new topics")
+
+    def end_offsets(self, topics: Topics, prefix: str = "") -> list[int]:
+        """In the order of `topics`, with -1 for a partition that does not exist yet."""
+        rows = [
+            {"name": prefix + name, "partitions": [{"partition_index": index} for index in range(count)]}
+            for name, count in topics.items()
+        ]
+        with self.connect() as connection:
+            response = connection.call("ListOffsets", 5, {"topics": rows})["topics"]
+        ends = {(one["name"], row["partition_index"]): row["offset"] for one in response for row in one["partitions"]}
+        return [ends[prefix + name, index] for name, count in topics.items() for index in range(count)]
+
+    def append(self, topics: Topics, batches: Iterable[bytes]) -> None:
+        """Writes each batch to every partition."""
+        with self.connect() as connection:
+
+            def receive() -> None:
+                for topic in connection.receive()["responses"]:
+                    if any(row["error_code"] for row in topic["partition_responses"]):
+                        raise RuntimeError(f"Produce failed: {topic}")
+
+            in_flight = 0
+            for batch in batches:
+                rows = [
+                    {"name": name, "partition_data": [{"index": index, "records": batch} for index in range(count)]}
+                    for name, count in topics.items()
+                ]
+                connection.send("Produce", 8, {"topic_data": rows})
+                in_flight += 1
+                if in_flight == _IN_FLIGHT:
+                    receive()
+                    in_flight -= 1
+            for _ in range(in_flight):
+                receive()
+
+    def disk_bytes(self, topics: Topics, prefix: str) -> int:
+        """The size of the log segments, including those that are being cleaned or await deletion."""
+        total = 0
+        data = self._data_path(1)
+        for name, count in topics.items():
+            for index in range(count):
+                with contextlib.suppress(FileNotFoundError), os.scandir(f"{data}/{prefix}{name}-{index}") as files:
+                    total += sum(file.stat().st_size for file in files if ".log" in file.name)
+        return total
