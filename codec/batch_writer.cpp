@@ -11,10 +11,14 @@
 
 namespace codec {
 
-BatchWriter::BatchWriter(Compression compression) : records_(compression, sizeof(RecordBatchHeader)) {}
+BatchWriter::BatchWriter(Compression compression, std::optional<std::int64_t> base_timestamp)
+    : records_(compression, sizeof(RecordBatchHeader)), fixed_base_timestamp_(base_timestamp) {}
 
 void BatchWriter::begin_record(std::int64_t timestamp, std::size_t content_size) {
-  if (count_ == 0) base_timestamp_ = max_timestamp_ = timestamp;
+  if (count_ == 0) {
+    base_timestamp_ = fixed_base_timestamp_.value_or(timestamp);
+    max_timestamp_ = timestamp;
+  }
   max_timestamp_ = std::max(max_timestamp_, timestamp);
   // The delta between extreme timestamps wraps around, as it does in Java.
   const auto delta = static_cast<std::uint64_t>(timestamp) - static_cast<std::uint64_t>(base_timestamp_);

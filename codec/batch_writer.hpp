@@ -1,6 +1,7 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -21,7 +22,8 @@ struct BatchOptions {
 // Writes a batch of records with consecutive offsets. It compresses as it goes, so it holds only the compressed batch.
 class BatchWriter {
  public:
-  explicit BatchWriter(Compression compression);
+  // Timestamps are stored as differences from `base_timestamp`, by default the first record's.
+  explicit BatchWriter(Compression compression, std::optional<std::int64_t> base_timestamp = {});
 
   // Exactly `content_size` bytes must be appended before the next record or finish().
   void begin_record(std::int64_t timestamp, std::size_t content_size);
@@ -36,6 +38,7 @@ class BatchWriter {
 
  private:
   Compressor records_;
+  std::optional<std::int64_t> fixed_base_timestamp_;
   std::int32_t count_ = 0;
   std::int64_t base_timestamp_ = 0;
   std::int64_t max_timestamp_ = 0;

@@ -142,6 +142,9 @@ struct Source {
   Place nodes_place;  // of the key `nodes`
 };
 
+// Whether the first copy of a compacted topic fills its holes with padding that the cleaner removes.
+enum class Seeding { automatic, always, never };
+
 // Topics that are copied from a cluster into the destination, with the same records at the same offsets.
 struct Mirror {
   std::string name;  // unique; as a source's
@@ -157,6 +160,7 @@ struct Mirror {
   std::uint64_t memory_max = 64 << 20;  // bytes of records at a time; 8 MiB to 64 GiB
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);  // 6 s to 5 min
   std::optional<bool> follow_log_start = {};                             // unset: on, except for adopted copies
+  Seeding seeding = Seeding::automatic;
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the mirror's first key

@@ -99,6 +99,7 @@ mirrors:
     memory_max: 64MiB                 # for records on their way; 8MiB to 64GiB
     session_timeout: 10s              # until another instance takes over; 6s to 5m
     # follow_log_start: on            # delete from the copy what the source has deleted
+    # seeding: auto                   # of compacted topics; or always, never
 
 # /metrics /livez /readyz /api/v1/status; without this key there is no endpoint.
 admin:

@@ -28,7 +28,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   mirror.source.client_key = "mirrors[].source.client";
   const Section section(reader, node, node.place,
                         {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
-                         "memory_max", "session_timeout", "follow_log_start"});
+                         "memory_max", "session_timeout", "follow_log_start", "seeding"});
   const auto name = section.read_required("name", mirror.name, parse_mirror_name);
   if (name && !names.insert(name->value).second)
     reader.complain(name->place, "name " + in_quotes(name->written) + " is already that of another mirror");
@@ -49,6 +49,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   section.read("memory_max", mirror.memory_max, parse_memory);
   section.read("session_timeout", mirror.session_timeout, parse_session_timeout);
   section.read("follow_log_start", mirror.follow_log_start, parse_on_off);
+  section.read("seeding", mirror.seeding, parse_seeding);
   return mirror;
 }
 
@@ -88,6 +89,13 @@ Parsed<bool> parse_on_off(std::string_view text) {
   for (const auto* word : {"off", "false", "no"})
     if (boost::iequals(text, word)) return {false, {}};
   return {{}, "is neither on nor off"};
+}
+
+Parsed<Seeding> parse_seeding(std::string_view text) {
+  if (boost::iequals(text, "auto")) return {Seeding::automatic, {}};
+  if (boost::iequals(text, "always")) return {Seeding::always, {}};
+  if (boost::iequals(text, "never")) return {Seeding::never, {}};
+  return {{}, "is not auto, always or never"};
 }
 
 std::vector<Mirror> read_mirrors(Reader& reader, const Entry& entry) {

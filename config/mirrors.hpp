@@ -19,6 +19,7 @@ Parsed<std::string> parse_topic_part(std::string_view text);
 // The bounds of numbers that the command line sets, too.
 Parsed<std::uint64_t> parse_rate(std::string_view text);    // bytes a second
 Parsed<std::uint64_t> parse_memory(std::string_view text);  // bytes
+Parsed<Seeding> parse_seeding(std::string_view text);
 Parsed<bool> parse_on_off(std::string_view text);
 Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text);
 

@@ -8,7 +8,8 @@ target_precompile_headers(replication PRIVATE
 # The sync tasks and verify reach Kafka through the client's header alone, so they too compile without Asio.
 file(GLOB task_sources CONFIGURE_DEPENDS mirror/lifecycle/*.cpp mirror/sync/*.cpp mirror/verify/*.cpp)
 add_library(mirror_tasks OBJECT ${task_sources}
-  mirror/assignment.cpp mirror/catch_up.cpp mirror/clusters.cpp mirror/engine.cpp mirror/selection.cpp)
+  mirror/assignment.cpp mirror/bottleneck.cpp
+  mirror/catch_up.cpp mirror/clusters.cpp mirror/engine.cpp mirror/selection.cpp)
 target_link_libraries(mirror_tasks PRIVATE replication config Boost::json)
 get_target_property(replication_headers replication PRECOMPILE_HEADERS)
 target_precompile_headers(mirror_tasks PRIVATE ${replication_headers})
@@ -22,6 +23,7 @@ add_library(proxy
   clusters/login.cpp clusters/rdkafka_conf.cpp clusters/topic_client.cpp clusters/topic_configs.cpp
   clusters/client/admin_requests.cpp clusters/client/channel.cpp clusters/client/client.cpp clusters/client/cluster.cpp
   clusters/client/fetcher.cpp clusters/client/group_requests.cpp clusters/client/log_requests.cpp
+  clusters/client/fetch_api.cpp clusters/client/fetch_session.cpp
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
   state/setup.cpp state/writer.cpp
   filters/collisions.cpp filters/request_filter.cpp filters/response_filter.cpp filters/response_reader.cpp

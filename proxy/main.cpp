@@ -173,6 +173,11 @@ int main(int argc, char** argv) {
           "--follow-log-start", take(copying.mirror.follow_log_start, config::parse_on_off),
           "delete from the copy what the source has deleted; on by default, off for adopted copies")
       ->type_name("on|off");
+  mirror_command
+      ->add_option_function<std::string>("--seeding", take(copying.mirror.seeding, config::parse_seeding),
+                                         "fill the holes of new compacted topics with padding that the cleaner "
+                                         "removes, instead of markers; auto by default")
+      ->type_name("auto|always|never");
   mirror_command->add_flag("--once", copying.is_once, "end when all is copied that is there now");
   mirror_command->add_flag("--dry-run", copying.is_dry_run, "only tell what would be made and copied");
   mirror_command->callback([&] { run_copying(mirror); });

@@ -41,7 +41,13 @@ Scheduler::Time Scheduler::run_due() {
 }
 
 Async<Semaphore::Permit> Semaphore::acquire(std::size_t units) {
-  while (used_ > 0 && used_ + units > capacity_) co_await scheduler_.wait(released_);
+  // A caller that takes nothing delays nobody, so it goes first.
+  const auto turn = turns_.emplace(units == 0 ? turns_.begin() : turns_.end());
+  const Finally leave([this, turn] {
+    turns_.erase(turn);
+    if (is_contended()) turns_.front().notify();
+  });
+  while (turn != turns_.begin() || (used_ > 0 && used_ + units > capacity_)) co_await scheduler_.wait(*turn);
   co_return take(units);
 }
 
@@ -49,7 +55,7 @@ Semaphore::Permit Semaphore::take(std::size_t units) {
   used_ += units;
   return {this, [units](Semaphore* self) {
             self->used_ -= units;
-            self->released_.notify();
+            if (self->is_contended()) self->turns_.front().notify();
           }};
 }
 

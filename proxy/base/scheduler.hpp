@@ -3,6 +3,7 @@
 #include <boost/intrusive/set.hpp>
 #include <chrono>
 #include <cstdint>
+#include <list>
 #include <memory>
 
 #include "proxy/base/async.hpp"
@@ -115,17 +116,20 @@ class Semaphore {
 
   Semaphore(Scheduler& scheduler, std::size_t capacity) : scheduler_(scheduler), capacity_(capacity) {}
 
-  // Waits until the units fit. More than the capacity is granted when nothing else is in use.
+  // Waits until the units fit, in the order of the calls. More than the capacity is granted when nothing else is in
+  // use.
   Async<Permit> acquire(std::size_t units);
   // Accounts for units that are in use already, whether or not they fit.
   Permit take(std::size_t units);
   std::size_t capacity() const { return capacity_; }
+  std::size_t available() const { return capacity_ - std::min(used_, capacity_); }
+  bool is_contended() const { return !turns_.empty(); }
 
  private:
   Scheduler& scheduler_;
   std::size_t capacity_;
   std::size_t used_ = 0;
-  Signal released_;
+  std::list<Signal> turns_;  // one for each waiting caller
 };
 
 // Awaits `task` for at most `timeout`, then cancels it. Returns whether it finished.

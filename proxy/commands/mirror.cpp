@@ -20,8 +20,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 struct Progress {
-  std::size_t partitions = 0, stopped = 0, waiting = 0, copying = 0;
-  std::uint64_t records = 0, bytes = 0, lag = 0;
+  std::size_t partitions = 0, stopped = 0, waiting = 0, copying = 0, seeding = 0;
+  std::uint64_t records = 0, bytes = 0, offsets = 0, lag = 0;
   std::chrono::milliseconds behind{0};  // of the partition that is furthest behind
   bool is_lag_known = true;             // otherwise `lag` and `behind` are lower bounds
 
@@ -35,6 +35,8 @@ struct Progress {
     stopped += status.state == PartitionStatus::State::stopped ? 1 : 0;
     waiting += status.state == PartitionStatus::State::waiting ? 1 : 0;
     copying += status.state == PartitionStatus::State::copying ? 1 : 0;
+    seeding += status.state == PartitionStatus::State::seeding ? 1 : 0;
+    offsets += status.offsets;
     records += status.records;
     bytes += status.bytes;
     lag += static_cast<std::uint64_t>(status.lag().value_or(0));
@@ -49,16 +51,17 @@ class Speed {
   explicit Speed(std::chrono::seconds over) : over_(over) {}
 
   void add(const Progress& progress, Clock::time_point at) {
-    points_.push_back({at, progress.records, progress.bytes});
+    points_.push_back({at, progress.records, progress.bytes, progress.offsets});
     while (points_.size() > 2 && at - points_.front().at > over_) points_.pop_front();
   }
   double records() const { return of(&Point::records); }
+  double offsets() const { return of(&Point::offsets); }
   double bytes() const { return of(&Point::bytes); }
 
  private:
   struct Point {
     Clock::time_point at;
-    std::uint64_t records, bytes;
+    std::uint64_t records, bytes, offsets;
   };
   double of(std::uint64_t Point::* total) const {
     if (points_.size() < 2) return 0;
@@ -90,8 +93,9 @@ class Display {
       topics[partition.topic].add(one, now);
       all.add(one, now);
     }
+    const std::string limit = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
     if (is_terminal_) {
-      draw(topics, status.trouble(), at);
+      draw(topics, status.trouble(), limit, at);
       return;
     }
     speeds_.try_emplace("", interval).first->second.add(all, at);
@@ -108,6 +112,8 @@ class Display {
                           {"records_a_second", fmt::format("{:.0f}", speed.records())},
                           {"mib_a_second", fmt::format("{:.1f}", speed.bytes() / mib)},
                           {"caught_up_in", status.trouble().empty() ? left(all, speed) : "?"},
+                          {"seeding", std::to_string(all.seeding)},
+                          {"limit", limit},
                           {"problem", status.trouble()}});
   }
 
@@ -116,13 +122,14 @@ class Display {
   static constexpr double mib = 1 << 20;
 
   static std::string left(const Progress& progress, const Speed& speed) {
-    if (progress.copying < progress.partitions || !progress.is_lag_known) return "?";
+    if (progress.copying + progress.seeding < progress.partitions || !progress.is_lag_known) return "?";
     if (progress.lag == 0) return "now";
-    return speed.records() < 1 ? "?" : duration_text(static_cast<double>(progress.lag) / speed.records());
+    return speed.offsets() < 1 ? "?" : duration_text(static_cast<double>(progress.lag) / speed.offsets());
   }
 
   // Those that are furthest behind, as many as there is room for.
-  void draw(const std::map<std::string, Progress>& topics, const std::string& problem, Clock::time_point at) {
+  void draw(const std::map<std::string, Progress>& topics, const std::string& problem, const std::string& limit,
+            Clock::time_point at) {
     constexpr std::chrono::seconds over{5};
     winsize window{};
     const bool is_known = ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0;
@@ -135,12 +142,15 @@ class Display {
       auto& speed = speeds_.try_emplace(topic, over).first->second;
       speed.add(progress, at);
       if (static_cast<std::size_t>(std::ranges::count(lines, '\n')) > rows) continue;
-      lines +=
-          fmt::format("{:<32.32} {:>10} {:>12} {:>8} {:>11.0f} {:>9.1f} {:>8}{}\n", topic, progress.partitions,
-                      progress.lag_text(), progress.behind_text(), speed.records(), speed.bytes() / mib,
-                      left(progress, speed), progress.stopped > 0 ? fmt::format("  {} stopped", progress.stopped) : "");
+      lines += fmt::format("{:<32.32} {:>10} {:>12} {:>8} {:>11.0f} {:>9.1f} {:>8}{}\n", topic, progress.partitions,
+                           progress.lag_text(), progress.behind_text(), speed.records(), speed.bytes() / mib,
+                           left(progress, speed),
+                           progress.stopped > 0   ? fmt::format("  {} stopped", progress.stopped)
+                           : progress.seeding > 0 ? "  seeding"
+                                                  : "");
     }
     if (sorted.size() > rows) lines += fmt::format("and {} topics more\n", sorted.size() - rows);
+    if (!limit.empty()) lines += "limited by: " + limit + "\n";
     if (!problem.empty()) lines += "retrying: " + log::printable(problem) + "\n";
     log::show_below(lines);
   }
@@ -169,13 +179,11 @@ int mirror(MirrorCommand command) {
   bool is_asked_to_end = false;
   {
     Display display(command.mirror.name);
-    constexpr timespec second{0, 250'000'000};
-    for (auto outcome = MirrorOutcome::running; !is_asked_to_end && outcome == MirrorOutcome::running;) {
-      const int signal_number = sigtimedwait(&signals, nullptr, &second);
+    constexpr timespec tenth{0, 100'000'000};
+    for (int tenths = 0; !is_asked_to_end && !mirror.has_ended(); tenths = (tenths + 1) % 10) {
+      const int signal_number = sigtimedwait(&signals, nullptr, &tenth);
       is_asked_to_end = signal_number == SIGTERM || signal_number == SIGINT;
-      const auto status = mirror.status();
-      outcome = status.outcome;
-      display.show(status);
+      if (tenths == 0) display.show(mirror.status());
     }
   }
   sigdelset(&signals, SIGHUP);

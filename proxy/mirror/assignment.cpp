@@ -66,19 +66,26 @@ const PartitionStatus* Assignment::find(const TopicPartition& partition) const {
 
 CopiedPartitions Assignment::copied() const {
   CopiedPartitions all;
-  for (const auto& [partition, slot] : slots_)
-    if (slot.replicator && slot.replicator->status().position >= 0)
-      all.try_emplace(all.end(), partition,
-                      CopiedPartition{slot.replicator->status().position, slot.replicator->link().settings});
+  for (const auto& [partition, slot] : slots_) {
+    if (!slot.replicator || slot.replicator->status().position < 0) continue;
+    const auto& status = slot.replicator->status();
+    all.try_emplace(all.end(), partition,
+                    CopiedPartition{status.position, slot.replicator->link().settings,
+                                    status.lag() == 0 ? status.source_start : -1});
+  }
   return all;
 }
 
 void Assignment::describe(MirrorStatus& status) const {
   status.total = retired_;
   for (const auto& [partition, slot] : slots_) {
-    const auto one = status.partitions.try_emplace(status.partitions.end(), partition);
-    if (slot.replicator) one->second = slot.replicator->status();
-    status.total += one->second;
+    auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
+    if (!slot.replicator) continue;
+    one = slot.replicator->status();
+    one.waiting_for = slot.replicator->waiting_for();
+    if (slot.replicator->link().settings->seed_phase != SeedPhase::none && one.reason.empty())
+      one.state = PartitionStatus::State::seeding;
+    status.total += one;
   }
 }
 

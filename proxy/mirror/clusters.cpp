@@ -39,6 +39,10 @@ class KafkaDestination final : public KafkaLog<DestinationLog> {
   Async<kafka::Produced> produce(kafka::Leader at, std::span<const std::byte> batch, kafka::SendGuard guard) override {
     return client_.produce(partition_, at, batch, std::move(guard));
   }
+  Async<kafka::Produced> produce_padding(kafka::Leader at, std::span<const std::byte> batch,
+                                         kafka::SendGuard guard) override {
+    return client_.produce_padding(partition_, at, batch, std::move(guard));
+  }
   Async<> write_markers(kafka::Leader at, kafka::Markers markers, kafka::SendGuard guard) override {
     return client_.write_markers(partition_, at, markers, std::move(guard));
   }
@@ -85,7 +89,7 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
       source(source_client),
       destination(destination_client),
       group(group_of(mirror, destination.metadata().cluster_id)),
-      comparisons_(scheduler, mirror.memory_max >> 20),  // each holds about one batch of either log
+      comparisons_(scheduler, mirror.memory_max),
       context_{scheduler,     mirror.name, region_of(source.metadata().cluster_id), comparisons_, std::move(lease),
                random_number, write_log},
       subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(200)) {}

@@ -33,6 +33,7 @@ class KafkaLog : public Interface {
 struct CopiedPartition {
   std::int64_t position;
   std::shared_ptr<const TopicSettings> settings;
+  std::int64_t source_start = -1;  // the source's log start offset, if a recent fetch has shown it
 };
 using CopiedPartitions = std::map<TopicPartition, CopiedPartition>;  // by source name
 

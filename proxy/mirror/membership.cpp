@@ -25,14 +25,14 @@ Membership::Partitions partitions_in(const rd_kafka_topic_partition_list_t& list
 Membership::Membership(const config::Mirror& config, const std::string& group, Lease& lease, Calls calls)
     : config_(config), group_(group), lease_(lease), calls_(std::move(calls)) {}
 
-Result<> Membership::start() {
+Result<> Membership::start(std::chrono::milliseconds metadata_interval) {
   auto conf = make_conf(config_.source);
   if (!conf) return conf.error();
   set(*conf, "group.id", group_);
   set(*conf, "enable.auto.commit", "false");
   set(*conf, "auto.offset.reset", "earliest");
   set(*conf, "partition.assignment.strategy", "cooperative-sticky");
-  set(*conf, "topic.metadata.refresh.interval.ms", "5000");  // new partitions are shared out then
+  set(*conf, "topic.metadata.refresh.interval.ms", std::to_string(metadata_interval.count()));
   set(*conf, "session.timeout.ms", std::to_string(config_.session_timeout.count()));
   set(*conf, "heartbeat.interval.ms", std::to_string(config_.session_timeout.count() / 6));
   rd_kafka_conf_set_opaque(conf->get(), this);
@@ -72,7 +72,9 @@ void Membership::run() {
       problem_ = reason;
     }
     take_commits(0);
-    if (std::chrono::steady_clock::now() < next_commit) continue;
+    if (std::chrono::steady_clock::now() < next_commit &&
+        (lease_.era() > 0 || committed_at_ != Lease::Duration::zero()))
+      continue;
     next_commit = std::chrono::steady_clock::now() + commit_interval;
     commit();
   }
@@ -136,15 +138,17 @@ std::string Membership::problem() const {
 
 void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_list_t* partitions) {
   const auto changed = partitions_in(*partitions);
+  // librdkafka tracks the group's assignment by itself. Giving the consumer none of it saves a fetcher per partition.
+  const List none(rd_kafka_topic_partition_list_new(0));
   KafkaError error;
+  committed_.clear();
   if (what == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
     was_assigned_ = true;
     {
       const std::lock_guard lock(mutex_);
       problem_.clear();
     }
-    error.reset(rd_kafka_incremental_assign(consumer_.get(), partitions));
-    rd_kafka_pause_partitions(consumer_.get(), partitions);  // their records are read by others
+    error.reset(rd_kafka_incremental_assign(consumer_.get(), none.get()));
     calls_.assigned(changed);
   } else {
     if (rd_kafka_assignment_lost(consumer_.get()) == 1) {
@@ -156,7 +160,7 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
     take_commits(patience_ms);
     commit();
     take_commits(patience_ms);
-    error.reset(rd_kafka_incremental_unassign(consumer_.get(), partitions));
+    error.reset(rd_kafka_incremental_unassign(consumer_.get(), none.get()));
   }
   if (error)
     log::warn("the mirror's group", {{"mirror", config_.name}, {"reason", rd_kafka_error_string(error.get())}});
@@ -168,10 +172,13 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
 // The answer comes to `commits_`.
 void Membership::commit() {
   if (committed_at_ != Lease::Duration::zero()) return;
-  const auto positions = calls_.positions();
+  auto positions = calls_.positions();
   if (positions.empty()) return;
-  const List list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
+  const List list(rd_kafka_topic_partition_list_new(1));
   for (const auto& [partition, position] : positions) {
+    // An unchanged position is left out, except for one that renews the lease.
+    const auto before = committed_.find(partition);
+    if (list->cnt > 0 && before != committed_.end() && before->second == position) continue;
     auto* one = rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition);
     const auto copy = metadata_of(position);
     one->offset = position.offset;
@@ -180,7 +187,10 @@ void Membership::commit() {
   }
   committed_at_ = Lease::now();
   const auto error = rd_kafka_commit_queue(consumer_.get(), list.get(), commits_.get(), nullptr, nullptr);
-  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) committed_at_ = Lease::Duration::zero();
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
+    committed_at_ = Lease::Duration::zero();
+  else
+    committed_ = std::move(positions);
 }
 
 void Membership::take_commits(int timeout_ms) {
@@ -190,6 +200,9 @@ void Membership::take_commits(int timeout_ms) {
     const auto sent = std::exchange(committed_at_, Lease::Duration::zero());
     auto error = rd_kafka_event_error(event.get());
     const auto* list = rd_kafka_event_topic_partition_list(event.get());
+    for (int i = 0; list != nullptr && i < list->cnt; ++i)
+      if (list->elems[i].err != RD_KAFKA_RESP_ERR_NO_ERROR)
+        committed_.erase({list->elems[i].topic, list->elems[i].partition});
     // Who is no member any more is refused for all; a topic that is gone, or may not be read, for itself alone.
     for (int i = 0; list != nullptr && i < list->cnt; ++i) {
       error = list->elems[i].err;
@@ -198,6 +211,7 @@ void Membership::take_commits(int timeout_ms) {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
       lease_.renew(sent);
     } else {
+      committed_.clear();
       failures_.write(log::Level::debug, "positions were not committed",
                       {{"mirror", config_.name}, {"reason", rd_kafka_err2str(error)}});
     }

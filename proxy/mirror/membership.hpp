@@ -44,7 +44,8 @@ class Membership {
   static bool is_any_leaving();
 
   // A Failure: librdkafka does not take the properties.
-  Result<> start();
+  // New partitions are assigned within `metadata_interval`.
+  Result<> start(std::chrono::milliseconds metadata_interval = std::chrono::seconds(5));
   // On any thread: the topics to share from now on.
   void subscribe(std::set<std::string> topics);
   // On any thread: why it is no member, or empty.
@@ -66,6 +67,7 @@ class Membership {
   KafkaQueue commits_;
   bool was_assigned_ = false;       // perhaps no partition
   Lease::Duration committed_at_{};  // when the commit under way was sent; 0: none is
+  Positions committed_;             // as last sent, unless that failed
   log::Limit failures_;
 
   mutable std::mutex mutex_;  // of the next

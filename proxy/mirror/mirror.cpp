@@ -5,6 +5,7 @@
 
 #include "proxy/base/recent.hpp"
 #include "proxy/clusters/access.hpp"
+#include "proxy/mirror/bottleneck.hpp"
 #include "proxy/mirror/engine.hpp"
 #include "proxy/mirror/membership.hpp"
 #include "proxy/net/event_loop.hpp"
@@ -42,8 +43,13 @@ class Mirror::Runner {
   Async<> run_until_stopped() {
     auto task = work();
     while (!is_stopping_) {
+      const auto began_at = loop_.now();
       publish();
-      co_await loop_.wait(changed_, loop_.now() + 200ms);
+      // The status of many partitions takes longer to copy, so it is published less often. The first commit waits for
+      // it.
+      const auto interval =
+          std::clamp<Scheduler::Duration>((loop_.now() - began_at) * (lease_.holds() ? 1000 : 100), 100ms, 1s);
+      co_await loop_.wait(changed_, loop_.now() + interval);
     }
     task = {};
     if (engine_) {
@@ -75,7 +81,9 @@ class Mirror::Runner {
     for (const auto deadline = loop_.now() + 10min;;) {
       try {
         auto pending = destination_.connect(kafka::Client::Use::write);
+        auto topics = source_.refresh_metadata();
         co_await source_.connect(kafka::Client::Use::read);
+        co_await topics;
         co_await pending;
         problem_.clear();
         co_return;
@@ -98,7 +106,8 @@ class Mirror::Runner {
         Membership::Calls{[this](const auto& partitions) { post([=, this] { engine_->assign(partitions); }); },
                           [this](const auto& partitions) { revoke(partitions); },
                           [this] { post([this] { engine_->lose_membership(); }); }, [this] { return checkpoints(); }});
-    if (const auto started = membership_->start(); !started) throw FatalError(started.error().reason);
+    if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
+      throw FatalError(started.error().reason);
     log::milestone("mirroring", {{"mirror", config_.name}, {"group", clusters_->group}});
     engine_.emplace(*clusters_, [this](std::set<std::string> topics) {
       if (!is_stopping_) membership_->subscribe(std::move(topics));
@@ -109,6 +118,10 @@ class Mirror::Runner {
     auto status = engine_ ? engine_->status(membership_->problem()) : MirrorStatus();
     status.name = config_.name;
     status.outcome = outcome_;
+    timespec cpu{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
+    status.bottleneck =
+        bottleneck_.sample(status, source_.fetch_pressure(), loop_.now(), cpu.tv_sec * 1s + cpu.tv_nsec * 1ns);
     if (!problem_.empty()) status.problem = problem_;
     const std::lock_guard lock(mirror_.mutex_);
     std::swap(mirror_.status_, status);
@@ -154,6 +167,7 @@ class Mirror::Runner {
   std::optional<Membership> membership_;
   std::optional<Engine> engine_;
   Async<> revocation_;
+  BottleneckMonitor bottleneck_;
 
   std::string problem_;  // why the engine has not started or has failed
   MirrorOutcome outcome_ = MirrorOutcome::running;
@@ -195,6 +209,11 @@ void Mirror::stop() {
   runner_->request_stop();
   thread_.join();
   runner_.reset();
+}
+
+bool Mirror::has_ended() const {
+  const std::lock_guard lock(mutex_);
+  return status_.outcome != MirrorOutcome::running;
 }
 
 MirrorStatus Mirror::status() const {

@@ -29,6 +29,7 @@ class Mirror {
   void stop();
 
   MirrorStatus status() const;  // a recent snapshot; thread-safe
+  bool has_ended() const;       // by itself; the status has the outcome
 
  private:
   class Runner;

@@ -8,24 +8,30 @@ namespace proxy {
 
 using kafka::TopicPartition;
 
+// The limit that a mirror with a backlog has hit.
+enum class Bottleneck { none, link, rate, markers, destination, cpu };
+inline constexpr const char* bottleneck_names[] = {"", "link", "rate", "markers", "destination", "cpu"};
+
 struct Copied {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   std::uint64_t markers = 0;
   std::uint64_t expired = 0;  // offsets that the source deleted before they were copied
+  std::uint64_t offsets = 0;  // by which the position advanced: records, markers and padding
 
   Copied& operator+=(const Copied& other) {
     records += other.records;
     bytes += other.bytes;
     markers += other.markers;
     expired += other.expired;
+    offsets += other.offsets;
     return *this;
   }
 };
 
 struct PartitionStatus : Copied {
-  enum class State { starting, copying, waiting, stopped };
-  static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped"};
+  enum class State { starting, copying, waiting, stopped, seeding };
+  static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped", "seeding"};
 
   State state = State::starting;
   std::string reason = {};       // why the partition waits or has stopped
@@ -34,10 +40,13 @@ struct PartitionStatus : Copied {
   std::int64_t source_end = -1;  // the source's high watermark; -1: not known recently
   // Milliseconds since 1970: the newest record copied, else the first one to copy, else when lag was first seen.
   std::int64_t reached_timestamp = 0;
+  std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched
+  Bottleneck waiting_for = Bottleneck::none;
 
   bool has_diverged() const { return state == State::stopped && position < 0; }
   std::optional<std::int64_t> lag() const {
     if (position < 0 || source_end < position) return std::nullopt;
+    if (state == State::seeding && source_end == position) return std::nullopt;  // not caught up until it is clean
     return source_end - position;
   }
   std::chrono::milliseconds behind(std::chrono::system_clock::time_point now) const {
@@ -56,6 +65,7 @@ enum class MirrorOutcome {
 
 struct MirrorStatus {
   MirrorOutcome outcome = MirrorOutcome::running;
+  Bottleneck bottleneck = Bottleneck::none;
   std::string name;
   std::string group;               // empty until both clusters have responded
   std::size_t refused_topics = 0;  // topics that cannot be mirrored; the log has the reasons

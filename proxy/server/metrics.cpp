@@ -182,6 +182,11 @@ void add_mirrors(Families& families, const Mirrors& mirrors) {
                         "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not "
                         "begun: the lag says nothing.");
   for (const auto& status : all) add(problem, status.is_lag_known() ? 0 : 1, {{"mirror", status.name}});
+  auto& limited = gauge("limited", "1 for the limit that a mirror with a backlog has hit.");
+  for (const auto& status : all)
+    for (std::size_t i = 1; i < std::size(bottleneck_names); ++i)
+      add(limited, i == static_cast<std::size_t>(status.bottleneck) ? 1 : 0,
+          {{"mirror", status.name}, {"limit", bottleneck_names[i]}});
   for (const auto& row : mirror_counters) {
     auto& family =
         add_family(families, std::string("mirror_") + row.name + "_total", row.help, prometheus::MetricType::Counter);
@@ -202,6 +207,7 @@ boost::json::array mirrors_array(const Mirrors& mirrors) {
     for (std::size_t i = 0; i < std::size(PartitionStatus::state_names); ++i)
       object[std::string("partitions_") + PartitionStatus::state_names[i]] = state.partitions[i];
     object["lag_offsets"] = state.lag;
+    object["limit"] = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
     object["lag_known"] = status.is_lag_known();
     object["behind_seconds"] = std::chrono::duration<double>(state.behind).count();
     for (const auto& row : mirror_counters) object[row.name] = status.total.*row.value;

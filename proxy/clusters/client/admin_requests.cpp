@@ -9,16 +9,17 @@ using codec::MessageValue;
 using codec::Version;
 using codec::Writer;
 
-constexpr std::int8_t topic_resource = 2;
+constexpr std::int8_t topic_resource = 2, broker_resource = 4;
 constexpr std::int32_t controller_timeout_ms = 25'000;
 
-struct DescribeConfigs : Api<Lane::admin, std::string, Nothing, TopicConfig> {
+// The item is the resource type.
+struct DescribeConfigs : Api<Lane::admin, std::string, std::int8_t, TopicConfig> {
   static constexpr Call call{"DescribeConfigs", {1, 4}, &codec::describe_configs::response};
   static std::size_t capacity(Version) { return 500; }
 
   static void write(Writer& body, Version version, const Items& items) {
     body.array(items.size());
-    for (const auto& [topic, item] : items) body.integer(topic_resource).string(topic).null_array().no_tags();
+    for (const auto& [name, type] : items) body.integer(type).string(name).null_array().no_tags();
     body.integer(std::int8_t{0});                    // IncludeSynonyms
     if (version >= 3) body.integer(std::int8_t{0});  // IncludeDocumentation
     body.no_tags();
@@ -116,7 +117,8 @@ struct IncrementalAlterConfigs : ControllerApi {
 
 Async<TopicConfig> describe_once(Cluster& cluster, const std::string& topic, Freshness freshness) {
   if (freshness == Freshness::refreshed) co_await cluster.refresh_brokers();
-  auto pending = cluster.request<DescribeConfigs>(cluster.metadata().controller, topic, {}, "DescribeConfigs");
+  auto pending =
+      cluster.request<DescribeConfigs>(cluster.metadata().controller, topic, topic_resource, "DescribeConfigs");
   co_return co_await pending;
 }
 
@@ -130,6 +132,10 @@ void Client::add_admin_apis(std::vector<const Call*>& apis, Use use) {
 
 Async<TopicConfig> Client::describe_config(const std::string& topic) {
   return retry([this, topic = topic](Freshness freshness) { return describe_once(*cluster_, topic, freshness); });
+}
+
+Async<TopicConfig> Client::describe_broker_config(std::int32_t node) {
+  return cluster_->request<DescribeConfigs>(node, std::to_string(node), broker_resource, "DescribeConfigs");
 }
 
 Async<bool> Client::create_topic(const std::string& topic, std::int32_t partitions, Configs configs, AdminMode mode) {

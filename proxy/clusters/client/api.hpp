@@ -13,7 +13,7 @@
 namespace proxy::kafka {
 
 // A broker handles one request of a connection at a time, so requests that can be slow have their own connections.
-enum class Lane { metadata, offsets, groups, admin, deletes, produce, markers };
+enum class Lane { metadata, offsets, groups, admin, deletes, produce, padding, markers };
 
 using Nothing = std::monostate;
 

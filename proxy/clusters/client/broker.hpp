@@ -3,6 +3,7 @@
 
 #include "proxy/clusters/access.hpp"
 #include "proxy/clusters/client/batcher.hpp"
+#include "proxy/clusters/client/fetch_session.hpp"
 #include "proxy/clusters/client/fetcher.hpp"
 
 namespace proxy::kafka {
@@ -11,7 +12,11 @@ namespace proxy::kafka {
 class Broker {
  public:
   Broker(EventLoop& loop, config::HostPort address, const Access& access, FetchBudget& budget)
-      : loop_(loop), address_(std::move(address)), access_(access), budget_(budget) {}
+      : loop_(loop),
+        address_(std::move(address)),
+        access_(access),
+        budget_(budget),
+        session_(loop, address_, access.options(read_timeout), budget) {}
 
   Channel& channel(Lane lane) {
     auto& slot = channels_[lane];
@@ -27,10 +32,12 @@ class Broker {
     return *static_cast<Batcher<Api>*>(slot.get());
   }
 
-  Fetcher& fetcher(FetchMode mode) {
+  Async<Fetched> fetch(FetchItem item) {
+    const auto mode = item.request.mode;
+    if (mode == FetchMode::tail) return session_.submit(std::move(item));
     auto& slot = fetchers_[mode];
     if (!slot) slot = std::make_unique<Fetcher>(loop_, address_, access_.options(read_timeout), mode, budget_);
-    return *slot;
+    return slot->submit(std::move(item));
   }
 
  private:
@@ -41,6 +48,7 @@ class Broker {
       case Lane::metadata: return std::chrono::seconds(5);  // another broker can respond instead
       case Lane::admin:
       case Lane::produce:
+      case Lane::padding:
       case Lane::markers: return std::chrono::seconds(30);
       default: return read_timeout;
     }
@@ -53,6 +61,7 @@ class Broker {
   std::map<Lane, std::unique_ptr<Channel>> channels_;
   std::map<std::pair<std::type_index, int>, std::shared_ptr<void>> batchers_;
   std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
+  FetchSession session_;
 };
 
 }  // namespace proxy::kafka

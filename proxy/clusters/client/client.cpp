@@ -50,6 +50,10 @@ Async<> Client::refresh_metadata() {
   co_await cluster_->refresh_all();
 }
 
+FetchPressure Client::fetch_pressure() const {
+  return cluster_->budget().pressure();
+}
+
 const Metadata& Client::metadata() const {
   return cluster_->metadata();
 }

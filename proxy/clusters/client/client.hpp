@@ -16,7 +16,8 @@ namespace proxy::kafka {
 struct TopicMetadata {
   Code error = Code::none;
   mapping::TopicId id = {};
-  std::vector<Leader> leaders = {};  // by partition
+  std::vector<Leader> leaders = {};                      // by partition
+  std::vector<std::vector<std::int32_t>> replicas = {};  // by partition
 
   std::int32_t partitions() const { return static_cast<std::int32_t>(leaders.size()); }
 };
@@ -52,6 +53,7 @@ class Client {
   ~Client();
 
   Scheduler& scheduler() const { return scheduler_; }
+  FetchPressure fetch_pressure() const;
 
   // Repeats `attempt(freshness)` after retriable errors, for a few seconds.
   template <typename Attempt>
@@ -90,6 +92,9 @@ class Client {
   // Uses acks=all. A partition's batches are sent in the order of the calls. `batch` must outlive the call.
   Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                           SendGuard guard);
+  // The same on another connection, because a broker takes long to validate a batch of very many records.
+  Async<Produced> produce_padding(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                                  SendGuard guard);
   // The response has the result of only one of the markers: check the log end offset afterwards.
   Async<> write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard);
   Async<> delete_records(const TopicPartition& partition, Leader leader, std::int64_t before);
@@ -102,6 +107,7 @@ class Client {
   // ---- Topics (admin_requests.cpp)
 
   Async<TopicConfig> describe_config(const std::string& topic);  // with retries
+  Async<TopicConfig> describe_broker_config(std::int32_t node);
   // Uses the cluster's default replication factor. False: the topic exists already.
   Async<bool> create_topic(const std::string& topic, std::int32_t partitions, Configs configs, AdminMode mode);
   // False: the topic has that many partitions already.

@@ -33,10 +33,14 @@ TopicMetadata read_topic(const codec::MessageValue& fields, const TopicMetadata&
   if (topic.id == cached.id && topic.id != mapping::TopicId{}) topic.leaders = cached.leaders;
   const auto& partitions = fields["Partitions"].elements;
   topic.leaders.resize(std::max(topic.leaders.size(), partitions.size()));
+  topic.replicas.resize(topic.leaders.size());
   for (const auto& partition : partitions) {
     const auto index = static_cast<std::size_t>(partition["PartitionIndex"].number);
     const Leader leader{int32_of(partition["LeaderId"]), int32_of(partition["LeaderEpoch"]), topic.id};
-    if (index < topic.leaders.size() && leader.epoch >= topic.leaders[index].epoch) topic.leaders[index] = leader;
+    if (index >= topic.leaders.size()) continue;
+    for (const auto& node : partition["ReplicaNodes"].elements)
+      topic.replicas[index].push_back(int32_of(node.elements[0]));
+    if (leader.epoch >= topic.leaders[index].epoch) topic.leaders[index] = leader;
   }
   return topic;
 }
@@ -57,7 +61,7 @@ Cluster::Cluster(EventLoop& loop, const config::Cluster& config, std::string rol
     : loop_(loop),
       role_(std::move(role)),
       bootstrap_servers_(config.bootstrap_servers),
-      budget_{Semaphore(loop, limits.memory_max), limits.rate_max},
+      budget_(loop, limits.memory_max, limits.rate_max),
       refresh_(loop, [this] { return send_refresh(); }, 50ms) {
   auto access = Access::make(config);
   if (!access) throw Error(Code::invalid_config, access.error().reason);

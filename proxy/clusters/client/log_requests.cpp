@@ -126,6 +126,10 @@ struct Produce : Api<Lane::produce, TopicPartition, ProduceItem, Produced> {
   }
 };
 
+struct ProducePadding : Produce {
+  static constexpr Lane lane = Lane::padding;
+};
+
 struct MarkersItem {
   Markers markers;
   SendGuard guard;
@@ -189,7 +193,7 @@ Async<Fetched> read_once(Client& client, const TopicPartition& partition, FetchR
 }  // namespace
 
 void Client::add_log_apis(std::vector<const Call*>& apis, Use use) {
-  apis.insert(apis.end(), {&Fetcher::by_topic_id, &ListOffsets::call, &OffsetForLeaderEpoch::call});
+  apis.insert(apis.end(), {&fetch_call, &ListOffsets::call, &OffsetForLeaderEpoch::call});
   if (use == Use::write)
     apis.insert(apis.end(), {&DescribeProducers::call, &Produce::call, &WriteTxnMarkers::call, &DeleteRecords::call});
 }
@@ -206,7 +210,11 @@ Async<EpochEnd> Client::epoch_end(const TopicPartition& partition, Leader leader
 Async<Fetched> Client::fetch(TopicPartition partition, Leader leader, FetchRequest request) {
   try {
     const auto broker = cluster_->broker(leader.node);
-    co_return co_await broker->fetcher(request.mode).submit(partition, leader, request);
+    for (;; request.mode = FetchMode::backlog) {
+      auto pending = broker->fetch({partition, leader, request});
+      auto fetched = co_await pending;
+      if (request.mode != FetchMode::tail || !is_starved(fetched, request.offset)) co_return fetched;
+    }
   } catch (const Error& error) {
     throw cluster_->explain(error, "Fetch", {"Read", partition.topic});
   }
@@ -219,6 +227,11 @@ Async<std::vector<ProducerState>> Client::describe_producers(const TopicPartitio
 Async<Produced> Client::produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                                 SendGuard guard) {
   return cluster_->request<Produce>(leader.node, partition, {leader.topic_id, batch, std::move(guard)}, "Write");
+}
+
+Async<Produced> Client::produce_padding(const TopicPartition& partition, Leader leader,
+                                        std::span<const std::byte> batch, SendGuard guard) {
+  return cluster_->request<ProducePadding>(leader.node, partition, {leader.topic_id, batch, std::move(guard)}, "Write");
 }
 
 Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard) {

@@ -1,4 +1,5 @@
 #pragma once
+#include <chrono>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -65,7 +66,17 @@ struct FetchRequest {
   FetchMode mode = FetchMode::lookup;
   std::int32_t size_max = 1 << 20;  // bytes; a larger first batch is returned whole
   std::int32_t last_fetched_epoch = -1;
+  // The broker that the records go to. Its partitions share a part of the memory, so it cannot hold up the others.
+  std::int32_t pool = 0;
+
+  bool operator==(const FetchRequest&) const = default;
 };
+
+// About how long a `tail` fetch waits before it completes without records.
+inline constexpr std::chrono::seconds idle_fetch_interval{4};
+
+// The limit that replication fetches are waiting for.
+enum class FetchPressure { none, rate, memory };
 
 struct AbortedTransaction {
   std::int64_t producer_id;

@@ -8,22 +8,27 @@ namespace {
 
 constexpr const char* topic_name = "__mirrorpid_topics";
 constexpr std::int64_t version = 1;
-constexpr std::array<std::string_view, 2> state_names{"padding", "mirroring"};
+constexpr std::array<std::string_view, 5> state_names{"padding", "seeding", "rolling", "cleaning", "mirroring"};
 
 }  // namespace
+
+std::string_view to_string(TopicRecord::State state) {
+  return state_names.at(static_cast<std::size_t>(state));
+}
 
 std::string serialize(const TopicRecord& record) {
   boost::json::object configs;
   for (const auto& [key, value] : record.original_configs) configs[key] = value;
   return boost::json::serialize(boost::json::object{
       {"version", version},
-      {"state", state_names.at(static_cast<std::size_t>(record.state))},
+      {"state", to_string(record.state)},
       {"source_cluster_id", record.source_cluster_id},
       {"source_topic", record.source_topic},
       {"source_topic_id", record.source_topic_id.text()},
       {"destination_topic_id", record.destination_topic_id.text()},
       {"adopted", record.is_adopted},
       {"initial_offsets", boost::json::array(record.initial_offsets.begin(), record.initial_offsets.end())},
+      {"seed_ends", boost::json::array(record.seed_ends.begin(), record.seed_ends.end())},
       {"original_configs", std::move(configs)},
   });
 }
@@ -42,6 +47,8 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
                        json.at("adopted").as_bool()};
     for (const auto& offset : json.at("initial_offsets").as_array())
       record.initial_offsets.push_back(offset.as_int64());
+    if (const auto* ends = json.as_object().if_contains("seed_ends"))
+      for (const auto& offset : ends->as_array()) record.seed_ends.push_back(offset.as_int64());
     for (const auto& entry : json.at("original_configs").as_object())
       record.original_configs[entry.key()] = entry.value().as_string();
     return record;

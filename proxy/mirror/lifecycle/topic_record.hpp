@@ -8,6 +8,9 @@ namespace proxy {
 struct TopicRecord {
   enum class State {
     padding,  // a compacted topic has the delete policy until every partition reaches its initial offset
+    seeding,  // this and the next two: see SeedPhase
+    rolling,
+    cleaning,
     mirroring,
   };
 
@@ -19,10 +22,12 @@ struct TopicRecord {
   bool is_adopted = false;
   std::vector<std::int64_t> initial_offsets = {};
   kafka::Configs original_configs = {};  // the source's values of the settings that the copy overrides
+  std::vector<std::int64_t> seed_ends = {};
 
   bool operator==(const TopicRecord&) const = default;
 };
 
+std::string_view to_string(TopicRecord::State state);
 std::string serialize(const TopicRecord& record);
 // Empty if the text is malformed, or has a version or state of a later release.
 std::optional<TopicRecord> parse_topic_record(std::string_view text);

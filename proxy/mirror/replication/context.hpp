@@ -9,6 +9,21 @@
 
 namespace proxy {
 
+// The steps of seeding a compacted topic. Cleanup settings apply to a whole topic, so its partitions take them
+// together.
+enum class SeedPhase {
+  none,
+  writing,   // with the delete policy, up to each partition's seed end, with padding in the holes
+  rolling,   // with segment.ms=1, a marker at the seed end closes the segment; the cleaner skips the active one
+  cleaning,  // replication continues with markers while the cleaner removes the padding
+};
+
+// A list of offsets by partition omits its trailing zeros.
+inline std::int64_t offset_of(const std::vector<std::int64_t>& offsets, std::int32_t partition) {
+  const auto index = static_cast<std::size_t>(partition);
+  return index < offsets.size() ? offsets[index] : 0;
+}
+
 // What the topic task tells the replicators of one topic. It updates the object in place, and creates a new one for a
 // recreated destination topic.
 struct TopicSettings {
@@ -25,10 +40,16 @@ struct TopicSettings {
   std::string write_block = {};          // why nothing may be written now
   // The age up to which the destination keeps every record. 0 if it has a size limit.
   std::int64_t assured_retention_ms = 0;
+  SeedPhase seed_phase = SeedPhase::none;
+  std::vector<std::int64_t> seed_ends = {};  // by partition, the last hole of the source; 0: none
 
-  std::int64_t initial_offset(std::int32_t partition) const {
-    const auto index = static_cast<std::size_t>(partition);
-    return index < initial_offsets.size() ? initial_offsets[index] : 0;
+  std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
+  // The offset at which a partition waits for the next phase of seeding.
+  std::int64_t write_limit(std::int32_t partition) const {
+    if (seed_phase == SeedPhase::none || seed_phase == SeedPhase::cleaning) return INT64_MAX;
+    const auto seed_end = offset_of(seed_ends, partition);
+    if (seed_end <= initial_offset(partition)) return initial_offset(partition);
+    return seed_phase == SeedPhase::writing ? seed_end : seed_end + 1;
   }
 };
 
@@ -37,11 +58,13 @@ struct ReplicationContext {
   Scheduler& scheduler;
   std::string mirror;      // its name, for the log
   mapping::Region region;  // of the source
-  Semaphore& comparisons;  // limits the memory of concurrent recoveries
+  Semaphore& comparisons;  // bytes; limits the memory of concurrent recoveries
   // The lease's era while the instance may write. The era changes when the lease has lapsed.
   std::function<std::optional<std::uint64_t>()> lease;
   std::function<std::uint32_t()> random;
   std::function<void(log::Level, std::string_view, log::Fields)> log;
+  // Limits the padding records in flight, and with that their memory and their share of the brokers.
+  mutable Semaphore padding{scheduler, 2'000'000};
 };
 
 // One partition at both clusters.

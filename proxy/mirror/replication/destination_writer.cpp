@@ -43,8 +43,7 @@ bool DestinationWriter::may_send() {
 
 Async<> DestinationWriter::send(Write write) {
   const bool is_markers = write.kind == Write::Kind::markers;
-  const bool follows_markers = !is_idle() && in_flight_.back().write.kind == Write::Kind::markers;
-  const std::size_t room = is_markers || follows_markers || !id_.is_compared() ? 0 : batches_in_flight_max - 1;
+  const std::size_t room = is_markers || is_writing_markers() || !id_.is_compared() ? 0 : batches_in_flight_max - 1;
   co_await wait_for_room(room);
   if (is_idle() && written_at_ + 1s < link_.context.scheduler.now()) {
     id_.may_be_forgotten();
@@ -101,7 +100,10 @@ Async<> DestinationWriter::close() {
 Async<> DestinationWriter::produce(const Write& write) {
   const Finally notify([this] { changed_.notify(); });
   sign(write.batch, id_);
-  auto pending = link_.destination->produce(destination_.leader, write.batch, [this] { return may_send(); });
+  const kafka::SendGuard guard = [this] { return may_send(); };
+  auto pending = write.kind == Write::Kind::padding
+                     ? link_.destination->produce_padding(destination_.leader, write.batch, guard)
+                     : link_.destination->produce(destination_.leader, write.batch, guard);
   kafka::Produced produced;
   try {
     produced = co_await pending;

@@ -23,6 +23,7 @@ class DestinationWriter {
   // The offset of the next write.
   std::int64_t end() const { return end_; }
   bool is_idle() const { return in_flight_.empty(); }
+  bool is_writing_markers() const { return !is_idle() && in_flight_.back().write.kind == Write::Kind::markers; }
 
   // Waits until the protocol allows the write, and sends it.
   Async<> send(Write write);

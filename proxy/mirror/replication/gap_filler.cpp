@@ -9,12 +9,19 @@ constexpr std::int64_t markers_per_round = 100'000;
 constexpr std::int64_t padding_batches_per_round = 200;
 constexpr std::int64_t quick_markers_max = 1'000'000;  // under a minute
 
+// Compressing each batch would take longer than writing it.
+const std::vector<std::byte>& full_batch(std::int32_t count) {
+  thread_local std::pair<std::int32_t, std::vector<std::byte>> cached;
+  if (cached.first != count) cached = {count, make_padding(count)};
+  return cached.second;
+}
+
 Async<> fill_with_padding(DestinationWriter& writer, std::int64_t to, std::int64_t count_max) {
-  std::vector<std::byte> prototype;  // compressing each batch would take longer than writing it
+  const auto prototype =
+      to - writer.end() >= count_max ? full_batch(static_cast<std::int32_t>(count_max)) : std::vector<std::byte>();
   while (writer.end() < to) {
-    const auto count = std::min(to - writer.end(), count_max);
-    if (prototype.empty() || count < count_max) prototype = make_padding(static_cast<std::int32_t>(count));
-    const auto batch = std::make_shared<std::vector<std::byte>>(prototype);
+    const auto count = static_cast<std::int32_t>(std::min(to - writer.end(), count_max));
+    const auto batch = std::make_shared<std::vector<std::byte>>(count == count_max ? prototype : make_padding(count));
     Write write{Write::Kind::padding, writer.end(), writer.end() + count, -1, *batch, batch};
     co_await writer.send(std::move(write));
   }
@@ -53,8 +60,11 @@ Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination,
   const std::int64_t count_max = padding_count_max(settings.batch_size_max);
   auto to = std::min(source_start, from + count_max * padding_batches_per_round);
   if (settings.is_source_compacted) to = std::min(to, initial);
+  const auto in_flight = static_cast<std::size_t>(std::min(to - from, 5 * count_max));
+  auto permit = co_await link.context.padding.acquire(in_flight);
   co_await fill_with_padding(writer, to, count_max);
   co_await writer.flush();
+  permit.reset();
   co_await link.destination->delete_records(destination.leader, to);
   co_return false;
 }

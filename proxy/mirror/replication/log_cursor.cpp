@@ -28,6 +28,7 @@ Async<> LogCursor::advance() {
       throw RetriableError(fmt::format("offset {} at the {} is not replicated yet or is in an open transaction",
                                        slice.from, view_.role));
     next_offset_ = slice.to;
+    response_size_ = slice.fetched.records.size();
     unread_ = std::move(slice.fetched);
     filter_ = CommittedFilter(std::move(unread_.aborted));
   }
@@ -59,10 +60,9 @@ void LogCursor::enter(std::span<const std::byte> batch) {
 void LogCursor::read_record() {
   const auto record = next_digest(*reader_);
   if (reader_->failed()) throw corrupt_batch();
-  if (record && record->offset < to_)
-    entry_ = Entry{Entry::Kind::record, record->offset, record->offset + 1, *record};
-  else
-    reader_.reset();
+  if (!record || record->offset >= to_) return reader_.reset();
+  const bool is_filler = !record->has_key && !record->has_value && is_seed_batch(*header_);
+  entry_ = Entry{is_filler ? Entry::Kind::marker : Entry::Kind::record, record->offset, record->offset + 1, *record};
 }
 
 FatalError LogCursor::corrupt_batch() const {

@@ -14,7 +14,7 @@ class LogCursor {
     enum class Kind {
       record,
       uncommitted,  // an application's transaction marker or aborted batch: never was a committed record
-      marker,       // a mirror's marker, which may stand for a record that compaction removed
+      marker,       // a mirror's marker or seed padding, which may stand for a record that compaction removed
       padding,
     };
     Kind kind;
@@ -23,7 +23,9 @@ class LogCursor {
     RecordDigest record = {};
   };
 
-  LogCursor(LogView view, std::int64_t from, std::int64_t to) : view_(view), next_offset_(from), to_(to) {}
+  // The first fetch is small, because most comparisons need one batch.
+  LogCursor(LogView view, std::int64_t from, std::int64_t to, std::size_t first_fetch_size = 64 << 10)
+      : view_(view), next_offset_(from), to_(to), fetch_size_(static_cast<std::int32_t>(first_fetch_size)) {}
 
   // Moves to the next entry, at first to the first one.
   Async<> advance();
@@ -31,6 +33,10 @@ class LogCursor {
   const std::optional<Entry>& entry() const { return entry_; }
   // The header of the last batch read: that of the entry, if there is one.
   const std::optional<codec::RecordBatchHeader>& batch() const { return header_; }
+  // The size of the response in memory, if no further one is needed.
+  std::optional<std::size_t> final_response_size() const {
+    return next_offset_ >= to_ ? std::optional(response_size_) : std::nullopt;
+  }
 
  private:
   void enter(std::span<const std::byte> batch);
@@ -40,7 +46,8 @@ class LogCursor {
   LogView view_;
   std::int64_t next_offset_;  // of the next fetch
   std::int64_t to_;
-  std::int32_t fetch_size_ = 64 << 10;  // most comparisons need one batch
+  std::int32_t fetch_size_;
+  std::size_t response_size_ = 0;
   kafka::Fetched unread_;
   CommittedFilter filter_{{}};
   std::optional<codec::RecordBatchHeader> header_;

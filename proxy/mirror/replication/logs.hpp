@@ -23,6 +23,8 @@ struct Checkpoint {
   std::int64_t offset;
   mapping::TopicId copy;  // the destination topic
   bool is_copy = true;    // false: the owner found that the logs differ, and the offset is 0
+
+  bool operator==(const Checkpoint&) const = default;
 };
 
 class SourceLog : public PartitionLog {
@@ -39,6 +41,11 @@ class DestinationLog : public PartitionLog {
   // Batches are sent in the order of the calls. Writes carry no leader epoch.
   virtual Async<kafka::Produced> produce(kafka::Leader leader, std::span<const std::byte> batch,
                                          kafka::SendGuard guard) = 0;
+  // Padding need not be ordered with other batches, so it can be kept from delaying other partitions.
+  virtual Async<kafka::Produced> produce_padding(kafka::Leader leader, std::span<const std::byte> batch,
+                                                 kafka::SendGuard guard) {
+    return produce(leader, batch, std::move(guard));
+  }
   virtual Async<> write_markers(kafka::Leader leader, kafka::Markers markers, kafka::SendGuard guard) = 0;
   virtual Async<> delete_records(kafka::Leader leader, std::int64_t before) = 0;
   virtual Async<Subscribers> subscribers() = 0;

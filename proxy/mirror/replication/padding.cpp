@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "codec/batch_writer.hpp"
 #include "codec/frame.hpp"
 #include "codec/record_reader.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
@@ -35,11 +34,9 @@ std::int32_t padding_count_max(std::size_t size_max) {
 
 std::vector<std::byte> make_padding(std::int32_t count) {
   codec::BatchWriter writer(codec::Compression::gzip);
-  for (std::int32_t i = 1; i <= count; ++i) {
-    const auto content = bytes_of(i < count ? null_record : last_record);
-    writer.begin_record(padding_timestamp, content.size());
-    writer.append_content(content);
-  }
+  append_null_records(writer, count - 1, padding_timestamp);
+  writer.begin_record(padding_timestamp, last_record.size());
+  writer.append_content(bytes_of(last_record));
   return writer.finish();
 }
 
@@ -51,9 +48,31 @@ bool is_padding(std::span<const std::byte> batch) {
   codec::RecordReader reader(batch);
   while (reader.next()) {
     const auto content = reader.read_content();
-    if (!std::ranges::equal(content, bytes_of(null_record)))
-      return std::ranges::equal(content, bytes_of(last_record)) && !reader.next();
+    if (!is_null_record(content)) return std::ranges::equal(content, bytes_of(last_record)) && !reader.next();
   }
+  return false;
+}
+
+void append_null_records(codec::BatchWriter& writer, std::int64_t count, std::int64_t timestamp) {
+  for (; count > 0; --count) {
+    writer.begin_record(timestamp, null_record.size());
+    writer.append_content(bytes_of(null_record));
+  }
+}
+
+bool is_null_record(std::span<const std::byte> content) {
+  return std::ranges::equal(content, bytes_of(null_record));
+}
+
+bool is_seed_batch(const codec::RecordBatchHeader& header) {
+  return OwnId::is_one(header.producer_id) && header.base_timestamp == seed_base_timestamp;
+}
+
+bool has_seed_padding(std::span<const std::byte> batch) {
+  if (!is_seed_batch(codec::load<codec::RecordBatchHeader>(batch))) return false;
+  codec::RecordReader reader(batch);
+  while (reader.next())
+    if (is_null_record(reader.read_content())) return true;
   return false;
 }
 

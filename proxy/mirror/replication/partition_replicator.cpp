@@ -52,6 +52,7 @@ Async<PartitionReplicator::State> PartitionReplicator::run(State state) {
     case State::awaiting_lease: return await_lease();
     case State::copying: return copy();
     case State::skipping_deleted: return skip_deleted();
+    case State::awaiting_seed_phase: return await_seed_phase();
     case State::backing_off: return pause(progress_.failing_for() < 3s ? 100ms : 1000ms);
     case State::blocked: return pause(3s);
     case State::stopped: break;
@@ -113,7 +114,7 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   if (tail_.source_epoch.offset > last_sent_.offset) last_sent_ = tail_.source_epoch;
   id_.take_over(end.producers, end.offset);
   logs_.emplace(logs);
-  progress_.recovered(end.offset, tail_.timestamp);
+  progress_.recovered(end.offset, tail_);
   co_return State::awaiting_lease;
 }
 
@@ -133,8 +134,9 @@ Async<PartitionReplicator::State> PartitionReplicator::await_lease() {
 }
 
 Async<PartitionReplicator::State> PartitionReplicator::copy() {
+  if (writer_->end() >= write_limit()) co_return State::awaiting_seed_phase;
   std::optional<SourceReader> reader;
-  reader.emplace(logs_->source, writer_->end(), tail_, changed_,
+  reader.emplace(*logs_, writer_->end(), tail_, changed_,
                  [this](const kafka::Fetched& response) { progress_.fetched(response); });
   for (auto idle_check = scheduler_.next_tick(idle_check_interval);;) {
     writer_->poll();
@@ -148,10 +150,10 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
       if (writer_->is_idle()) throw;  // otherwise it is thrown again after the records before it are written
     }
     if (slice) {
-      const auto long_hole_end = co_await write_slice(std::move(*slice));
-      if (!long_hole_end) continue;
+      const auto resume_at = co_await write_slice(std::move(*slice));
+      if (!resume_at) continue;
       reader.reset();  // frees the records that would wait in memory meanwhile
-      co_await fill_with_markers(*writer_, *long_hole_end);
+      co_await fill_with_markers(*writer_, *resume_at);
       co_return State::copying;
     }
     if (scheduler_.now() < idle_check) {
@@ -163,9 +165,12 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
   }
 }
 
-// Ends early at a hole that takes several requests, and returns that hole's end.
+// Ends early at the write limit or at a hole that takes several requests, and then returns the offset to resume at.
 Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice slice) {
-  WritePlan plan(slice, link_.settings->batch_size_max);
+  const auto limit = write_limit();
+  const bool is_seeding = link_.settings->seed_phase == SeedPhase::writing;
+  WritePlan plan(slice, link_.settings->batch_size_max,
+                 is_seeding ? WritePlan::Filler::null_records : WritePlan::Filler::markers, limit);
   if (plan.has_compaction_gaps()) progress_.met_compaction_gap();
   for (auto write = plan.next(); write; write = plan.next()) {
     progress_.sending(*write);
@@ -180,15 +185,16 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
       throw;
     }
   }
+  if (writer_->end() >= limit) co_return writer_->end();
   if (plan.obstacle() == WritePlan::Obstacle::none) co_return std::nullopt;
   co_await writer_->flush();
   if (plan.obstacle() == WritePlan::Obstacle::corrupt_batch)
     throw FatalError(fmt::format("the source's batch at offset {} is corrupt", writer_->end()));
   progress_.expect_padding_deletion();
-  throw RetriableError(
-      fmt::format("the source has another mirror's padding at offset {}. That mirror deletes it; if "
-                  "none does, delete it with kafka-delete-records.sh",
-                  writer_->end()));
+  throw RetriableError(fmt::format(
+      "the source has another mirror's padding at offset {}, and that mirror has not removed it yet. If none will, "
+      "delete it with kafka-delete-records.sh",
+      writer_->end()));
 }
 
 Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
@@ -210,6 +216,24 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   tail_.source_start = start;
   tail_.source_batch.reset();
   co_return State::copying;
+}
+
+Async<PartitionReplicator::State> PartitionReplicator::await_seed_phase() {
+  co_await writer_->flush();
+  progress_.advanced(writer_->end());
+  for (auto idle_check = scheduler_.next_tick(idle_check_interval); writer_->end() >= write_limit();) {
+    co_await scheduler_.sleep_until(scheduler_.next_tick(100ms));
+    if (scheduler_.now() < idle_check) continue;
+    idle_check = scheduler_.next_tick(idle_check_interval);
+    co_await check_idle_logs();
+  }
+  co_return State::copying;
+}
+
+Bottleneck PartitionReplicator::waiting_for() const {
+  if (!writer_ || writer_->end() >= write_limit()) return Bottleneck::none;
+  if (writer_->is_writing_markers()) return Bottleneck::markers;
+  return !writer_->is_idle() || writer_->end() < tail_.source_start ? Bottleneck::destination : Bottleneck::link;
 }
 
 // An idle partition gets no error from a deposed leader that is cut off, or from a changed destination.
@@ -234,7 +258,10 @@ Async<> PartitionReplicator::close_writer() {
 Async<> PartitionReplicator::watch_source_end() {
   constexpr auto interval = 2s;
   for (;;) {
-    if (status().source_end < 0 || progress_.source_end_age() >= interval / 2) {
+    const bool is_tailing = waiting_for() == Bottleneck::link && status().position >= status().source_stable;
+    const auto age_max = is_tailing ? kafka::idle_fetch_interval + interval : interval / 2;
+    if (status().source_end < 0 || progress_.source_end_age() >= age_max) {
+      if (is_tailing) progress_.lost_source_end();  // its fetch is overdue
       const auto requested_at = scheduler_.now();
       std::optional<std::int64_t> end;
       try {

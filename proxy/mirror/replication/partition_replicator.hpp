@@ -7,7 +7,7 @@ namespace proxy {
 
 // Replicates one partition while this instance owns it: the same records at the same offsets, each once.
 //
-//   recovering -> awaiting_lease -> copying <-> skipping_deleted
+//   recovering -> awaiting_lease -> copying <-> skipping_deleted, awaiting_seed_phase
 //        ^                             |
 //        +-- backing_off, blocked <----+----> stopped            (from any state, on an error)
 //
@@ -26,10 +26,21 @@ class PartitionReplicator {
 
   const PartitionStatus& status() const { return progress_.status(); }
   const PartitionLink& link() const { return link_; }
+  // What it is waiting for at this moment, if it has records to copy.
+  Bottleneck waiting_for() const;
   EpochMark last_sent() const { return last_sent_; }
 
  private:
-  enum class State { recovering, awaiting_lease, copying, skipping_deleted, backing_off, blocked, stopped };
+  enum class State {
+    recovering,
+    awaiting_lease,
+    copying,
+    skipping_deleted,
+    awaiting_seed_phase,
+    backing_off,
+    blocked,
+    stopped
+  };
 
   Async<> run();
   Async<State> run(State state);
@@ -37,9 +48,11 @@ class PartitionReplicator {
   Async<State> await_lease();
   Async<State> copy();
   Async<State> skip_deleted();
+  Async<State> await_seed_phase();
   Async<State> pause(Scheduler::Duration duration);
   State handle(const std::exception_ptr& error);
 
+  std::int64_t write_limit() const { return link_.settings->write_limit(link_.name.partition); }
   Async<std::optional<std::int64_t>> write_slice(LogSlice slice);
   Async<> check_idle_logs();
   Async<> close_writer();

@@ -21,14 +21,16 @@ Scheduler::Duration PartitionProgress::source_end_age() const {
   return link_.context.scheduler.now() - source_end_seen_at_;
 }
 
-void PartitionProgress::recovered(std::int64_t position, std::int64_t last_timestamp) {
+void PartitionProgress::recovered(std::int64_t position, const Tail& tail) {
+  status_.source_start = tail.source_start;
+  status_.source_stable = tail.source_stable_offset;
   if (position < status_.position)
     warn("the destination lost records, which are copied again", status_.position - position);
   if (status_.position < 0 || position < status_.position) {
     const bool has_records = position > link_.settings->initial_offset(link_.name.partition);
-    tombstones_complete_at_ = has_records ? last_timestamp : link_.context.scheduler.timestamp();
-    has_record_timestamp_ = last_timestamp > 0;
-    if (has_record_timestamp_) status_.reached_timestamp = last_timestamp;
+    tombstones_complete_at_ = has_records ? tail.timestamp : link_.context.scheduler.timestamp();
+    has_record_timestamp_ = tail.timestamp > 0;
+    if (has_record_timestamp_) status_.reached_timestamp = tail.timestamp;
     expired_to_ = 0;
   }
   status_.position = position;
@@ -47,6 +49,8 @@ void PartitionProgress::lost_source_end() {
 }
 
 void PartitionProgress::fetched(const kafka::Fetched& response) {
+  status_.source_start = response.log_start_offset;
+  status_.source_stable = response.last_stable_offset;
   saw_source_end(std::max(response.high_watermark, response.last_stable_offset));
   if (status_.position >= response.last_stable_offset) succeeded();
 }
@@ -65,7 +69,7 @@ void PartitionProgress::written(const Write& write) {
   if (write.kind == Write::Kind::markers) {
     status_.markers += count;
   } else {
-    status_.records += count;
+    status_.records += count - static_cast<std::uint64_t>(write.null_records);
     status_.bytes += write.batch.size();
     // A timestamp in the future must not hide later lag.
     const auto timestamp = std::min(codec::load<codec::RecordBatchHeader>(write.batch).max_timestamp.value(),
@@ -76,6 +80,7 @@ void PartitionProgress::written(const Write& write) {
 }
 
 void PartitionProgress::advanced(std::int64_t position) {
+  status_.offsets += static_cast<std::uint64_t>(position - status_.position);
   status_.position = position;
   succeeded();
 }

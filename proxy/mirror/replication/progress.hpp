@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/replication/tail_comparison.hpp"
 #include "proxy/mirror/replication/write_plan.hpp"
 
 namespace proxy {
@@ -13,7 +14,7 @@ class PartitionProgress {
   Scheduler::Duration failing_for() const;
   Scheduler::Duration source_end_age() const;
 
-  void recovered(std::int64_t position, std::int64_t last_timestamp);
+  void recovered(std::int64_t position, const Tail& tail);
   void saw_source_end(std::int64_t high_watermark);
   void lost_source_end();
   void fetched(const kafka::Fetched& response);

@@ -10,6 +10,14 @@ namespace {
 using namespace std::chrono_literals;
 using kafka::FetchMode;
 
+constexpr std::int32_t fetch_size_min = 64 << 10, fetch_size_max = 48 << 20;
+
+// A partition whose writes keep up with its fetches gets larger ones, to fill a long link. A slow one gets smaller
+// ones, which leaves the memory to others. `queued` is how long the last slice waited for the writer.
+std::int32_t next_fetch_size(std::int32_t size, Scheduler::Duration queued) {
+  return std::clamp(queued < 5ms ? size * 4 : queued > 250ms ? size / 2 : size, fetch_size_min, fetch_size_max);
+}
+
 BatchFingerprint fingerprint_of(std::span<const std::byte> batch) {
   const auto header = codec::load<codec::RecordBatchHeader>(batch);
   return {header.last_offset(), header.crc};
@@ -17,13 +25,15 @@ BatchFingerprint fingerprint_of(std::span<const std::byte> batch) {
 
 }  // namespace
 
-SourceReader::SourceReader(LogView source, std::int64_t from, const Tail& tail, Signal& changed,
+SourceReader::SourceReader(LogPair logs, std::int64_t from, const Tail& tail, Signal& changed,
                            std::function<void(const kafka::Fetched&)> on_response)
-    : source_(source),
+    : source_(logs.source),
       log_start_(tail.source_start),
       changed_(changed),
       on_response_(std::move(on_response)),
-      task_(run({from, from < tail.source_stable_offset ? FetchMode::backlog : FetchMode::tail}, tail.source_batch)) {}
+      task_(run({from, from < tail.source_stable_offset ? FetchMode::backlog : FetchMode::tail, 2 * fetch_size_min, -1,
+                 logs.destination.leader.node},
+                tail.source_batch)) {}
 
 std::optional<LogSlice> SourceReader::next() {
   if (slices_.empty()) {
@@ -40,7 +50,6 @@ Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFinger
   const Finally notify([this] { changed_.notify(); });
   auto& scheduler = source_.scheduler;
   for (auto previous_sent_at = Scheduler::Time::min();;) {
-    while (!slices_.empty()) co_await scheduler.wait(consumed_);
     const auto sent_at = scheduler.now();
     auto slice = co_await read_slice(source_, request);
     // Fetching by name fails while a topic is deleted, but a pause between two fetches can miss that. The broker may
@@ -62,6 +71,10 @@ Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFinger
     }
     slices_.push_back(std::move(slice));
     changed_.notify();
+    const auto queued_at = scheduler.now();
+    while (!slices_.empty()) co_await scheduler.wait(consumed_);
+    if (request.mode == FetchMode::backlog)
+      request.size_max = next_fetch_size(request.size_max, scheduler.now() - queued_at);
   }
 }
 

@@ -9,7 +9,7 @@ namespace proxy {
 class SourceReader {
  public:
   // Notifies `changed` when there is a slice or an error, and calls `on_response` for every response.
-  SourceReader(LogView source, std::int64_t from, const Tail& tail, Signal& changed,
+  SourceReader(LogPair logs, std::int64_t from, const Tail& tail, Signal& changed,
                std::function<void(const kafka::Fetched&)> on_response);
 
   // The next slice, if it has arrived. Throws the reader's error after the last slice.

@@ -14,6 +14,7 @@ using namespace std::chrono_literals;
 using kafka::OffsetSpec;
 using Entry = LogCursor::Entry;
 
+constexpr std::size_t cursor_size = 1 << 20;  // bytes
 constexpr std::int64_t unconfirmed_offsets_max = 100'000;
 constexpr std::array<std::int64_t, 3> look_backs{1, 100, 20'000};  // the last exceeds one request's markers
 
@@ -101,7 +102,6 @@ class TailComparison {
   }
 
   Async<> compare() {
-    const auto permit = co_await link_.context.comparisons.acquire(1);
     const auto confirmed = checkpoint_ ? std::clamp(checkpoint_->offset, end_ - unconfirmed_offsets_max, end_) : end_;
     for (const auto look_back : look_backs) {
       const auto from = std::max(copy_start_, confirmed - look_back);
@@ -117,11 +117,15 @@ class TailComparison {
   }
 
   Async<> compare_from(std::int64_t from) {
+    auto memory = co_await link_.context.comparisons.acquire(cursor_size);
     LogCursor copy(logs_.destination, from, end_);
     co_await copy.advance();
     if (!copy.entry()) co_return;
     const auto first = std::max(tail_.source_start, link_.settings->initial_offset(link_.name.partition));
-    LogCursor source(logs_.source, std::max(first, copy.entry()->from), end_);
+    // Small tails free their memory for other partitions, which then share the round trip to the source.
+    const auto size = copy.final_response_size().value_or(cursor_size) + 4096;
+    memory = link_.context.comparisons.take(2 * size);
+    LogCursor source(logs_.source, std::max(first, copy.entry()->from), end_, size);
     co_await source.advance();
     while (copy.entry()) {
       const auto copied = *copy.entry();
@@ -189,6 +193,7 @@ class TailComparison {
                   [&](const auto& entry) { return !entry.second.has_value && entry.second.timestamp < horizon; });
     auto from = end_;
     for (const auto& entry : skipped_keys_) from = std::min(from, entry.second.offset);
+    const auto memory = co_await link_.context.comparisons.acquire(cursor_size);
     LogCursor source(logs_.source, from, tail_.source_stable_offset);
     while (!skipped_keys_.empty()) {
       co_await source.advance();

@@ -16,6 +16,9 @@ using codec::RecordBatchHeader;
 constexpr std::size_t small_batch = 16 << 10;
 // Recompression pays only when a partition lags, which this many batches in one response indicate.
 constexpr std::size_t lagging_batch_count = 32;
+constexpr std::size_t null_record_size_max = 18;  // bytes
+// A longer hole gets batches of its own, which can be compressed whatever codec the topic's consumers support.
+constexpr std::int64_t inline_hole_max = 1000;
 
 Compression compression_of(const RecordBatchHeader& header) {
   return static_cast<Compression>(header.attributes & codec::compression_mask);
@@ -32,8 +35,13 @@ bool is_dense(const RecordBatchHeader& header) {
 
 }  // namespace
 
-WritePlan::WritePlan(const LogSlice& slice, std::size_t batch_size_max)
-    : owner_(slice.fetched.owner), batch_size_max_(batch_size_max), position_(slice.from), end_{-1, slice.from} {
+WritePlan::WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler filler, std::int64_t limit)
+    : owner_(slice.fetched.owner),
+      batch_size_max_(batch_size_max),
+      filler_(filler),
+      limit_(limit),
+      position_(slice.from),
+      end_{-1, slice.from} {
   select_batches(slice);
 }
 
@@ -45,7 +53,7 @@ void WritePlan::select_batches(const LogSlice& slice) {
     const auto head = codec::load<RecordBatchHeader>(batch);
     const auto kind = filter.classify(batch);
     if (kind == corrupt) obstacle_ = Obstacle::corrupt_batch;
-    if (kind == committed && is_padding(batch)) obstacle_ = Obstacle::padding;
+    if (kind == committed && (is_padding(batch) || has_seed_padding(batch))) obstacle_ = Obstacle::padding;
     if (obstacle_ != Obstacle::none) return;
     if (head.last_offset() < position_) continue;
     if (head.base_offset > end_.offset || !is_dense(head)) has_compaction_gaps_ = true;
@@ -62,21 +70,24 @@ RecordBatchHeader WritePlan::header() const {
 }
 
 std::optional<Write> WritePlan::next() {
+  if (position_ >= limit_) return std::nullopt;
   while (!reader_ && index_ < batches_.size() && needs_rewrite()) open_batch();
   if (index_ == batches_.size()) {
     if (position_ >= end_.offset) return std::nullopt;
-    return markers_up_to(end_.offset, end_.epoch);
+    return fill_hole(end_.offset, end_.epoch);
   }
   const auto first = reader_ ? record_.offset : header().base_offset.value();
-  if (first > position_) return markers_up_to(first, header().partition_leader_epoch);
+  if (first > position_ && !record_fits(0)) return fill_hole(first, header().partition_leader_epoch);
   return reader_ ? rewrite_records() : pass_batch();
 }
 
 // Whether the batch at `index` can join the one before it.
 bool WritePlan::is_mergeable(std::size_t index, Compression compression) const {
-  if (index >= batches_.size() || batches_[index].size() >= small_batch) return false;
-  if (compression != Compression::none && batches_.size() < lagging_batch_count) return false;
+  if (index >= batches_.size()) return false;
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
+  if (filler_ == Filler::null_records) return compression_of(head) == compression;
+  if (batches_[index].size() >= small_batch) return false;
+  if (compression != Compression::none && batches_.size() < lagging_batch_count) return false;
   return compression_of(head) == compression &&
          head.base_offset == codec::load<RecordBatchHeader>(batches_[index - 1]).last_offset() + 1;
 }
@@ -84,7 +95,7 @@ bool WritePlan::is_mergeable(std::size_t index, Compression compression) const {
 bool WritePlan::needs_rewrite() const {
   const auto head = header();
   const auto size = batches_[index_].size();
-  return !is_dense(head) || head.base_offset < position_ || head.has_append_time() ||
+  return !is_dense(head) || head.base_offset < position_ || head.has_append_time() || head.last_offset() >= limit_ ||
          (size > batch_size_max_ && head.record_count > 1) ||
          (size < small_batch && is_mergeable(index_ + 1, compression_of(head)));
 }
@@ -108,8 +119,39 @@ void WritePlan::next_record() {
   }
 }
 
-Write WritePlan::markers_up_to(std::int64_t end, std::int32_t epoch) {
-  return {Write::Kind::markers, std::exchange(position_, end), end, epoch};
+// The limit applies before compression, which can also add a little.
+std::size_t WritePlan::rewritten_size_max(Compression compression) const {
+  constexpr std::size_t headers_size = 128;
+  const auto size =
+      std::min<std::size_t>(compression == Compression::none ? 128 << 10 : 1 << 20, batch_size_max_ / 4 * 3);
+  return size - std::min(size, headers_size);
+}
+
+// Whether the current record, with the hole before it, can follow `written` bytes in a rewritten batch.
+bool WritePlan::record_fits(std::size_t written) const {
+  if (!reader_ || record_.offset >= limit_) return false;
+  const auto hole = record_.offset - position_;
+  return hole <= (filler_ == Filler::markers ? 0 : inline_hole_max) &&
+         written + static_cast<std::size_t>(hole) * null_record_size_max + record_.content_size <=
+             rewritten_size_max(compression_of(header()));
+}
+
+Write WritePlan::fill_hole(std::int64_t end, std::int32_t epoch) {
+  end = std::min(end, limit_);
+  if (filler_ == Filler::markers) return {Write::Kind::markers, std::exchange(position_, end), end, epoch};
+  const auto count_max = static_cast<std::int64_t>(rewritten_size_max(Compression::zstd) / null_record_size_max);
+  const auto count = std::min(end - position_, std::max<std::int64_t>(count_max, 1));
+  // A neighbour's timestamp keeps segments and retention as at the source.
+  const auto timestamp =
+      reader_ ? record_.timestamp
+      : batches_.empty()
+          ? seed_base_timestamp
+          : codec::load<RecordBatchHeader>(batches_[std::min(index_, batches_.size() - 1)]).max_timestamp.value();
+  codec::BatchWriter writer(Compression::zstd, seed_base_timestamp);
+  append_null_records(writer, count, timestamp);
+  const auto batch = std::make_shared<std::vector<std::byte>>(writer.finish());
+  position_ += count;
+  return {Write::Kind::records, position_ - count, position_, epoch, *batch, batch, count};
 }
 
 Write WritePlan::pass_batch() {
@@ -128,22 +170,21 @@ Write WritePlan::pass_batch() {
 
 Write WritePlan::rewrite_records() {
   const auto compression = compression_of(header());
-  // The limit applies before compression, which can also add a little.
-  constexpr std::size_t headers_size = 128;
-  const auto size_max =
-      std::min<std::size_t>(compression == Compression::none ? 128 << 10 : 1 << 20, batch_size_max_ / 4 * 3);
-  codec::BatchWriter writer(compression);
+  codec::BatchWriter writer(compression,
+                            filler_ == Filler::markers ? std::nullopt : std::optional(seed_base_timestamp));
   Write write{Write::Kind::records, position_, position_};
   do {
     write.source_epoch = header().partition_leader_epoch;
+    append_null_records(writer, record_.offset - position_, record_.timestamp);
+    write.null_records += record_.offset - position_;
     writer.begin_record(record_.timestamp, record_.content_size);
     for (auto piece = reader_->read_content(); !piece.empty(); piece = reader_->read_content())
       writer.append_content(piece);
-    ++position_;
+    position_ = record_.offset + 1;
     next_record();
     // A corrupt neighbour must not take the records before it down with it.
     if (!reader_ && is_mergeable(index_, compression) && has_valid_crc(batches_[index_])) open_batch();
-  } while (reader_ && record_.offset == position_ && headers_size + writer.size() + record_.content_size <= size_max);
+  } while (record_fits(writer.size()));
   const auto batch = std::make_shared<std::vector<std::byte>>(writer.finish());
   write.to = position_;
   write.batch = *batch;

@@ -15,6 +15,7 @@ struct Write {
   std::int32_t source_epoch = -1;  // of the source batch that accounts for the last offset
   std::span<std::byte> batch = {};
   std::shared_ptr<const void> owner = {};  // keeps `batch` alive
+  std::int64_t null_records = 0;           // that seeding has put between the records
 };
 
 // Turns a slice of the source into consecutive writes, one at a time, so that memory stays at the slice's size.
@@ -27,7 +28,11 @@ class WritePlan {
   // What ends the plan before the end of its slice.
   enum class Obstacle { none, corrupt_batch, padding };
 
-  WritePlan(const LogSlice& slice, std::size_t batch_size_max);
+  enum class Filler { markers, null_records };
+
+  // The plan ends at offset `limit` at the latest.
+  WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler filler = Filler::markers,
+            std::int64_t limit = INT64_MAX);
 
   std::optional<Write> next();
 
@@ -42,12 +47,16 @@ class WritePlan {
   bool needs_rewrite() const;
   void open_batch();
   void next_record();
-  Write markers_up_to(std::int64_t end, std::int32_t epoch);
+  std::size_t rewritten_size_max(codec::Compression compression) const;
+  bool record_fits(std::size_t written) const;
+  Write fill_hole(std::int64_t end, std::int32_t epoch);
   Write pass_batch();
   Write rewrite_records();
 
   std::shared_ptr<const void> owner_;
   std::size_t batch_size_max_;
+  Filler filler_;
+  std::int64_t limit_;
   std::vector<std::span<std::byte>> batches_;  // those with committed records
   std::int64_t position_;
   EpochMark end_;

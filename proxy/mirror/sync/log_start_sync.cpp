@@ -55,6 +55,9 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   const auto destination = clusters_.at_destination(partition);
   // In this order, so that the copy never starts later merely because it followed the source meanwhile.
   const auto copy_start = co_await clusters_.destination.offset(destination, OffsetSpec::log_start);
+  // Most partitions need no request to the distant source.
+  if (copy.source_start == copy_start || (copy.source_start > copy_start && !copy.settings->follows_log_start))
+    co_return;
   const auto source_start = co_await clusters_.source.offset(partition, OffsetSpec::log_start);
   const std::pair starts(source_start, copy_start);
   if (source_start == copy_start || accepted_[partition] == starts) co_return;

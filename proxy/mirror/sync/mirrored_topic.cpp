@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/replication/recovery.hpp"
+#include "proxy/mirror/sync/first_copy.hpp"
 
 namespace proxy {
 namespace {
@@ -11,7 +12,7 @@ using namespace std::chrono_literals;
 using kafka::Code;
 using kafka::OffsetSpec;
 
-constexpr auto check_interval = 25s;
+constexpr auto cleaning_patience = 1min;
 
 // Retrying does not help, as with a name that collides with another in '.' and '_'.
 bool is_refusal(const kafka::Error& error) {
@@ -20,15 +21,15 @@ bool is_refusal(const kafka::Error& error) {
 
 }  // namespace
 
-bool MirroredTopic::is_due(const SelectedTopic& topic) const {
-  return state_ == State::pending || clusters_.scheduler.now() >= next_check_ || topic.id != topic_.id ||
+bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration interval) const {
+  return state_ == State::pending || clusters_.scheduler.now() >= checked_at_ + interval || topic.id != topic_.id ||
          topic.destination_id != topic_.destination_id || topic.partitions != topic_.partitions ||
          topic.destination_partitions != topic_.destination_partitions;
 }
 
 Async<> MirroredTopic::reconcile(SelectedTopic topic) {
   topic_ = std::move(topic);
-  next_check_ = clusters_.scheduler.now() + check_interval;
+  checked_at_ = clusters_.scheduler.now();
   if (state_ == State::in_sync) state_ = State::pending;
   try {
     const auto state = co_await synchronize();
@@ -79,6 +80,10 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   } catch (const std::exception&) {
     error = std::current_exception();
   }
+  // Every replica must have the short segment.ms before the marker reaches it.
+  const bool begins_rolling =
+      record_->state == TopicRecord::State::rolling && (!settings_ || settings_->seed_phase != SeedPhase::rolling);
+  if (begins_rolling) co_await clusters_.scheduler.sleep(500ms);
   publish(settings_for(source, destination));
   if (error) std::rethrow_exception(error);
   // The permission to store the record may have been granted since, or the records deleted.
@@ -144,12 +149,6 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
   record.initial_offsets = co_await gather(std::move(starts));
   const auto copied = co_await gather(std::move(ends));
-  // Another instance stores its record before it writes.
-  settled_record_ = co_await load_record();
-  if (settled_record_) {
-    record_ = settled_record_;
-    co_return;
-  }
   for (std::size_t i = 0; i < copied.size(); ++i) {
     if (copied[i] == 0) continue;
     record.is_adopted = true;
@@ -157,14 +156,22 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   }
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   if (is_compacted(source) && !record.initial_offsets.empty()) record.state = TopicRecord::State::padding;
-  if (!record.is_adopted) {
-    const ConfigPolicy policy{clusters_.config.follow_log_start.value_or(true), !record.initial_offsets.empty()};
-    record.original_configs = overridden_config(source, desired_config(source, policy));
-    const bool is_stored = co_await records_.store(topic_.destination_name, record);
-    record.is_adopted = !is_stored;
-    settled_record_ = record;
+  auto planned = record;
+  if (is_compacted(source) && !record.is_adopted) planned.seed_ends = co_await plan_seeding(clusters_, topic_);
+  if (!planned.seed_ends.empty()) planned.state = TopicRecord::State::seeding;
+  planned.original_configs =
+      overridden_config(source, desired_config(source, config_policy(planned, clusters_.config)));
+
+  settled_record_ = co_await load_record();  // another instance stores its record before it writes
+  if (!settled_record_ && !record.is_adopted) {
+    const bool is_stored = co_await records_.store(topic_.destination_name, planned);
+    if (is_stored) settled_record_ = co_await load_record();
+    record.is_adopted = true;  // without a stored record, seeding could not be resumed either
+    if (!settled_record_) settled_record_ = record;
+    if (settled_record_->state == TopicRecord::State::seeding)
+      log::info("seeding", {{"mirror", clusters_.config.name}, {"topic", topic_.name}, {"phase", "writing"}});
   }
-  record_ = std::move(record);
+  record_ = settled_record_.value_or(record);
 }
 
 // An offline partition must not keep the others from starting. With 0, its missing beginning is reported as lost.
@@ -184,18 +191,19 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.original_configs = overridden_config(source, desired(source));
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
-  if (record_ == settled_record_ && record.state == TopicRecord::State::mirroring && !lacks_partitions &&
-      config_changes(desired(source), destination).empty())
-    co_return;
+  const bool is_configured = config_changes(desired(source), destination).empty();
+  if (record.state != TopicRecord::State::cleaning || !cleaning_since_) cleaning_since_ = clusters_.scheduler.now();
+  const bool is_overdue = is_configured && clusters_.scheduler.now() > *cleaning_since_ + cleaning_patience;
+  const auto next = co_await next_state(clusters_, topic_, record, is_overdue);
+  if (record_ == settled_record_ && next == record.state && !lacks_partitions && is_configured) co_return;
 
-  const auto settings = std::make_shared<const TopicSettings>(settings_for(source, destination));
-  std::vector<Async<std::int64_t>> pending;
-  pending.reserve(static_cast<std::size_t>(topic_.destination_partitions));
-  for (std::int32_t i = 0; i < topic_.destination_partitions; ++i) pending.push_back(copied_up_to(i, settings));
-  auto positions = co_await gather(std::move(pending));
-  positions.resize(record.initial_offsets.size());
-  if (std::ranges::equal(positions, record.initial_offsets, std::greater_equal())) {
-    record.state = TopicRecord::State::mirroring;
+  const bool has_begun = co_await check_copy(settings_for(source, destination));
+  if (has_begun && next != record.state) {
+    if (!record.seed_ends.empty())
+      log::info("seeding", {{"mirror", clusters_.config.name},
+                            {"topic", topic_.name},
+                            {"phase", next == TopicRecord::State::mirroring ? "done" : std::string(to_string(next))}});
+    record.state = next;
     record.original_configs = overridden_config(source, desired(source));
   }
   if (record_ != settled_record_) co_await records_.store(topic_.destination_name, record);
@@ -210,7 +218,18 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
                                                       {"partitions", std::to_string(topic_.partitions)}});
 }
 
-// Throws DivergedError if the partition is not a copy.
+// Returns whether every partition has reached its initial offset and deleted its padding. Throws DivergedError if one
+// is not a copy.
+Async<bool> MirroredTopic::check_copy(TopicSettings settings) {
+  const auto shared = std::make_shared<const TopicSettings>(std::move(settings));
+  std::vector<Async<std::int64_t>> pending;
+  pending.reserve(static_cast<std::size_t>(topic_.destination_partitions));
+  for (std::int32_t i = 0; i < topic_.destination_partitions; ++i) pending.push_back(copied_up_to(i, shared));
+  auto positions = co_await gather(std::move(pending));
+  positions.resize(shared->initial_offsets.size());
+  co_return std::ranges::equal(positions, shared->initial_offsets, std::greater_equal());
+}
+
 Async<std::int64_t> MirroredTopic::copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings) {
   const TopicPartition name{topic_.name, partition};
   if (const auto* owned = find_owned_(name); owned != nullptr && owned->copy == topic_.destination_id)
@@ -245,17 +264,13 @@ Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfi
             {{"mirror", clusters_.config.name}, {"topic", topic_.destination_name}});
 }
 
-bool MirroredTopic::follows_log_start() const {
-  return clusters_.config.follow_log_start.value_or(!record_->is_adopted);
-}
-
 bool MirroredTopic::is_source_recreated() const {
   const mapping::TopicId none;
   return record_->source_topic_id != topic_.id && record_->source_topic_id != none && topic_.id != none;
 }
 
 kafka::Configs MirroredTopic::desired(const kafka::TopicConfig& source) const {
-  auto configs = desired_config(source, {follows_log_start(), record_->state == TopicRecord::State::padding});
+  auto configs = desired_config(source, config_policy(*record_, clusters_.config));
   for (const auto& [key, adjustment] : adjustments_) adjustment.apply(configs);
   return configs;
 }
@@ -271,7 +286,7 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                           const kafka::TopicConfig& destination) const {
   TopicSettings settings{record_->source_topic_id, topic_.destination_id, record_->is_adopted};
   const bool has_delete_policy = destination.value("cleanup.policy").find("delete") != std::string::npos;
-  settings.follows_log_start = follows_log_start() && has_delete_policy;
+  settings.follows_log_start = config_policy(*record_, clusters_.config).follows_log_start && has_delete_policy;
   settings.initial_offsets = record_->initial_offsets;
   settings.is_source_compacted = is_compacted(source);
   settings.is_destination_compacted = is_compacted(destination);
@@ -286,6 +301,10 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
   if (const auto key = harmful_setting(changes, destination))
     settings.write_block = fmt::format("{}={} at the destination would delete or change records; it must be {}", *key,
                                        destination.value(*key), changes.at(*key));
+  settings.seed_phase = seed_phase(record_->state);
+  settings.seed_ends = record_->seed_ends;
+  if (settings.seed_phase != SeedPhase::none && changes.contains("segment.ms"))
+    settings.write_block = "seeding needs segment.ms=" + changes.at("segment.ms") + " at the destination";
   return settings;
 }
 

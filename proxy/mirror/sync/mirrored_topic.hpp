@@ -24,7 +24,7 @@ class MirroredTopic {
   MirroredTopic(MirrorClusters& clusters, TopicRecords& records, const FindOwned& find_owned)
       : clusters_(clusters), records_(records), find_owned_(find_owned) {}
 
-  bool is_due(const SelectedTopic& topic) const;
+  bool is_due(const SelectedTopic& topic, Scheduler::Duration interval) const;
   // Throws the errors that may end; the others become the state.
   Async<> reconcile(SelectedTopic topic);
 
@@ -40,11 +40,11 @@ class MirroredTopic {
   Async<std::optional<TopicRecord>> load_record();
   Async<> begin_record(const kafka::TopicConfig& source);
   Async<> update(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
+  Async<bool> check_copy(TopicSettings settings);
   Async<> alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<std::int64_t> source_start(std::int32_t partition);
   Async<std::int64_t> copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings);
 
-  bool follows_log_start() const;
   bool is_source_recreated() const;
   kafka::Configs desired(const kafka::TopicConfig& source) const;
   TopicSettings settings_for(const kafka::TopicConfig& source, const kafka::TopicConfig& destination) const;
@@ -59,7 +59,8 @@ class MirroredTopic {
   SelectedTopic topic_;
   State state_ = State::pending;
   std::string reason_;  // the last one logged
-  Scheduler::Time next_check_;
+  Scheduler::Time checked_at_;
+  std::optional<Scheduler::Time> cleaning_since_;
   std::optional<TopicRecord> record_;
   std::optional<TopicRecord> settled_record_;            // the last one stored, or refused by the destination
   std::map<std::string, ConfigAdjustment> adjustments_;  // by key

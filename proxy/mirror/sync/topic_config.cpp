@@ -10,6 +10,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
+constexpr const char* dirty_ratio = "min.cleanable.dirty.ratio";
 // These decide what the log holds, so the source's value counts even where it is a broker default.
 constexpr std::array log_settings{
     "cleanup.policy",
@@ -56,7 +57,7 @@ bool protects_records(const std::string& key) {
 bool is_same_value(const std::string& key, const std::string& a, const std::string& b) {
   if (key == "cleanup.policy")
     return has_policy(a, "compact") == has_policy(b, "compact") && has_policy(a, "delete") == has_policy(b, "delete");
-  if (key == "min.cleanable.dirty.ratio") return std::strtod(a.c_str(), nullptr) == std::strtod(b.c_str(), nullptr);
+  if (key == dirty_ratio) return std::strtod(a.c_str(), nullptr) == std::strtod(b.c_str(), nullptr);
   return a == b;
 }
 
@@ -86,6 +87,11 @@ kafka::Configs desired_config(const kafka::TopicConfig& source, ConfigPolicy pol
     desired["cleanup.policy"] = "delete";
     desired["retention.ms"] = desired["retention.bytes"] = "-1";
   }
+  // In a chain, the source may be rolling. A segment for each batch is bearable only while writes are held.
+  if (source.value("segment.ms") == "1" && is_same_value(dirty_ratio, source.value(dirty_ratio), "0"))
+    desired.erase("segment.ms");
+  if (policy.seed_phase == SeedPhase::rolling) desired["segment.ms"] = "1";
+  if (policy.seed_phase == SeedPhase::rolling || policy.seed_phase == SeedPhase::cleaning) desired[dirty_ratio] = "0";
   return desired;
 }
 

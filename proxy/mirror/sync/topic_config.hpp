@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/mirror/replication/context.hpp"
 
 // The configuration of a copy, derived from its source's.
 namespace proxy {
@@ -14,6 +15,7 @@ struct ConfigPolicy {
   bool follows_log_start = true;
   // Compacted topics refuse padding, and some refuse DeleteRecords.
   bool needs_padding = false;
+  SeedPhase seed_phase = SeedPhase::none;
 };
 
 // The source's settings, except those that would change batches and those that belong to the destination cluster.

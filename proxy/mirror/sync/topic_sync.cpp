@@ -7,6 +7,12 @@ namespace proxy {
 using namespace std::chrono_literals;
 using State = MirroredTopic::State;
 
+std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata) {
+  std::int64_t partitions = 0;
+  for (const auto& [name, topic] : metadata.topics) partitions += topic.partitions();
+  return std::clamp<std::chrono::milliseconds>(partitions * 15ms, 5s, 30s);
+}
+
 TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
     : clusters_(clusters),
       find_owned_(std::move(find_owned)),
@@ -16,15 +22,20 @@ TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
 Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
   auto& scheduler = clusters_.scheduler;
   for (;;) {
-    tasks_.start("listing topics", [this] { return start_round(); });
+    if (scheduler.now() >= next_listing_)
+      tasks_.start("listing topics", [this] { return start_round(); });
+    else
+      for (const auto& entry : topics_)
+        if (entry.second.state() == State::pending) start_due(entry.second.topic());
     // Each change of the subscription is a rebalance, so topics that are ready within moments join together.
     co_await finishes_within(scheduler, 3s, tasks_.wait_for_all());
     std::set<std::string> ready;
     for (const auto& entry : topics_)
       if (entry.second.settings()) ready.insert(entry.first);
     subscribe(std::move(ready));
-    const bool is_busy = !selection_ || (count(State::pending) > 0 && problem().text.empty()) || problem().is_retriable;
-    const auto pause = is_busy ? 1s : 5s;
+    const auto failure = problem();
+    if (failure.is_retriable) next_listing_ = std::min(next_listing_, scheduler.now() + 2s);
+    const auto pause = !failure.text.empty() ? 2500ms : count(State::pending) > 0 ? 300ms : 1000ms;
     co_await scheduler.sleep(pause);
   }
 }
@@ -39,18 +50,27 @@ Async<> TopicSync::start_round() {
       log::error("topic " + name + ": left out: its name at the destination is reserved; choose another prefix",
                  {{"mirror", clusters_.config.name}});
   selection_ = std::move(selection);
+  next_listing_ = clusters_.scheduler.now() + metadata_interval(clusters_.source.metadata());
+  for (auto& entry : missed_listings_) ++entry.second;
   for (const auto& selected : selection_->topics) {
-    listed_at_[selected.name] = clusters_.scheduler.now();
-    auto& topic = topics_.try_emplace(selected.name, clusters_, records_, find_owned_).first->second;
-    if (topic.is_due(selected)) tasks_.start("topic " + selected.name, [&] { return topic.reconcile(selected); });
+    missed_listings_[selected.name] = 0;
+    start_due(selected);
   }
   forget_deleted_topics();
 }
 
+void TopicSync::start_due(const SelectedTopic& selected) {
+  // A topic's configuration takes over a kilobyte, so many topics are checked less often.
+  const auto interval = std::clamp<Scheduler::Duration>(std::ssize(topics_) * 500ms, 24s, 90s);
+  auto& topic = topics_.try_emplace(selected.name, clusters_, records_, find_owned_).first->second;
+  if (topic.is_due(selected, interval))
+    tasks_.start("topic " + selected.name, [&] { return topic.reconcile(selected); });
+}
+
 // A broker that has just started may not list a topic yet, so one listing without it is no proof.
 void TopicSync::forget_deleted_topics() {
-  std::erase_if(listed_at_, [this](const auto& entry) {
-    if (clusters_.scheduler.now() - entry.second < 15s) return false;
+  std::erase_if(missed_listings_, [this](const auto& entry) {
+    if (entry.second < 3) return false;
     clusters_.warn("topic " + entry.first +
                    " is no longer mirrored: it was deleted at the source, or may not be "
                    "described. Its copy stays");

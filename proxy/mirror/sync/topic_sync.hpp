@@ -4,6 +4,9 @@
 
 namespace proxy {
 
+// How often a cluster's topics are listed. Larger clusters are listed less often, which bounds the idle traffic.
+std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata);
+
 // The topic task: finds the source topics that match, and reconciles each one independently.
 class TopicSync {
  public:
@@ -22,6 +25,7 @@ class TopicSync {
 
  private:
   Async<> start_round();
+  void start_due(const SelectedTopic& selected);
   void forget_deleted_topics();
 
   MirrorClusters& clusters_;
@@ -29,7 +33,8 @@ class TopicSync {
   TopicRecords records_;
   std::optional<Selection> selection_;
   std::map<std::string, MirroredTopic> topics_;
-  std::map<std::string, Scheduler::Time> listed_at_;
+  std::map<std::string, int> missed_listings_;  // consecutive ones, by topic
+  Scheduler::Time next_listing_;
   ItemTasks tasks_;
 };
 

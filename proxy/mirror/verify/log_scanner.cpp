@@ -59,6 +59,7 @@ void LogScanner::accept(std::span<const std::byte> batch) {
   if (kind == CommittedFilter::Kind::corrupt || (is_committed && reader_.emplace(batch).failed()))
     throw UnreadableLog(log_, batch_from_, "the batch is corrupt");
   if (!is_committed) return;
+  if (!padding_offset_ && has_seed_padding(batch)) padding_offset_ = batch_from_;
   if (is_padding(batch)) {
     if (!padding_offset_) padding_offset_ = batch_from_;
     return skip_batch();

@@ -1,0 +1,89 @@
+#include "proxy/mirror/sync/first_copy.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/sync/seeding.hpp"
+
+namespace proxy {
+namespace {
+
+using State = TopicRecord::State;
+
+// Whether the partition has done what the state requires of it.
+Async<bool> has_finished(kafka::Client& destination, TopicPartition partition, const TopicRecord& record,
+                         bool is_overdue) {
+  const auto initial = offset_of(record.initial_offsets, partition.partition);
+  const auto seed_end = offset_of(record.seed_ends, partition.partition);
+  if (seed_end <= initial) {
+    if (initial == 0) co_return true;
+    const auto end = co_await destination.offset(partition, kafka::OffsetSpec::high_watermark);
+    co_return end >= initial;
+  }
+  if (record.state == State::seeding) co_return co_await is_fully_replicated(destination, partition, seed_end);
+  if (record.state == State::rolling) co_return co_await is_fully_replicated(destination, partition, seed_end + 1);
+  const auto broker = co_await replica_with_padding(destination, partition, seed_end);
+  if (broker && is_overdue)
+    throw RetriableError(fmt::format(
+        "the log cleaner of destination broker {} has not removed the padding from {}. It may be busy, off or stuck: "
+        "check log.cleaner.enable, log.cleaner.backoff.ms and its log. To use markers instead, set seeding to never "
+        "and delete the topic at the destination",
+        *broker, to_string(partition)));
+  co_return !broker;
+}
+
+}  // namespace
+
+SeedPhase seed_phase(State state) {
+  switch (state) {
+    case State::seeding: return SeedPhase::writing;
+    case State::rolling: return SeedPhase::rolling;
+    case State::cleaning: return SeedPhase::cleaning;
+    default: return SeedPhase::none;
+  }
+}
+
+ConfigPolicy config_policy(const TopicRecord& record, const config::Mirror& config) {
+  return {config.follow_log_start.value_or(!record.is_adopted),
+          record.state == State::padding || record.state == State::seeding, seed_phase(record.state)};
+}
+
+Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic) {
+  const auto setting = clusters.config.seeding;
+  std::vector<std::int64_t> ends;
+  if (setting == config::Seeding::never) co_return ends;
+  std::vector<Async<HoleSurvey>> pending;
+  for (TopicPartition partition{topic.name, 0}; partition.partition < topic.partitions; ++partition.partition)
+    pending.push_back(survey_holes(clusters.source, partition));
+  const auto surveys = co_await gather(std::move(pending));
+  if (!is_worth_seeding(surveys, setting, clusters.scheduler.timestamp())) co_return ends;
+
+  std::string obstacle;
+  const auto subscribers = co_await clusters.subscribers_of(topic.destination_name);
+  if (setting != config::Seeding::always && subscribers == Subscribers::some)
+    obstacle = "a consumer group is subscribed to it at the destination";
+  const auto broker = co_await broker_without_cleaner(clusters.destination);
+  if (broker) obstacle = fmt::format("the log cleaner of destination broker {} is off", *broker);
+  if (!obstacle.empty()) {
+    clusters.warn(fmt::format("topic {}: not seeded, because {}. Markers fill its holes, which is much slower",
+                              topic.name, obstacle));
+    co_return ends;
+  }
+  ends.reserve(surveys.size());
+  for (const auto& survey : surveys) ends.push_back(std::max<std::int64_t>(survey.last_hole, 0));
+  co_return ends;
+}
+
+Async<State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, const TopicRecord& record,
+                        bool is_overdue) {
+  if (record.state == State::mirroring || topic.destination_partitions < topic.partitions) co_return record.state;
+  std::vector<Async<bool>> pending;
+  for (TopicPartition partition{topic.destination_name, 0}; partition.partition < topic.partitions;
+       ++partition.partition)
+    pending.push_back(has_finished(clusters.destination, partition, record, is_overdue));
+  const auto finished = co_await gather(std::move(pending));
+  if (std::ranges::count(finished, false) > 0) co_return record.state;
+  if (record.state == State::seeding) co_return State::rolling;
+  co_return record.state == State::rolling ? State::cleaning : State::mirroring;
+}
+
+}  // namespace proxy

@@ -1,0 +1,21 @@
+#pragma once
+#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/sync/topic_config.hpp"
+
+// The states that a new copy of a compacted topic passes through before `mirroring`. Each step follows from the logs
+// alone, so any instance can take it, and again after a crash.
+namespace proxy {
+
+SeedPhase seed_phase(TopicRecord::State state);
+ConfigPolicy config_policy(const TopicRecord& record, const config::Mirror& config);
+
+// By partition, the hole up to which the empty copy of a compacted topic is seeded. Empty: it gets markers.
+Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic);
+
+// The state after the record's, if the destination is ready for it. Throws RetriableError if the cleaner has not
+// finished and `is_overdue`.
+Async<TopicRecord::State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, const TopicRecord& record,
+                                     bool is_overdue);
+
+}  // namespace proxy

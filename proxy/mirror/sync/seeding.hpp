@@ -1,0 +1,30 @@
+#pragma once
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/mirror/replication/context.hpp"
+
+// Seeding copies a compacted log without a marker per hole: the holes are filled with keyless records, which the
+// destination's cleaner then removes. These functions observe the logs; SeedPhase describes the steps.
+namespace proxy {
+
+// The holes that compaction has left in a source partition, extrapolated from samples.
+struct HoleSurvey {
+  double offsets = 0;
+  double runs = 0;              // each costs several round trips if it is filled with markers
+  std::int64_t last_hole = -1;  // -1: none was found
+  std::int64_t max_timestamp = -1;
+};
+Async<HoleSurvey> survey_holes(kafka::Client& source, TopicPartition partition);
+
+// Whether a topic with these partitions should be seeded, provided that the destination allows it.
+bool is_worth_seeding(const std::vector<HoleSurvey>& partitions, config::Seeding setting, std::int64_t now);
+
+// A broker whose log cleaner is turned off. None, too, if the brokers' configuration may not be read.
+Async<std::optional<std::int32_t>> broker_without_cleaner(kafka::Client& destination);
+
+// Whether every replica of the partition has the offsets before `end`. Throws if a replica is offline.
+Async<bool> is_fully_replicated(kafka::Client& destination, TopicPartition partition, std::int64_t end);
+// A broker whose replica still has padding before `end`. Each replica is cleaned on its own.
+Async<std::optional<std::int32_t>> replica_with_padding(kafka::Client& destination, TopicPartition partition,
+                                                        std::int64_t end);
+
+}  // namespace proxy
