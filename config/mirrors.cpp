@@ -48,7 +48,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   section.read("rate_max", mirror.rate_max, parse_rate);
   section.read("memory_max", mirror.memory_max, parse_memory);
   section.read("session_timeout", mirror.session_timeout, parse_session_timeout);
-  section.read("follow_log_start", mirror.follow_log_start, parse_on_off);
+  section.read("follow_log_start", mirror.follow_log_start, parse_follow_log_start);
   section.read("seeding", mirror.seeding, parse_seeding);
   return mirror;
 }
@@ -83,19 +83,19 @@ Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
   return parse_duration(text, std::chrono::seconds(6), std::chrono::minutes(5));
 }
 
-Parsed<bool> parse_on_off(std::string_view text) {
+Parsed<bool> parse_follow_log_start(std::string_view text) {
   for (const auto* word : {"on", "true", "yes"})
     if (boost::iequals(text, word)) return {true, {}};
   for (const auto* word : {"off", "false", "no"})
     if (boost::iequals(text, word)) return {false, {}};
-  return {{}, "is neither on nor off"};
+  return {{}, "is not a value of follow_log_start: use on or off"};
 }
 
 Parsed<Seeding> parse_seeding(std::string_view text) {
   if (boost::iequals(text, "auto")) return {Seeding::automatic, {}};
   if (boost::iequals(text, "always")) return {Seeding::always, {}};
   if (boost::iequals(text, "never")) return {Seeding::never, {}};
-  return {{}, "is not auto, always or never"};
+  return {{}, "is not a value of seeding: use auto, always or never"};
 }
 
 std::vector<Mirror> read_mirrors(Reader& reader, const Entry& entry) {

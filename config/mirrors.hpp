@@ -20,7 +20,7 @@ Parsed<std::string> parse_topic_part(std::string_view text);
 Parsed<std::uint64_t> parse_rate(std::string_view text);    // bytes a second
 Parsed<std::uint64_t> parse_memory(std::string_view text);  // bytes
 Parsed<Seeding> parse_seeding(std::string_view text);
-Parsed<bool> parse_on_off(std::string_view text);
+Parsed<bool> parse_follow_log_start(std::string_view text);
 Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text);
 
 }  // namespace config

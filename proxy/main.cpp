@@ -170,7 +170,7 @@ int main(int argc, char** argv) {
                                                    "until another instance takes over, 10s by default");
   mirror_command
       ->add_option_function<std::string>(
-          "--follow-log-start", take(copying.mirror.follow_log_start, config::parse_on_off),
+          "--follow-log-start", take(copying.mirror.follow_log_start, config::parse_follow_log_start),
           "delete from the copy what the source has deleted; on by default, off for adopted copies")
       ->type_name("on|off");
   mirror_command

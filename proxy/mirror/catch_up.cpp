@@ -29,24 +29,30 @@ Async<CatchUp::Result> CatchUp::run() {
     follow_topics();
     const bool is_copied = std::ranges::all_of(waits_, [](const auto& entry) { return entry.second.is_done(); });
     if (is_copied && topics_.selection() && topics_.count(TopicState::pending) == 0) break;
-    if (scheduler.now() - advanced_at_ > stall_max)
-      throw FatalError(fmt::format("nothing was copied for {} minutes. {}", stall_max.count(), last_error_));
+    if (scheduler.now() - advanced_at_ > stall_max) {
+      const auto cause = is_copied ? topics_.problem().text : last_error_;
+      log::error(fmt::format("nothing was copied for {} minutes. {}", stall_max.count(), cause),
+                 {{"mirror", clusters_.config.name}});
+      ++result_.failed;
+      break;
+    }
     co_await scheduler.sleep_until(scheduler.next_tick(poll_interval));
   }
-  for (auto& entry : waits_) entry.second.result();
-  // A partition may have advanced or diverged since it reached its target.
-  for (auto& entry : result_.copied)
-    if (const auto* owned = assignment_.find(entry.first);
-        owned != nullptr && (owned->position >= 0 || owned->has_diverged()))
-      entry.second.position = owned->position;
-  result_.failed += std::erase_if(result_.copied, [](const auto& entry) { return entry.second.position < 0; });
+  for (auto& entry : waits_)
+    if (entry.second.is_done()) entry.second.result();
+  waits_.clear();
   co_return std::move(result_);
 }
 
 void CatchUp::follow_topics() {
-  // A recreated destination topic has new settings and begins again.
+  for (auto& [partition, copy] : result_.copied)
+    if (const auto* owned = assignment_.find(partition);
+        owned != nullptr && (owned->position >= 0 || owned->has_diverged()))
+      copy.position = owned->position;
+  // A copy that has since lost records, diverged or been recreated is waited for again.
   std::erase_if(result_.copied, [this](const auto& entry) {
-    const bool is_outdated = entry.second.settings != topics_.settings(entry.first.topic);
+    const bool is_outdated = entry.second.position < targets_.at(entry.first) ||
+                             entry.second.settings != topics_.settings(entry.first.topic);
     if (is_outdated) waits_.erase(entry.first);
     return is_outdated;
   });
@@ -72,6 +78,7 @@ Async<> CatchUp::wait_for(TopicPartition partition) {
       const auto position = co_await position_of(partition, *target);
       if (std::exchange(reached, position) < position) advanced_at_ = scheduler.now();
       if (position < *target) continue;
+      targets_[partition] = *target;
       result_.copied[partition] = {position, settings};
       co_return;
     } catch (const FatalError&) {

@@ -16,7 +16,7 @@ class CatchUp {
   CatchUp(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment,
           std::function<bool()> is_member);
 
-  // Throws FatalError if nothing advances for minutes.
+  // Gives up if nothing advances for minutes.
   Async<Result> run();
 
  private:
@@ -32,6 +32,7 @@ class CatchUp {
   Result result_;
   Scheduler::Time advanced_at_;
   std::string last_error_;
+  std::map<TopicPartition, std::int64_t> targets_;  // of the partitions that have reached them
   std::map<TopicPartition, Async<>> waits_;
 };
 

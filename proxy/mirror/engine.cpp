@@ -58,14 +58,15 @@ Async<> Engine::revoke(std::vector<TopicPartition> partitions, std::function<voi
 }
 
 Async<MirrorOutcome> Engine::copy_once() {
-  CatchUp catch_up(clusters_, topics_, assignment_, [this] { return membership_ == MembershipState::member; });
+  CatchUp catch_up(clusters_, topics_, assignment_, [this] { return is_member(); });
   const auto result = co_await catch_up.run();
   group_task_ = {};
   log_start_task_ = {};
   auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
   const bool has_groups = co_await sync_finally(clusters_, groups_, result.copied, "group offsets", 120s);
   const bool has_log_starts = co_await pending;
-  if (!topics_.selection()->unmatched.empty()) throw FatalError(topics_.selection()->unmatched_message());
+  if (topics_.selection() && !topics_.selection()->unmatched.empty())
+    throw FatalError(topics_.selection()->unmatched_message());
   if (!has_groups || !has_log_starts || result.failed > 0) co_return MirrorOutcome::failed;
   co_return result.open_transactions > 0 ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
 }
@@ -73,20 +74,27 @@ Async<MirrorOutcome> Engine::copy_once() {
 Async<> Engine::close() {
   group_task_ = {};
   log_start_task_ = {};
-  return assignment_.close(assignment_.partitions());
+  // The last sync of group offsets needs the positions of partitions that were assigned a moment ago.
+  const auto is_starting = [this](const TopicPartition& partition) {
+    const auto* status = assignment_.find(partition);
+    return status != nullptr && status->position < 0 && status->state == PartitionStatus::State::starting;
+  };
+  const auto partitions = assignment_.partitions();
+  for (const auto deadline = clusters_.scheduler.now() + 3s; !clusters_.config.groups.empty() &&
+                                                             clusters_.scheduler.now() < deadline &&
+                                                             std::ranges::any_of(partitions, is_starting);)
+    co_await clusters_.scheduler.sleep(50ms);
+  co_await assignment_.close(partitions);
 }
 
 Async<bool> Engine::sync_final_offsets() {
-  if (clusters_.config.groups.empty()) co_return true;
-  if (membership_ == MembershipState::lost) {
-    log::error("the latest group offsets are not synced: the mirror has lost its group at the source",
-               {{"mirror", clusters_.config.name}});
-    co_return false;
-  }
   const auto copied = assignment_.copied();
-  if (const auto unknown = assignment_.partitions().size() - copied.size(); unknown > 0)
-    clusters_.warn(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown));
-  co_return co_await sync_finally(clusters_, groups_, copied, "group offsets", 15s);
+  const auto unknown = assignment_.partitions().size() - copied.size();
+  if (unknown > 0)
+    log::error(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown),
+               {{"mirror", clusters_.config.name}});
+  const bool is_synced = co_await sync_finally(clusters_, groups_, copied, "group offsets", 15s);
+  co_return is_synced&& unknown == 0;
 }
 
 MirrorStatus Engine::status(const std::string& membership_error) const {
@@ -99,6 +107,11 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   assignment_.describe(status);
   for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem()})
     if (status.problem.empty()) status.problem = problem.text;
+  if (status.problem.empty() && status.refused_topics > 0)
+    status.problem = fmt::format("{} topics cannot be mirrored: the log has the reasons. Correct or exclude them",
+                                 status.refused_topics);
+  for (const auto& [name, topic] : topics_.topics())
+    if (topic.state() == MirroredTopic::State::pending && !topic.settings()) ++status.starting_topics;
   return status;
 }
 
@@ -107,7 +120,7 @@ std::string Engine::idle_reason(const std::string& membership_error) const {
   if (!topics_.selection()) return MirrorStatus().idle;
   if (topics_.count(State::refused) + topics_.count(State::left_out) == topics_.topics().size())
     return "has nothing to copy: the source has no topic that matches, or the log says why it is left out";
-  if (membership_ == MembershipState::member) return "";
+  if (is_member()) return "";
   if (!membership_error.empty()) return "cannot join its group at the source: " + membership_error;
   if (membership_ == MembershipState::lost) return "lost its membership of the group at the source, and is rejoining";
   return "waiting for its assignment: the partitions of a killed instance are free after `session_timeout`";

@@ -15,6 +15,7 @@ class Engine {
   // Calls `on_closed` when no write is in flight any more, while the status still has the final positions.
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed);
   void lose_membership() { membership_ = MembershipState::lost; }
+  bool is_member() const { return membership_ == MembershipState::member; }
 
   // `mirror --once`: copies what the source has now, then the group offsets and log start offsets.
   Async<MirrorOutcome> copy_once();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <future>
 #include <system_error>
 #include <utility>
 
@@ -99,15 +100,20 @@ void Membership::leave() {
   // Before 2.3.0 librdkafka aborts the program where the group has answered and not yet assigned anything.
   constexpr int first_good = 0x020300ff;
   const bool can_end = was_assigned_ || subscribed_.empty() || rd_kafka_version() >= first_good;
-  if (can_end && (error || is_closed(consumer_.get()))) return;
+  // rd_kafka_destroy() can hang after a subscribed topic was deleted, so it is waited for only briefly.
+  const bool has_left = error || is_closed(consumer_.get());
+  const auto destroyed = std::make_shared<std::promise<void>>();
+  const auto future = destroyed->get_future();
   ++still_leaving;
   try {
     std::thread([=, consumer = consumer_.release()] {
-      while (!is_closed(consumer)) std::this_thread::sleep_for(std::chrono::seconds(1));
+      while (!has_left && !is_closed(consumer)) std::this_thread::sleep_for(std::chrono::seconds(1));
       if (!can_end) return;
       rd_kafka_destroy(consumer);
       --still_leaving;
+      destroyed->set_value();
     }).detach();
+    if (can_end && has_left) future.wait_for(std::chrono::seconds(3));
   } catch (const std::system_error&) {  // no thread can be had for that: it is left as it is
   }
 }

@@ -52,12 +52,15 @@ class Mirror::Runner {
       co_await loop_.wait(changed_, loop_.now() + interval);
     }
     task = {};
-    if (engine_) {
-      co_await engine_->close();
-      if (outcome_ == MirrorOutcome::running) {
-        const bool is_synced = co_await engine_->sync_final_offsets();
-        if (!is_synced) outcome_ = MirrorOutcome::failed;
-      }
+    if (engine_) co_await engine_->close();
+    if (outcome_ == MirrorOutcome::running && !config_.groups.empty()) {
+      bool is_synced = false;
+      if (engine_ && engine_->is_member())
+        is_synced = co_await engine_->sync_final_offsets();
+      else
+        log::error("the latest group offsets are not synced: the mirror is not a member of its group at the source",
+                   {{"mirror", config_.name}});
+      if (!is_synced && !mirror_.is_once_) outcome_ = MirrorOutcome::failed;  // an interrupted `--once` fails anyway
     }
     publish();
   }

@@ -67,10 +67,11 @@ struct MirrorStatus {
   MirrorOutcome outcome = MirrorOutcome::running;
   Bottleneck bottleneck = Bottleneck::none;
   std::string name;
-  std::string group;               // empty until both clusters have responded
-  std::size_t refused_topics = 0;  // topics that cannot be mirrored; the log has the reasons
-  std::string problem;             // a failure of a cluster or of a sync task
-  bool has_begun = false;          // the instance has been a member of its group
+  std::string group;                // empty until both clusters have responded
+  std::size_t refused_topics = 0;   // topics that cannot be mirrored; the log has the reasons
+  std::size_t starting_topics = 0;  // selected topics that have no replicators yet
+  std::string problem;              // a failure of a cluster or of a sync task
+  bool has_begun = false;           // the instance has been a member of its group
   // Why the instance has no assignment. Empty once it has one, even one without partitions.
   std::string idle = "fetching the metadata of both clusters";
   std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
@@ -79,7 +80,7 @@ struct MirrorStatus {
   const std::string& trouble() const { return problem.empty() ? idle : problem; }
   // False: the sum of the partitions' lags is only a lower bound.
   bool is_lag_known() const {
-    return trouble().empty() &&
+    return trouble().empty() && starting_topics == 0 &&
            std::ranges::all_of(partitions, [](const auto& entry) { return entry.second.lag().has_value(); });
   }
 };

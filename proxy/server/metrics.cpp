@@ -176,8 +176,10 @@ void add_mirrors(Families& families, const Mirrors& mirrors) {
   }
   auto& behind =
       gauge("behind_seconds", "How old the last record copied is, of the partition that is furthest behind.");
-  for (const auto& status : all)
-    add(behind, std::chrono::duration<double>(MirrorState(status).behind).count(), {{"mirror", status.name}});
+  for (const auto& status : all) {
+    const auto seconds = std::chrono::duration<double>(MirrorState(status).behind).count();
+    add(behind, seconds > 0 || status.is_lag_known() ? seconds : std::nan(""), {{"mirror", status.name}});
+  }
   auto& problem = gauge("problem",
                         "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not "
                         "begun: the lag says nothing.");

@@ -41,7 +41,7 @@ struct DescribeConfigs : Api<Lane::admin, std::string, std::int8_t, TopicConfig>
 };
 
 struct TopicChange {
-  std::int32_t partitions;
+  TopicShape shape;
   Configs configs;
   AdminMode mode;
 };
@@ -51,7 +51,7 @@ struct ControllerApi : Api<Lane::admin, std::string, TopicChange, bool> {
   // A KRaft controller refuses a request that needs more than 10,000 metadata records.
   static std::size_t capacity(Version) { return 2000; }
   static std::size_t weight(const Item& item) {
-    return static_cast<std::size_t>(item.partitions) + item.configs.size();
+    return static_cast<std::size_t>(item.shape.partitions) + item.configs.size();
   }
 
   static std::int8_t validate_only(const Items& items) {
@@ -69,10 +69,9 @@ struct CreateTopics : ControllerApi {
   static constexpr Call call{"CreateTopics", {4, 5}, &codec::create_topics::response};
 
   static void write(Writer& body, Version, const Items& items) {
-    constexpr std::int16_t default_replication_factor = -1;
     body.array(items.size());
     for (const auto& [topic, item] : items) {
-      body.string(topic).integer(item.partitions).integer(default_replication_factor).array(0);
+      body.string(topic).integer(item.shape.partitions).integer(item.shape.replication_factor).array(0);
       body.array(item.configs.size());
       for (const auto& [key, value] : item.configs) body.string(key).string(value).no_tags();
       body.no_tags();
@@ -89,7 +88,7 @@ struct CreatePartitions : ControllerApi {
 
   static void write(Writer& body, Version, const Items& items) {
     body.array(items.size());
-    for (const auto& [topic, item] : items) body.string(topic).integer(item.partitions).null_array().no_tags();
+    for (const auto& [topic, item] : items) body.string(topic).integer(item.shape.partitions).null_array().no_tags();
     body.integer(controller_timeout_ms).integer(validate_only(items)).no_tags();
   }
   static Results read(const MessageValue& response, const Items&) {
@@ -138,18 +137,18 @@ Async<TopicConfig> Client::describe_broker_config(std::int32_t node) {
   return cluster_->request<DescribeConfigs>(node, std::to_string(node), broker_resource, "DescribeConfigs");
 }
 
-Async<bool> Client::create_topic(const std::string& topic, std::int32_t partitions, Configs configs, AdminMode mode) {
-  return cluster_->request<CreateTopics>(metadata().controller, topic, {partitions, std::move(configs), mode}, "Create",
+Async<bool> Client::create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode) {
+  return cluster_->request<CreateTopics>(metadata().controller, topic, {shape, std::move(configs), mode}, "Create",
                                          static_cast<int>(mode));
 }
 
 Async<bool> Client::create_partitions(const std::string& topic, std::int32_t total) {
-  return cluster_->request<CreatePartitions>(metadata().controller, topic, {total, {}, AdminMode::apply}, "Alter");
+  return cluster_->request<CreatePartitions>(metadata().controller, topic, {{total}, {}, AdminMode::apply}, "Alter");
 }
 
 Async<> Client::alter_config(const std::string& topic, Configs changes, AdminMode mode) {
-  auto pending = cluster_->request<IncrementalAlterConfigs>(metadata().controller, topic, {0, std::move(changes), mode},
-                                                            "AlterConfigs", static_cast<int>(mode));
+  auto pending = cluster_->request<IncrementalAlterConfigs>(
+      metadata().controller, topic, {{}, std::move(changes), mode}, "AlterConfigs", static_cast<int>(mode));
   co_await pending;
 }
 

@@ -108,8 +108,8 @@ class Client {
 
   Async<TopicConfig> describe_config(const std::string& topic);  // with retries
   Async<TopicConfig> describe_broker_config(std::int32_t node);
-  // Uses the cluster's default replication factor. False: the topic exists already.
-  Async<bool> create_topic(const std::string& topic, std::int32_t partitions, Configs configs, AdminMode mode);
+  // False: the topic exists already.
+  Async<bool> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
   // False: the topic has that many partitions already.
   Async<bool> create_partitions(const std::string& topic, std::int32_t total);
   Async<> alter_config(const std::string& topic, Configs changes, AdminMode mode);

@@ -137,6 +137,11 @@ struct TopicConfig {
   }
 };
 
+struct TopicShape {
+  std::int32_t partitions = 0;
+  std::int16_t replication_factor = -1;  // the cluster's default
+};
+
 enum class AdminMode { apply, validate_only };
 
 enum class GroupType { classic, consumer, streams, share };

@@ -39,7 +39,9 @@ Async<kafka::Leader> InternalTopic::find_or_create(Freshness freshness) {
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
   }
-  co_await apply_config(client, partition_.topic, 1, configs_, kafka::AdminMode::apply);
+  kafka::TopicShape shape{1};
+  if (client.metadata().brokers.size() >= 3) shape.replication_factor = 3;  // every topic depends on it at a restart
+  co_await apply_config(client, partition_.topic, shape, configs_, kafka::AdminMode::apply);
   co_return co_await client.leader(partition_, Freshness::refreshed);
 }
 

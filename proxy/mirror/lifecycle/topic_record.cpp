@@ -27,6 +27,8 @@ std::string serialize(const TopicRecord& record) {
       {"source_topic_id", record.source_topic_id.text()},
       {"destination_topic_id", record.destination_topic_id.text()},
       {"adopted", record.is_adopted},
+      {"follow_log_start",
+       record.follow_log_start ? boost::json::value(*record.follow_log_start) : boost::json::value()},
       {"initial_offsets", boost::json::array(record.initial_offsets.begin(), record.initial_offsets.end())},
       {"seed_ends", boost::json::array(record.seed_ends.begin(), record.seed_ends.end())},
       {"original_configs", std::move(configs)},
@@ -47,6 +49,9 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
                        json.at("adopted").as_bool()};
     for (const auto& offset : json.at("initial_offsets").as_array())
       record.initial_offsets.push_back(offset.as_int64());
+    if (const auto* follows = json.as_object().if_contains("follow_log_start");
+        follows != nullptr && !follows->is_null())
+      record.follow_log_start = follows->as_bool();
     if (const auto* ends = json.as_object().if_contains("seed_ends"))
       for (const auto& offset : ends->as_array()) record.seed_ends.push_back(offset.as_int64());
     for (const auto& entry : json.at("original_configs").as_object())

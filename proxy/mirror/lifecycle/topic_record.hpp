@@ -23,6 +23,8 @@ struct TopicRecord {
   std::vector<std::int64_t> initial_offsets = {};
   kafka::Configs original_configs = {};  // the source's values of the settings that the copy overrides
   std::vector<std::int64_t> seed_ends = {};
+  // The last explicit setting. A later run without one must not delete what the operator chose to keep.
+  std::optional<bool> follow_log_start = {};
 
   bool operator==(const TopicRecord&) const = default;
 };

@@ -40,6 +40,7 @@ struct TopicSettings {
   std::string write_block = {};          // why nothing may be written now
   // The age up to which the destination keeps every record. 0 if it has a size limit.
   std::int64_t assured_retention_ms = 0;
+  bool allows_deletion = true;  // brokers refuse DeleteRecords without the delete policy
   SeedPhase seed_phase = SeedPhase::none;
   std::vector<std::int64_t> seed_ends = {};  // by partition, the last hole of the source; 0: none
 

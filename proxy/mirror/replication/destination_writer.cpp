@@ -135,6 +135,7 @@ Async<> DestinationWriter::produce(const Write& write) {
 Async<> DestinationWriter::write_markers(const Write& write) {
   const Finally notify([this] { changed_.notify(); });
   const auto count = static_cast<std::int32_t>(write.to - write.from);
+  const auto epoch = id_.epoch();
   const auto markers = id_.take_markers(write.from, count, link_.context.random());
   if (!markers) {
     co_await link_.context.scheduler.sleep(2s);  // lets earlier attempts arrive before their epochs are reused
@@ -142,7 +143,9 @@ Async<> DestinationWriter::write_markers(const Write& write) {
   }
   auto pending = link_.destination->write_markers(destination_.leader, *markers, [this] { return may_send(); });
   co_await pending;
-  co_await check_log_end();
+  // The response is exact for a single marker, and the next batch's offset shows whether anything else was appended.
+  // That saves a third of a transaction's round trips. The first marker after a recovery may race with another owner.
+  if (count > 1 || !write.precedes_records || epoch != id_.epoch()) co_await check_log_end();
   id_.markers_written(write.to);
 }
 

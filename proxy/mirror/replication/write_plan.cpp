@@ -138,7 +138,12 @@ bool WritePlan::record_fits(std::size_t written) const {
 
 Write WritePlan::fill_hole(std::int64_t end, std::int32_t epoch) {
   end = std::min(end, limit_);
-  if (filler_ == Filler::markers) return {Write::Kind::markers, std::exchange(position_, end), end, epoch};
+  if (filler_ == Filler::markers)
+    return {.kind = Write::Kind::markers,
+            .from = std::exchange(position_, end),
+            .to = end,
+            .source_epoch = epoch,
+            .precedes_records = index_ < batches_.size() && end < limit_};
   const auto count_max = static_cast<std::int64_t>(rewritten_size_max(Compression::zstd) / null_record_size_max);
   const auto count = std::min(end - position_, std::max<std::int64_t>(count_max, 1));
   // A neighbour's timestamp keeps segments and retention as at the source.

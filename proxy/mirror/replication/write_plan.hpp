@@ -16,6 +16,7 @@ struct Write {
   std::span<std::byte> batch = {};
   std::shared_ptr<const void> owner = {};  // keeps `batch` alive
   std::int64_t null_records = 0;           // that seeding has put between the records
+  bool precedes_records = false;           // the next write is a batch, and is ready
 };
 
 // Turns a slice of the source into consecutive writes, one at a time, so that memory stays at the slice's size.

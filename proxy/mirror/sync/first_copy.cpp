@@ -42,8 +42,8 @@ SeedPhase seed_phase(State state) {
   }
 }
 
-ConfigPolicy config_policy(const TopicRecord& record, const config::Mirror& config) {
-  return {config.follow_log_start.value_or(!record.is_adopted),
+ConfigPolicy config_policy(const TopicRecord& record) {
+  return {record.follow_log_start.value_or(!record.is_adopted),
           record.state == State::padding || record.state == State::seeding, seed_phase(record.state)};
 }
 

@@ -8,7 +8,7 @@
 namespace proxy {
 
 SeedPhase seed_phase(TopicRecord::State state);
-ConfigPolicy config_policy(const TopicRecord& record, const config::Mirror& config);
+ConfigPolicy config_policy(const TopicRecord& record);
 
 // By partition, the hole up to which the empty copy of a compacted topic is seeded. Empty: it gets markers.
 Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic);

@@ -31,7 +31,8 @@ GroupSync::GroupSync(MirrorClusters& clusters)
 
 Async<> GroupSync::run(std::function<CopiedPartitions()> copied) {
   while (!clusters_.config.groups.empty()) {
-    tasks_.start("listing groups", [&] { return start_round(std::make_shared<CopiedPartitions>(copied())); });
+    tasks_.start("listing groups",
+                 [&] { return start_round(std::make_shared<CopiedPartitions>(copied()), kafka::Freshness::cached); });
     co_await clusters_.scheduler.sleep(interval);
   }
 }
@@ -42,31 +43,47 @@ Async<> GroupSync::sync_now(CopiedPartitions copied) {
   co_await finishes_within(clusters_.scheduler, 2s, tasks_.wait_for_all());
   tasks_.cancel_running();
   for (auto& entry : memories_) entry.second->next_check = {};
-  tasks_.start("listing groups", [&] { return start_round(std::make_shared<CopiedPartitions>(std::move(copied))); });
+  tasks_.start("listing groups", [&] {
+    return start_round(std::make_shared<CopiedPartitions>(std::move(copied)), kafka::Freshness::refreshed);
+  });
   co_await tasks_.wait_for_all();
 }
 
-Async<> GroupSync::start_round(Snapshot copied) {
-  kafka::GroupListing listing;
-  if (!copied->empty()) {
-    listing = co_await clusters_.source.list_groups();
+void GroupSync::note_listed(const std::vector<kafka::Group>& groups) {
+  const auto now = clusters_.scheduler.now();
+  const auto remember = [&](const kafka::Group& group) {
+    if (group.id == clusters_.group || group.id.starts_with(mirror_group_prefix)) return;
+    auto& memory = memories_[group.id];
+    if (!memory) memory = std::make_shared<Memory>();
+    memory->group = group;
+    memory->listed_at = now;
+  };
+  for (const auto& pattern : clusters_.config.groups) {
+    const std::vector one{pattern};
+    bool has_match = false;
+    for (const auto& group : groups) {
+      if (!matches(one, group.id)) continue;
+      remember(group);
+      has_match = true;
+    }
+    if (checked_patterns_.insert(pattern).second && !has_match)
+      clusters_.warn("the source lists no group that matches " + pattern);
     // Brokers list only the groups that may be described. Asking for a named one reveals the missing ACL.
-    for (const auto& pattern : clusters_.config.groups)
-      if (pattern.find_first_of(R"(\^$.*+?()[]{}|)") == std::string::npos) listing.groups.push_back({pattern});
+    auto name = pattern;
+    std::erase(name, '\\');
+    if (!has_match && name.find_first_of("^$*+?()[]{}|") == std::string::npos && matches(one, name)) remember({name});
   }
-  decltype(memories_) listed;
-  for (const auto& group : listing.groups) {
-    if (group.id == clusters_.group || group.id.starts_with(mirror_group_prefix) || listed.contains(group.id) ||
-        !matches(clusters_.config.groups, group.id))
-      continue;
-    const auto known = memories_.find(group.id);
-    const auto memory = listed[group.id] = known == memories_.end() ? std::make_shared<Memory>() : known->second;
-    tasks_.start("group " + group.id, [&] { return sync(group, copied, memory); });
-  }
-  // A group is missing from the listing while its coordinator moves.
-  std::erase_if(memories_,
-                [&](const auto& entry) { return entry.second->next_check + 10min < clusters_.scheduler.now(); });
-  memories_.merge(listed);
+  // A group is missing from the listing while its coordinator moves, so it is still synced for a while.
+  std::erase_if(memories_, [&](const auto& entry) { return entry.second->listed_at + 2min < now; });
+}
+
+Async<> GroupSync::start_round(Snapshot copied, kafka::Freshness metadata_age) {
+  if (copied->empty()) co_return tasks_.sweep();
+  if (metadata_age == kafka::Freshness::refreshed) co_await clusters_.source.refresh_metadata();
+  const auto listing = co_await clusters_.source.list_groups();
+  note_listed(listing.groups);
+  for (const auto& entry : memories_)
+    tasks_.start("group " + entry.first, [&] { return sync(entry.second->group, copied, entry.second); });
   tasks_.sweep();
   if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
   // No broker lists the groups of an offline partition of the offsets topic.
@@ -116,15 +133,17 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
   memory.next_check = clusters_.scheduler.now() + check_interval;
 }
 
-Async<> GroupSync::consult_journal(const std::string& group, States& states, const Memory& memory) {
+Async<> GroupSync::consult_journal(const std::string& group, States& states, Memory& memory) {
   std::shared_ptr<InternalTopic::Table> table;
   for (auto& entry : states) {
     auto& state = entry.second;
     if (decide(state) != OffsetAction::leave_ahead || memory.left.contains(entry.first)) continue;
     if (!table) table = co_await journal_table_();
     const auto found = table->values.find(journal_key(group, entry.first));
-    if (found != table->values.end() && found->second == std::to_string(state.destination->offset))
+    if (found != table->values.end() && found->second == std::to_string(state.destination->offset)) {
       state.synced = state.destination->offset;
+      memory.synced[entry.first] = *state.destination;
+    }
   }
 }
 

@@ -25,16 +25,18 @@ class GroupSync {
   using States = std::map<TopicPartition, OffsetState>;  // by destination name
 
   struct Memory {
+    kafka::Group group;
     std::map<TopicPartition, kafka::CommittedOffset> synced;
     std::set<TopicPartition> left;  // where the group has committed at the destination
     std::string warning;            // the last one logged
-    Scheduler::Time next_check, next_renewal;
+    Scheduler::Time listed_at, next_check, next_renewal;
   };
 
-  Async<> start_round(Snapshot copied);
+  Async<> start_round(Snapshot copied, kafka::Freshness metadata_age);
+  void note_listed(const std::vector<kafka::Group>& groups);
   Async<> sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory);
   Async<> sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory);
-  Async<> consult_journal(const std::string& group, States& states, const Memory& memory);
+  Async<> consult_journal(const std::string& group, States& states, Memory& memory);
   Async<> apply(const kafka::Group& group, const States& states, Memory& memory);
   Async<std::shared_ptr<InternalTopic::Table>> read_journal();
   void warn_once(Memory& memory, const std::string& message) const;
@@ -43,6 +45,7 @@ class GroupSync {
   InternalTopic journal_;
   Coalesced<std::shared_ptr<InternalTopic::Table>> journal_table_;
   std::map<std::string, std::shared_ptr<Memory>> memories_;
+  std::set<std::string> checked_patterns_;  // that have matched a group, or were reported
   ItemTasks tasks_;
 };
 

@@ -68,6 +68,16 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   }
   auto before = std::min(source_start, copy.position);
   if (!copy.settings->follows_log_start || before <= copy_start) co_return;
+  if (!copy.settings->allows_deletion) {
+    if (source_start > copy.settings->initial_offset(partition.partition))
+      clusters_.warn(
+          fmt::format("{} now begins at offset {} at the source, but records cannot be deleted from a copy with "
+                      "cleanup.policy=compact. If they were erased, give the source topic the delete policy too until "
+                      "the copy has followed",
+                      to_string(partition), source_start));
+    accepted_[partition] = starts;
+    co_return;
+  }
   if (before == copy.settings->initial_offset(partition.partition)) {
     // Markers have the time of the copy. If a segment's markers are all deleted, a lookup by time still picks that
     // segment and finds nothing; with one left, it lands early.

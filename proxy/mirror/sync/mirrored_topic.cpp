@@ -19,6 +19,16 @@ bool is_refusal(const kafka::Error& error) {
   return !error.is_retriable() && !error.is_authorization_failure() && error.code() != Code::offset_out_of_range;
 }
 
+// An offline partition must not keep the others from starting.
+Async<std::int64_t> unless_offline(Async<std::int64_t> offset, std::int64_t otherwise) {
+  try {
+    co_return co_await offset;
+  } catch (const kafka::Error& error) {
+    if (error.code() != Code::leader_not_available) throw;
+    co_return otherwise;
+  }
+}
+
 }  // namespace
 
 bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration interval) const {
@@ -114,9 +124,10 @@ Async<bool> MirroredTopic::is_copy_of_destination() {
 
 Async<> MirroredTopic::create(const kafka::TopicConfig& source) {
   auto& client = clusters_.destination;
+  const kafka::TopicShape shape{topic_.partitions};
   const auto configs = desired_config(source, {clusters_.config.follow_log_start.value_or(true)});
   const auto adjustments =
-      co_await apply_config(client, topic_.destination_name, topic_.partitions, configs, kafka::AdminMode::apply);
+      co_await apply_config(client, topic_.destination_name, shape, configs, kafka::AdminMode::apply);
   keep(adjustments);
   auto pending =
       client.retry([&](kafka::Freshness freshness) { return client.topic(topic_.destination_name, freshness); });
@@ -142,11 +153,13 @@ Async<std::optional<TopicRecord>> MirroredTopic::load_record() {
 Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   std::vector<Async<std::int64_t>> starts, ends;
   for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
-    starts.push_back(source_start(copy.partition));
+    // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
+    starts.push_back(unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::log_start), 0));
     if (copy.partition < topic_.destination_partitions)
-      ends.push_back(clusters_.destination.offset(copy, OffsetSpec::high_watermark));
+      ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
   }
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
+  record.follow_log_start = clusters_.config.follow_log_start;
   record.initial_offsets = co_await gather(std::move(starts));
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
@@ -159,8 +172,7 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   auto planned = record;
   if (is_compacted(source) && !record.is_adopted) planned.seed_ends = co_await plan_seeding(clusters_, topic_);
   if (!planned.seed_ends.empty()) planned.state = TopicRecord::State::seeding;
-  planned.original_configs =
-      overridden_config(source, desired_config(source, config_policy(planned, clusters_.config)));
+  planned.original_configs = overridden_config(source, desired_config(source, config_policy(planned)));
 
   settled_record_ = co_await load_record();  // another instance stores its record before it writes
   if (!settled_record_ && !record.is_adopted) {
@@ -174,20 +186,10 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   record_ = settled_record_.value_or(record);
 }
 
-// An offline partition must not keep the others from starting. With 0, its missing beginning is reported as lost.
-Async<std::int64_t> MirroredTopic::source_start(std::int32_t partition) {
-  const TopicPartition name{topic_.name, partition};
-  try {
-    co_return co_await clusters_.source.offset(name, OffsetSpec::log_start);
-  } catch (const kafka::Error& error) {
-    if (error.code() != Code::leader_not_available) throw;
-    co_return 0;
-  }
-}
-
 Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
   if (is_source_recreated()) throw DivergedError("the source topic was deleted and recreated");
   auto& record = *record_;
+  if (clusters_.config.follow_log_start) record.follow_log_start = clusters_.config.follow_log_start;
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.original_configs = overridden_config(source, desired(source));
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
@@ -270,7 +272,7 @@ bool MirroredTopic::is_source_recreated() const {
 }
 
 kafka::Configs MirroredTopic::desired(const kafka::TopicConfig& source) const {
-  auto configs = desired_config(source, config_policy(*record_, clusters_.config));
+  auto configs = desired_config(source, config_policy(*record_));
   for (const auto& [key, adjustment] : adjustments_) adjustment.apply(configs);
   return configs;
 }
@@ -286,7 +288,8 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                           const kafka::TopicConfig& destination) const {
   TopicSettings settings{record_->source_topic_id, topic_.destination_id, record_->is_adopted};
   const bool has_delete_policy = destination.value("cleanup.policy").find("delete") != std::string::npos;
-  settings.follows_log_start = config_policy(*record_, clusters_.config).follows_log_start && has_delete_policy;
+  settings.follows_log_start = config_policy(*record_).follows_log_start;
+  settings.allows_deletion = has_delete_policy;
   settings.initial_offsets = record_->initial_offsets;
   settings.is_source_compacted = is_compacted(source);
   settings.is_destination_compacted = is_compacted(destination);
@@ -314,7 +317,7 @@ void MirroredTopic::publish(TopicSettings settings) {
     return;
   }
   settings_ = std::make_shared<TopicSettings>(std::move(settings));
-  if (record_->is_adopted && record_ == settled_record_ && !clusters_.config.follow_log_start)
+  if (record_->is_adopted && record_ == settled_record_ && !record_->follow_log_start)
     clusters_.warn(
         fmt::format("topic {}: the copy began without a topic record, so records deleted at the source stay "
                     "in it and markers count towards its retention.bytes. Set follow_log_start "

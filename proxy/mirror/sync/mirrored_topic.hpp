@@ -42,7 +42,6 @@ class MirroredTopic {
   Async<> update(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<bool> check_copy(TopicSettings settings);
   Async<> alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
-  Async<std::int64_t> source_start(std::int32_t partition);
   Async<std::int64_t> copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings);
 
   bool is_source_recreated() const;

@@ -110,6 +110,9 @@ kafka::Configs config_changes(const kafka::Configs& desired, const kafka::TopicC
     if (key == "max.message.bytes" && parse_number(current) > parse_number(value)) continue;
     changes[key] = value;
   }
+  // Kafka 3 takes unlimited timestamp settings for unset, and then applies this older one.
+  constexpr auto legacy_limit = "message.timestamp.difference.max.ms";
+  if (number_of(destination, legacy_limit, INT64_MAX) < INT64_MAX) changes[legacy_limit] = std::to_string(INT64_MAX);
   return changes;
 }
 
@@ -159,14 +162,14 @@ std::optional<ConfigAdjustment> adjust_config(const kafka::Configs& configs, con
 }
 
 Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, std::string topic,
-                                                  std::optional<std::int32_t> partitions, kafka::Configs configs,
+                                                  std::optional<kafka::TopicShape> shape, kafka::Configs configs,
                                                   kafka::AdminMode mode) {
   constexpr std::size_t adjustments_max = 100;
   std::vector<ConfigAdjustment> adjustments;
   for (;;) {
     try {
-      if (partitions)
-        co_await destination.create_topic(topic, *partitions, configs, mode);
+      if (shape)
+        co_await destination.create_topic(topic, *shape, configs, mode);
       else if (!configs.empty())
         co_await destination.alter_config(topic, configs, mode);
       co_return adjustments;

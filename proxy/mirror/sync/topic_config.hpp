@@ -39,10 +39,10 @@ struct ConfigAdjustment {
 // The adjustment that a refusal calls for. None if it names no setting, or if dropping that could lose records.
 std::optional<ConfigAdjustment> adjust_config(const kafka::Configs& configs, const kafka::Error& refusal);
 
-// Creates the topic with `partitions` partitions, or alters it if that is empty. Adjusts the settings that the
+// Creates the topic with `shape`, or alters it if that is empty. Adjusts the settings that the
 // destination refuses and returns the adjustments. Throws kafka::Error for any other refusal.
 Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, std::string topic,
-                                                  std::optional<std::int32_t> partitions, kafka::Configs configs,
+                                                  std::optional<kafka::TopicShape> shape, kafka::Configs configs,
                                                   kafka::AdminMode mode);
 
 }  // namespace proxy

@@ -44,13 +44,13 @@ struct Estimator {
 
   Async<std::vector<ConfigAdjustment>> validate(const SelectedTopic& topic, const kafka::TopicConfig& original) {
     auto configs = desired_config(original, {config.follow_log_start.value_or(true)});
-    std::optional<std::int32_t> partitions = topic.partitions;
+    std::optional shape = kafka::TopicShape{topic.partitions};
     if (topic.destination_partitions > 0) {
       const auto current = co_await destination.describe_config(topic.destination_name);
       configs = config_changes(configs, current);
-      partitions.reset();
+      shape.reset();
     }
-    co_return co_await apply_config(destination, topic.destination_name, partitions, configs,
+    co_return co_await apply_config(destination, topic.destination_name, shape, configs,
                                     kafka::AdminMode::validate_only);
   }
 
