@@ -83,6 +83,8 @@ class Display {
     if (is_terminal_) log::show_below("");
   }
 
+  bool is_due() const { return is_terminal_ || speeds_.empty() || Clock::now() >= next_line_; }
+
   void show(const MirrorStatus& status) {
     const auto at = Clock::now();
     const auto now = std::chrono::system_clock::now();
@@ -183,7 +185,7 @@ int mirror(MirrorCommand command) {
     for (int tenths = 0; !is_asked_to_end && !mirror.has_ended(); tenths = (tenths + 1) % 10) {
       const int signal_number = sigtimedwait(&signals, nullptr, &tenth);
       is_asked_to_end = signal_number == SIGTERM || signal_number == SIGINT;
-      if (tenths == 0) display.show(mirror.status());
+      if (tenths == 0 && display.is_due()) display.show(mirror.status());
     }
   }
   sigdelset(&signals, SIGHUP);

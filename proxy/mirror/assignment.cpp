@@ -15,15 +15,17 @@ void Assignment::add(const std::vector<TopicPartition>& partitions) {
 }
 
 void Assignment::update() {
+  std::string_view topic;
+  std::shared_ptr<const TopicSettings> settings;
   for (auto& [partition, slot] : slots_) {
-    auto settings = topics_.settings(partition.topic);
+    if (std::exchange(topic, partition.topic) != partition.topic) settings = topics_.settings(partition.topic);
     if (slot.is_closed || (slot.replicator && slot.replicator->link().settings == settings)) continue;
     retire(slot);
     if (!settings) continue;
     const auto earlier = revoked_.extract(partition);
     const auto last_sent =
         earlier && earlier.mapped().settings.lock() == settings ? earlier.mapped().last_sent : EpochMark();
-    slot.replicator = std::make_unique<PartitionReplicator>(clusters_.link(partition, std::move(settings)), last_sent);
+    slot.replicator = std::make_unique<PartitionReplicator>(clusters_.link(partition, settings), last_sent);
   }
   std::erase_if(revoked_, [](const auto& entry) { return entry.second.settings.expired(); });
 }

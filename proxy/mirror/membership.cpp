@@ -76,7 +76,7 @@ void Membership::run() {
     if (std::chrono::steady_clock::now() < next_commit &&
         (lease_.era() > 0 || committed_at_ != Lease::Duration::zero()))
       continue;
-    next_commit = std::chrono::steady_clock::now() + commit_interval;
+    next_commit = std::chrono::steady_clock::now() + commit_interval * (committed_.size() > 1000 ? 2 : 1);
     commit();
   }
   leave();
@@ -181,10 +181,12 @@ void Membership::commit() {
   auto positions = calls_.positions();
   if (positions.empty()) return;
   const List list(rd_kafka_topic_partition_list_new(1));
+  auto before = committed_.begin();
   for (const auto& [partition, position] : positions) {
     // An unchanged position is left out, except for one that renews the lease.
-    const auto before = committed_.find(partition);
-    if (list->cnt > 0 && before != committed_.end() && before->second == position) continue;
+    while (before != committed_.end() && before->first < partition) ++before;
+    if (list->cnt > 0 && before != committed_.end() && before->first == partition && before->second == position)
+      continue;
     auto* one = rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition);
     const auto copy = metadata_of(position);
     one->offset = position.offset;

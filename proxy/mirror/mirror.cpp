@@ -157,7 +157,9 @@ class Mirror::Runner {
     Membership::Positions positions;
     for (const auto& [partition, status] : mirror_.status_.partitions)
       if (status.position >= 0 || status.has_diverged())
-        positions[partition] = {std::max<std::int64_t>(status.position, 0), status.copy, !status.has_diverged()};
+        positions.emplace_hint(
+            positions.end(), partition,
+            Checkpoint{std::max<std::int64_t>(status.position, 0), status.copy, !status.has_diverged()});
     return positions;
   }
 

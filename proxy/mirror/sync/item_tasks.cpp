@@ -15,7 +15,8 @@ void ItemTasks::start(const std::string& name, const std::function<Async<>()>& w
 Async<> ItemTasks::run(std::string name, Async<> work) {
   Problem outcome;
   try {
-    co_await work;
+    const auto running = std::move(work);  // a parameter would keep its memory until the next run
+    co_await running;
   } catch (const kafka::Error& error) {
     outcome = {error.what(), error.is_retriable()};
   } catch (const RetriableError& error) {

@@ -32,22 +32,28 @@ Async<std::optional<codec::RecordBatchHeader>> batch_at(kafka::Client& client, c
 
 Async<> LogStartSync::run(std::function<CopiedPartitions()> copied) {
   for (;;) {
-    co_await clusters_.scheduler.sleep(10s);
-    start_round(copied());
+    co_await clusters_.scheduler.sleep(15s);
+    const auto partitions = copied();
+    co_await start_round(partitions);
   }
 }
 
 Async<> LogStartSync::sync_now(const CopiedPartitions& copied) {
   tasks_.cancel_running();
-  start_round(copied);
-  return tasks_.wait_for_all();
+  co_await start_round(copied);
+  co_await tasks_.wait_for_all();
 }
 
-void LogStartSync::start_round(const CopiedPartitions& copied) {
+Async<> LogStartSync::start_round(const CopiedPartitions& copied) {
   std::erase_if(accepted_, [&](const auto& entry) { return !copied.contains(entry.first); });
-  for (const auto& entry : copied)
-    if (entry.second.position > 0)
-      tasks_.start("log start of " + to_string(entry.first), [&] { return sync(entry.first, entry.second); });
+  // Starting the partitions in slices keeps the memory of most of them free.
+  const auto slice = std::max<std::size_t>(500, copied.size() / 10);
+  std::size_t started = 0;
+  for (const auto& entry : copied) {
+    if (entry.second.position == 0) continue;
+    tasks_.start("log start of " + to_string(entry.first), [&] { return sync(entry.first, entry.second); });
+    if (++started % slice == 0) co_await clusters_.scheduler.sleep(100ms);
+  }
   tasks_.sweep();
 }
 

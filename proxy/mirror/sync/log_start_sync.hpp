@@ -19,7 +19,7 @@ class LogStartSync {
   Problem problem() const { return tasks_.problem(); }
 
  private:
-  void start_round(const CopiedPartitions& copied);
+  Async<> start_round(const CopiedPartitions& copied);
   Async<> sync(TopicPartition partition, CopiedPartition copy);
   Async<> delete_records(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t before);
   Async<> check_expired(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t copy_start);
