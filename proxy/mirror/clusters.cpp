@@ -92,7 +92,7 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
       comparisons_(scheduler, mirror.memory_max),
       context_{scheduler,     mirror.name, region_of(source.metadata().cluster_id), comparisons_, std::move(lease),
                random_number, write_log},
-      subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(200)) {}
+      subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {}
 
 PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {
   return {context_, partition, std::move(settings), std::make_unique<KafkaSource>(*this, partition),

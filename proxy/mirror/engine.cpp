@@ -74,6 +74,10 @@ Async<MirrorOutcome> Engine::copy_once() {
 Async<> Engine::close() {
   group_task_ = {};
   log_start_task_ = {};
+  for (const auto& entry : topics_.topics())
+    if (const auto settings = entry.second.settings(); settings && settings->seed_phase != SeedPhase::none)
+      clusters_.warn("topic " + entry.first +
+                     " is still seeding: it has padding and temporary settings until a mirror finishes it");
   // The last sync of group offsets needs the positions of partitions that were assigned a moment ago.
   const auto is_starting = [this](const TopicPartition& partition) {
     const auto* status = assignment_.find(partition);

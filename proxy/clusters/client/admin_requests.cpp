@@ -133,6 +133,10 @@ Async<TopicConfig> Client::describe_config(const std::string& topic) {
   return retry([this, topic = topic](Freshness freshness) { return describe_once(*cluster_, topic, freshness); });
 }
 
+Async<TopicConfig> Client::describe_config_at(std::int32_t node, const std::string& topic) {
+  return cluster_->request<DescribeConfigs>(node, topic, topic_resource, "DescribeConfigs");
+}
+
 Async<TopicConfig> Client::describe_broker_config(std::int32_t node) {
   return cluster_->request<DescribeConfigs>(node, std::to_string(node), broker_resource, "DescribeConfigs");
 }

@@ -107,6 +107,7 @@ class Client {
   // ---- Topics (admin_requests.cpp)
 
   Async<TopicConfig> describe_config(const std::string& topic);  // with retries
+  Async<TopicConfig> describe_config_at(std::int32_t node, const std::string& topic);
   Async<TopicConfig> describe_broker_config(std::int32_t node);
   // False: the topic exists already.
   Async<bool> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);

@@ -23,7 +23,7 @@ class Cluster {
   Async<Nothing> refresh_brokers();
   Async<Nothing> refresh(const std::string& topic);
   const Metadata& metadata() const { return metadata_; }
-  const FetchBudget& budget() const { return budget_; }
+  FetchBudget& budget() { return budget_; }
 
   std::shared_ptr<Broker> broker(const config::HostPort& address);
   std::shared_ptr<Broker> broker(std::int32_t node);

@@ -89,7 +89,8 @@ bool is_starved(const Fetched& fetched, std::int64_t offset) {
 std::size_t FetchBudget::response_size_max() const {
   // Under a rate limit, smaller responses keep the bursts short.
   const std::size_t ceiling = rate_max_ > 0 ? std::clamp<std::size_t>(rate_max_ / 4, 1 << 20, 48 << 20) : 48 << 20;
-  return std::min(ceiling, memory_.capacity() / 4);
+  const auto shares = static_cast<std::size_t>(std::max(4L, 2 * (brokers_.use_count() - 1)));
+  return std::clamp<std::size_t>(std::min(memory_.capacity() / shares, memory_.available()), 1 << 20, ceiling);
 }
 
 Async<Semaphore::Permit> FetchBudget::admit(std::size_t bytes) {
@@ -114,7 +115,7 @@ Semaphore& FetchBudget::pool(std::int32_t id) {
 void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, std::vector<std::byte>* response) {
   struct Buffer {
     std::vector<std::byte> bytes;
-    Semaphore::Permit memory, pool;
+    Semaphore::Permit memory, records, pool;
   };
   if (fetched.records.empty()) return;
   const auto buffer = std::make_shared<Buffer>();
@@ -126,6 +127,7 @@ void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, st
   }
   if (request.mode == FetchMode::backlog || request.mode == FetchMode::tail) {
     buffer->memory = memory_.take(buffer->bytes.size());
+    buffer->records = records_.take(buffer->bytes.size());
     buffer->pool = pool(request.pool).take(buffer->bytes.size());
   }
   fetched.owner = buffer;
@@ -134,6 +136,7 @@ void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, st
 FetchPressure FetchBudget::pressure() const {
   // A limit that binds leaves no credit, apart from the round trip in progress.
   if (scheduler_.now() < next_fetch_ + std::chrono::milliseconds(50)) return FetchPressure::rate;
+  if (records_.available() > 0) return FetchPressure::none;
   const auto is_full = [](const auto& entry) { return entry.second.available() == 0; };
   return memory_.is_contended() || std::ranges::any_of(pools_, is_full) ? FetchPressure::memory : FetchPressure::none;
 }

@@ -74,7 +74,7 @@ FetchMessage FetchSession::next_message(codec::Version version) {
   if (std::exchange(version_, version) != version || !is_valid_) begin_session();
   // A partition that joins waits for the request in flight, so the wait is long only while all are idle. Fetching by
   // name relies on frequent responses to notice that a topic is deleted.
-  const bool is_idle = channel_.scheduler().now() > records_at_ + 2s && epoch_ > 0;
+  const bool is_idle = channel_.scheduler().now() > records_at_ + 2s;
   FetchMessage message{!is_idle ? 100 : version >= first_fetch_by_id ? 500 : 250, 1 << 20, id_, epoch_};
   for (auto* slot : changed_) {
     const auto& known = slot->at_broker;

@@ -19,6 +19,7 @@ Async<Fetched> Fetcher::submit(FetchItem item) {
 
 Async<> Fetcher::send_queued() {
   auto& scheduler = channel_.scheduler();
+  const auto share = mode_ == FetchMode::backlog ? budget_.join() : nullptr;
   const auto admissible = [this](const Entry& entry) { return is_admissible(entry); };
   while (!queue_.empty()) {
     co_await scheduler.yield();
@@ -52,7 +53,7 @@ Async<> Fetcher::exchange() {
   const BrokerConnection::WriteBody write = std::bind_front(&FetchMessage::write, &message);
   const auto response = co_await channel_.send(call, write);
   if (mode_ == FetchMode::backlog) budget_.count_response(response->bytes.size());
-  complete(*response, std::min(newest, call.versions.last));
+  complete(*response, std::min(newest, call.versions.last), message.size_max);
 }
 
 bool Fetcher::is_admissible(const Entry& entry) const {
@@ -93,10 +94,11 @@ const Call& Fetcher::choose_call() const {
 }
 
 // Leaves the entries that must be fetched again in `in_flight_`.
-void Fetcher::complete(BrokerConnection::Response& response, codec::Version version) {
+void Fetcher::complete(BrokerConnection::Response& response, codec::Version version, std::size_t size_max) {
   if (code_of(response.fields) != Code::none) throw broker_error(code_of(response.fields));
   const auto partitions = fetched_partitions(response.fields);
   if (partitions.empty() && response.fields["ThrottleTimeMs"].number > 0) return;
+  const bool was_full = response.bytes.size() > size_max / 2;
   Entries again;
   for (auto& entry : in_flight_) {
     auto& request = entry.item.request;
@@ -110,7 +112,8 @@ void Fetcher::complete(BrokerConnection::Response& response, codec::Version vers
       again.push_back(entry);
     } else if (auto fetched = read_fetched(*found->second, version);
                is_starved(fetched, request.offset) && &entry != &in_flight_.front()) {
-      request.size_max = std::max<std::int32_t>(request.size_max, share_min);  // its next batch may be larger
+      if (!was_full)
+        request.size_max = std::max<std::int32_t>(request.size_max, share_min);  // its next batch is larger
       again.push_back(entry);
     } else {
       budget_.keep_records(fetched, request, in_flight_.size() == 1 ? &response.bytes : nullptr);

@@ -30,7 +30,7 @@ class Fetcher {
   void take_entries();
   std::vector<Semaphore::Permit> share_out(std::size_t response_size);
   const Call& choose_call() const;
-  void complete(BrokerConnection::Response& response, codec::Version version);
+  void complete(BrokerConnection::Response& response, codec::Version version, std::size_t size_max);
 
   Channel channel_;
   FetchMode mode_;

@@ -210,6 +210,7 @@ Async<EpochEnd> Client::epoch_end(const TopicPartition& partition, Leader leader
 Async<Fetched> Client::fetch(TopicPartition partition, Leader leader, FetchRequest request) {
   try {
     const auto broker = cluster_->broker(leader.node);
+    if (request.mode == FetchMode::tail) co_await cluster_->budget().pool(request.pool).acquire(0);
     for (;; request.mode = FetchMode::backlog) {
       auto pending = broker->fetch({partition, leader, request});
       auto fetched = co_await pending;

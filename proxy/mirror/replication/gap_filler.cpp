@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::int64_t markers_per_round = 100'000;
 constexpr std::int64_t padding_batches_per_round = 200;
+constexpr std::int64_t unqueued_padding_max = 10'000;
 constexpr std::int64_t quick_markers_max = 1'000'000;  // under a minute
 
 // Compressing each batch would take longer than writing it.
@@ -46,10 +47,17 @@ Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination,
   const bool can_pad =
       !settings.is_destination_compacted && (from < initial || (start >= from && !settings.is_source_compacted));
   auto subscribers = Subscribers::none;
-  if (can_pad) subscribers = co_await link.destination->subscribers();
+  const std::int64_t count_max = padding_count_max(settings.batch_size_max);
+  Semaphore::Permit permit;
+  if (can_pad && source_start - from > unqueued_padding_max) {
+    const auto in_flight = static_cast<std::size_t>(std::min(source_start - from, 5 * count_max));
+    permit = co_await link.context.padding.acquire(in_flight);
+  }
+  if (can_pad) subscribers = co_await link.destination->subscribers();  // after the wait, which can be long
   const bool is_visible = subscribers == Subscribers::some ||
                           (subscribers == Subscribers::unknown && source_start - from <= quick_markers_max);
   if (!can_pad || is_visible) {
+    permit.reset();
     co_await fill_with_markers(writer, std::min(source_start, from + markers_per_round));
     co_await writer.flush();
     co_return is_visible;
@@ -57,11 +65,8 @@ Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination,
 
   // Deletes nothing, but proves the permission before there is padding to delete.
   co_await link.destination->delete_records(destination.leader, start);
-  const std::int64_t count_max = padding_count_max(settings.batch_size_max);
   auto to = std::min(source_start, from + count_max * padding_batches_per_round);
   if (settings.is_source_compacted) to = std::min(to, initial);
-  const auto in_flight = static_cast<std::size_t>(std::min(to - from, 5 * count_max));
-  auto permit = co_await link.context.padding.acquire(in_flight);
   co_await fill_with_padding(writer, to, count_max);
   co_await writer.flush();
   permit.reset();

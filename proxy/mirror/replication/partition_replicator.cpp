@@ -204,8 +204,9 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
     throw RetriableError(fmt::format("offset {} is out of range at the source", writer_->end()));
   co_await find_leaders(link_, Freshness::refreshed);  // ListOffsets goes by name: this checks the topic id
   progress_.source_deleted_up_to(start);
-  for (bool has_warned = false; writer_->end() < start;) {
-    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, start);
+  const auto target = std::min(start, write_limit());
+  for (bool has_warned = false; writer_->end() < target;) {
+    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, target);
     progress_.advanced(writer_->end());
     if (is_slow && writer_->end() < start && !std::exchange(has_warned, true))
       progress_.warn(

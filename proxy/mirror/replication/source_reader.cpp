@@ -10,12 +10,12 @@ namespace {
 using namespace std::chrono_literals;
 using kafka::FetchMode;
 
-constexpr std::int32_t fetch_size_min = 64 << 10, fetch_size_max = 48 << 20;
+constexpr std::int32_t fetch_size_min = 16 << 10, first_fetch_size = 128 << 10, fetch_size_max = 48 << 20;
 
 // A partition whose writes keep up with its fetches gets larger ones, to fill a long link. A slow one gets smaller
 // ones, which leaves the memory to others. `queued` is how long the last slice waited for the writer.
 std::int32_t next_fetch_size(std::int32_t size, Scheduler::Duration queued) {
-  return std::clamp(queued < 5ms ? size * 4 : queued > 250ms ? size / 2 : size, fetch_size_min, fetch_size_max);
+  return std::clamp(queued < 5ms ? size * 4 : queued > 250ms ? size / 4 : size, fetch_size_min, fetch_size_max);
 }
 
 BatchFingerprint fingerprint_of(std::span<const std::byte> batch) {
@@ -31,7 +31,7 @@ SourceReader::SourceReader(LogPair logs, std::int64_t from, const Tail& tail, Si
       log_start_(tail.source_start),
       changed_(changed),
       on_response_(std::move(on_response)),
-      task_(run({from, from < tail.source_stable_offset ? FetchMode::backlog : FetchMode::tail, 2 * fetch_size_min, -1,
+      task_(run({from, from < tail.source_stable_offset ? FetchMode::backlog : FetchMode::tail, first_fetch_size, -1,
                  logs.destination.leader.node},
                 tail.source_batch)) {}
 
@@ -49,6 +49,7 @@ std::optional<LogSlice> SourceReader::next() {
 Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFingerprint> last_batch) {
   const Finally notify([this] { changed_.notify(); });
   auto& scheduler = source_.scheduler;
+  const auto first_offset = request.offset;
   for (auto previous_sent_at = Scheduler::Time::min();;) {
     const auto sent_at = scheduler.now();
     auto slice = co_await read_slice(source_, request);
@@ -63,7 +64,7 @@ Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFinger
     on_response_(slice.fetched);
     request.mode = slice.to < slice.fetched.last_stable_offset ? FetchMode::backlog : FetchMode::tail;
     if (slice.to == slice.from) continue;
-    request.offset = slice.to;
+    const bool is_first = std::exchange(request.offset, slice.to) == first_offset;  // it never waits for the writer
     request.last_fetched_epoch = -1;
     if (!slice.last_batch.empty()) {
       request.last_fetched_epoch = codec::load<codec::RecordBatchHeader>(slice.last_batch).partition_leader_epoch;
@@ -73,7 +74,7 @@ Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFinger
     changed_.notify();
     const auto queued_at = scheduler.now();
     while (!slices_.empty()) co_await scheduler.wait(consumed_);
-    if (request.mode == FetchMode::backlog)
+    if (request.mode == FetchMode::backlog && !is_first)
       request.size_max = next_fetch_size(request.size_max, scheduler.now() - queued_at);
   }
 }

@@ -146,12 +146,11 @@ Write WritePlan::fill_hole(std::int64_t end, std::int32_t epoch) {
             .precedes_records = index_ < batches_.size() && end < limit_};
   const auto count_max = static_cast<std::int64_t>(rewritten_size_max(Compression::zstd) / null_record_size_max);
   const auto count = std::min(end - position_, std::max<std::int64_t>(count_max, 1));
-  // A neighbour's timestamp keeps segments and retention as at the source.
-  const auto timestamp =
-      reader_ ? record_.timestamp
-      : batches_.empty()
-          ? seed_base_timestamp
-          : codec::load<RecordBatchHeader>(batches_[std::min(index_, batches_.size() - 1)]).max_timestamp.value();
+  // A neighbour's timestamp keeps segments and retention as at the source. The record after the last hole may be too
+  // recent for the cleaner (min.compaction.lag.ms).
+  auto timestamp = seed_base_timestamp;
+  if (end < limit_ && index_ < batches_.size())
+    timestamp = reader_ ? record_.timestamp : header().max_timestamp.value();
   codec::BatchWriter writer(Compression::zstd, seed_base_timestamp);
   append_null_records(writer, count, timestamp);
   const auto batch = std::make_shared<std::vector<std::byte>>(writer.finish());

@@ -25,7 +25,8 @@ Async<bool> has_finished(kafka::Client& destination, TopicPartition partition, c
   if (broker && is_overdue)
     throw RetriableError(fmt::format(
         "the log cleaner of destination broker {} has not removed the padding from {}. It may be busy, off or stuck: "
-        "check log.cleaner.enable, log.cleaner.backoff.ms and its log. To use markers instead, set seeding to never "
+        "check log.cleaner.enable, log.cleaner.backoff.ms, its log and the topic's min.compaction.lag.ms. To use "
+        "markers instead, set seeding to never "
         "and delete the topic at the destination",
         *broker, to_string(partition)));
   co_return !broker;
@@ -63,6 +64,14 @@ Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const Se
     obstacle = "a consumer group is subscribed to it at the destination";
   const auto broker = co_await broker_without_cleaner(clusters.destination);
   if (broker) obstacle = fmt::format("the log cleaner of destination broker {} is off", *broker);
+  try {
+    static const kafka::Configs temporary{
+        {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}};
+    co_await clusters.destination.alter_config(topic.destination_name, temporary, kafka::AdminMode::validate_only);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    obstacle = fmt::format("its temporary settings are refused ({})", error.what());
+  }
   if (!obstacle.empty()) {
     clusters.warn(fmt::format("topic {}: not seeded, because {}. Markers fill its holes, which is much slower",
                               topic.name, obstacle));
@@ -71,6 +80,19 @@ Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const Se
   ends.reserve(surveys.size());
   for (const auto& survey : surveys) ends.push_back(std::max<std::int64_t>(survey.last_hole, 0));
   co_return ends;
+}
+
+Async<> await_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic) {
+  for (int attempt = 0; attempt < 20; ++attempt) {
+    std::vector<Async<kafka::TopicConfig>> pending;
+    for (const auto& broker : clusters.destination.metadata().brokers)
+      pending.push_back(clusters.destination.describe_config_at(broker.first, topic.destination_name));
+    const auto configs = co_await gather(std::move(pending));
+    // A broker reports a value a moment before its logs use it.
+    co_await clusters.scheduler.sleep(std::chrono::milliseconds(500));
+    if (std::ranges::all_of(configs, [](const auto& config) { return config.value("segment.ms") == "1"; })) co_return;
+  }
+  throw RetriableError("seeding needs segment.ms=1, which not every destination broker reports");
 }
 
 Async<State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, const TopicRecord& record,

@@ -13,6 +13,9 @@ ConfigPolicy config_policy(const TopicRecord& record);
 // By partition, the hole up to which the empty copy of a compacted topic is seeded. Empty: it gets markers.
 Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic);
 
+// Waits until every broker has the segment.ms of the rolling phase: there is only one marker to roll with.
+Async<> await_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic);
+
 // The state after the record's, if the destination is ready for it. Throws RetriableError if the cleaner has not
 // finished and `is_overdue`.
 Async<TopicRecord::State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, const TopicRecord& record,

@@ -32,7 +32,12 @@ Async<std::int64_t> unless_offline(Async<std::int64_t> offset, std::int64_t othe
 }  // namespace
 
 bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration interval) const {
-  return state_ == State::pending || clusters_.scheduler.now() >= checked_at_ + interval || topic.id != topic_.id ||
+  // Padding and seeding can take hours, so a phase is checked less often the longer it lasts.
+  if (state_ == State::pending)
+    interval = phase_ == TopicRecord::State::mirroring
+                   ? 0s
+                   : std::min<Scheduler::Duration>((clusters_.scheduler.now() - phase_began_at_) / 10, 10s);
+  return clusters_.scheduler.now() >= checked_at_ + interval || topic.id != topic_.id ||
          topic.destination_id != topic_.destination_id || topic.partitions != topic_.partitions ||
          topic.destination_partitions != topic_.destination_partitions;
 }
@@ -90,11 +95,12 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   } catch (const std::exception&) {
     error = std::current_exception();
   }
-  // Every replica must have the short segment.ms before the marker reaches it.
-  const bool begins_rolling =
-      record_->state == TopicRecord::State::rolling && (!settings_ || settings_->seed_phase != SeedPhase::rolling);
-  if (begins_rolling) co_await clusters_.scheduler.sleep(500ms);
-  publish(settings_for(source, destination));
+  auto settings = settings_for(source, destination);
+  if (settings.seed_phase == SeedPhase::rolling && (!settings_ || settings_->seed_phase != SeedPhase::rolling)) {
+    if (error) std::rethrow_exception(error);
+    co_await await_rolling_config(clusters_, topic_);
+  }
+  publish(std::move(settings));
   if (error) std::rethrow_exception(error);
   // The permission to store the record may have been granted since, or the records deleted.
   if (!stored && !is_new) co_await records_.store(topic_.destination_name, *record_);
@@ -189,13 +195,15 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
 Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
   if (is_source_recreated()) throw DivergedError("the source topic was deleted and recreated");
   auto& record = *record_;
+  if (seed_phase(record.state) != SeedPhase::none && !is_compacted(source))
+    throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
   if (clusters_.config.follow_log_start) record.follow_log_start = clusters_.config.follow_log_start;
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.original_configs = overridden_config(source, desired(source));
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
   const bool is_configured = config_changes(desired(source), destination).empty();
-  if (record.state != TopicRecord::State::cleaning || !cleaning_since_) cleaning_since_ = clusters_.scheduler.now();
-  const bool is_overdue = is_configured && clusters_.scheduler.now() > *cleaning_since_ + cleaning_patience;
+  if (std::exchange(phase_, record.state) != record.state) phase_began_at_ = clusters_.scheduler.now();
+  const bool is_overdue = is_configured && clusters_.scheduler.now() > phase_began_at_ + cleaning_patience;
   const auto next = co_await next_state(clusters_, topic_, record, is_overdue);
   if (record_ == settled_record_ && next == record.state && !lacks_partitions && is_configured) co_return;
 
@@ -206,6 +214,7 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
                             {"topic", topic_.name},
                             {"phase", next == TopicRecord::State::mirroring ? "done" : std::string(to_string(next))}});
     record.state = next;
+    phase_began_at_ = clusters_.scheduler.now();
     record.original_configs = overridden_config(source, desired(source));
   }
   if (record_ != settled_record_) co_await records_.store(topic_.destination_name, record);
@@ -306,8 +315,8 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                        destination.value(*key), changes.at(*key));
   settings.seed_phase = seed_phase(record_->state);
   settings.seed_ends = record_->seed_ends;
-  if (settings.seed_phase != SeedPhase::none && changes.contains("segment.ms"))
-    settings.write_block = "seeding needs segment.ms=" + changes.at("segment.ms") + " at the destination";
+  if (settings.seed_phase == SeedPhase::cleaning && changes.contains("segment.ms"))
+    settings.write_block = "segment.ms at the destination is not restored after seeding";
   return settings;
 }
 

@@ -59,7 +59,8 @@ class MirroredTopic {
   State state_ = State::pending;
   std::string reason_;  // the last one logged
   Scheduler::Time checked_at_;
-  std::optional<Scheduler::Time> cleaning_since_;
+  TopicRecord::State phase_ = TopicRecord::State::mirroring;  // the record's state at the last check
+  Scheduler::Time phase_began_at_;
   std::optional<TopicRecord> record_;
   std::optional<TopicRecord> settled_record_;            // the last one stored, or refused by the destination
   std::map<std::string, ConfigAdjustment> adjustments_;  // by key
