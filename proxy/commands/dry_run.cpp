@@ -15,6 +15,7 @@ namespace proxy {
 namespace {
 
 using verification::Estimate;
+using verification::TopicEstimate;
 
 constexpr auto marker_limits =
     "offsets without a committed record are filled with transaction markers: kafka-go and kafka-python 2.0.2 deliver "
@@ -25,7 +26,13 @@ const char* action_for(const SelectedTopic& topic) {
   return topic.destination_partitions < topic.partitions ? "add partitions" : "is there";
 }
 
-void print_json(const std::vector<SelectedTopic>& topics, const std::vector<Estimate>& estimates) {
+std::string disk_text(const Estimate& estimate) {
+  const auto bytes = estimate.disk_bytes;
+  return (bytes < 1e9 ? fmt::format("{:.1f} MB", bytes / 1e6) : fmt::format("{:.1f} GB", bytes / 1e9)) +
+         " of disk per replica";
+}
+
+void print_json(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates) {
   boost::json::array rows;
   for (std::size_t i = 0; i < topics.size(); ++i) {
     boost::json::array warnings;
@@ -37,27 +44,32 @@ void print_json(const std::vector<SelectedTopic>& topics, const std::vector<Esti
                     {"partitions", topics[i].partitions},
                     {"offsets", estimates[i].offsets},
                     {"markers", std::llround(estimates[i].markers)},
+                    {"seconds", estimates[i].seconds},
+                    {"disk_bytes", std::llround(estimates[i].disk_bytes)},
+                    {"seeding", estimates[i].is_seeded},
                     {"warnings", std::move(warnings)}});
   }
   print(boost::json::serialize(rows));
 }
 
-void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Estimate>& estimates) {
-  Estimate total;
+void print_text(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates,
+                const Estimate& total) {
   for (std::size_t i = 0; i < topics.size(); ++i) {
     const auto& estimate = estimates[i];
-    total.add(estimate);
-    print(fmt::format("{}: {} at the destination, {} partitions, {} offsets to copy, about {:.0f} of them by markers{}",
-                      topics[i].name, action_for(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
-                      estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : ""));
+    print(fmt::format(
+        "{}: {} at the destination, {} partitions, {} offsets to copy, about {:.0f} of them by markers{}{}; {}, {}",
+        topics[i].name, action_for(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
+        estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : "",
+        estimate.is_seeded ? ", would be seeded" : "", duration_text(estimate.seconds), disk_text(estimate)));
     std::fflush(stdout);  // keeps the order where both streams go to one file
     for (const auto& warning : estimate.warnings) complain(fmt::format("warning: {}: {}", topics[i].name, warning));
   }
   if (total.markers > 0) complain(fmt::format("warning: {}", marker_limits));
+  print("at the peak about " + disk_text(total));
   print(
-      fmt::format("{} topics, {} offsets, about {:.0f} markers: {}, if brokers and network are as fast as the ones "
+      fmt::format("{} topics, {} offsets, about {:.0f} markers: {}, if brokers are as fast as the ones "
                   "that this was measured with",
-                  topics.size(), total.offsets, total.markers, duration_text(total.seconds())));
+                  topics.size(), total.offsets, total.markers, duration_text(total.seconds)));
 }
 
 }  // namespace
@@ -71,9 +83,9 @@ int dry_run(const MirrorCommand& command) {
     const auto estimates =
         loop.run(verification::estimate_topics(command.mirror, source, destination, selection.topics));
     if (command.format == Format::json)
-      print_json(selection.topics, estimates);
+      print_json(selection.topics, estimates.topics);
     else
-      print_text(selection.topics, estimates);
+      print_text(selection.topics, estimates.topics, estimates.total);
     return exit_done;
   } catch (const std::runtime_error& error) {
     complain(error.what());

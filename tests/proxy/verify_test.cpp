@@ -1,4 +1,5 @@
 #include "proxy/mirror/verify/comparison.hpp"
+#include "proxy/mirror/verify/cost_model.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy::verification {
@@ -132,6 +133,61 @@ TEST_CASE("verify counts all differences and keeps the first as examples") {
   REQUIRE(result.examples.size() == Comparison::examples_max);
   CHECK(result.examples.front().offset == 0);
   CHECK(result.examples.back().offset == 99);
+}
+
+constexpr CopyConditions distant{.source_round_trip = 0.061, .destination_round_trip = 0.003, .cleaner_backoff = 0.5};
+
+double seconds_for(const PartitionWork& work, const CopyConditions& conditions, std::size_t partitions = 1) {
+  return copy_seconds(std::vector(partitions, work), conditions);
+}
+
+TEST_CASE("the cost model is within a factor of two of measured copies") {
+  const auto check = [](const char* load, std::size_t count, PartitionWork work, const CopyConditions& conditions,
+                        double seconds, double disk_bytes) {
+    INFO(load);
+    work.is_new = true;
+    for (const auto ratio :
+         {seconds_for(work, conditions, count) / seconds, peak_disk_bytes(std::vector(count, work)) / disk_bytes})
+      CHECK(std::max(ratio, 1 / ratio) < 2);
+  };
+  const CopyConditions loopback{.source_round_trip = 0.0005, .destination_round_trip = 0.0005};
+  auto limited = distant;
+  limited.rate_max = 20 << 20;
+  check("loopback-16k", 1, {.bytes = 202.6e6, .batches = 12'500}, loopback, 2.89, 202e6);
+  check("loopback-100k", 20, {.bytes = 10.1e6, .batches = 100}, loopback, 2.26, 202e6);
+  check("loopback-single", 1, {.bytes = 34e6, .batches = 200'000}, loopback, 0.68, 22e6);
+  check("distant", 1, {.bytes = 404e6, .batches = 4000}, distant, 8.23, 404e6);
+  check("fairness", 33, {.bytes = 12.4e6, .batches = 123}, limited, 22.72, 409e6);
+  check("log-start", 1, {.bytes = 101e3, .batches = 1, .padding = 1e8}, distant, 9.72, 139.4e6);
+  check("compacted", 1, {.bytes = 23.2e6, .batches = 2000, .seeded_holes = 1.8e6, .seeded_runs = 2e5}, distant, 7.44,
+        70.6e6);
+  check("transactions", 100, {.bytes = 51e3, .batches = 300, .markers = 300, .marker_runs = 300}, distant, 7.19,
+        7.44e6);
+  check("partitions-500", 500, {.bytes = 606, .batches = 1}, distant, 5.07, 0.3e6);
+  check("cluster", 2000, {.bytes = 606, .batches = 1}, distant, 10.01, 1.21e6);
+  check("partitions-5000", 5000, {.bytes = 606, .batches = 1}, distant, 37.37, 3.03e6);
+}
+
+TEST_CASE("the cost model follows the tightest limit on fetches") {
+  const PartitionWork work{.bytes = 1e9, .batches = 1000};
+  const auto conditions =
+      GENERATE(CopyConditions{.link_rate = 1e6, .rate_max = 1e7}, CopyConditions{.link_rate = 1e7, .rate_max = 1e6},
+               CopyConditions{.source_round_trip = 2, .memory_max = 8e6});
+  CHECK(seconds_for(work, conditions) > 1000);
+  CHECK(seconds_for(work, conditions) < 1100);
+}
+
+TEST_CASE("the cost model charges round trips per run of markers and shares them between partitions") {
+  const CopyConditions far{.destination_round_trip = 0.05};
+  const PartitionWork scattered{.markers = 10'000, .marker_runs = 10'000};
+  CHECK(seconds_for(scattered, far) > 1000);
+  CHECK(seconds_for(scattered, far, 10) == seconds_for(scattered, far));
+  CHECK(seconds_for({.markers = 10'000, .marker_runs = 1}, far) < 5);
+}
+
+TEST_CASE("the cost model counts neither aborted records nor long-deleted padding as disk") {
+  CHECK(peak_disk_bytes(std::vector(1, PartitionWork{.skipped_bytes = 1e9})) == 0);
+  CHECK(peak_disk_bytes(std::vector(1, PartitionWork{.padding = 1e12})) < 10e9);
 }
 
 }  // namespace

@@ -1,142 +1,195 @@
 #include "proxy/mirror/verify/estimate.hpp"
 
-#include "codec/frame.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
-#include "proxy/mirror/verify/log_scanner.hpp"
+#include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/verify/concurrency.hpp"
+#include "proxy/mirror/verify/existing_copy.hpp"
+#include "proxy/mirror/verify/sampling.hpp"
 
 namespace proxy::verification {
 namespace {
 
 using kafka::OffsetSpec;
+using Warnings = std::vector<std::string>;
 
-// The offsets without a committed record in a range that is not empty, extrapolated from its beginning.
-Async<double> sample_holes(const Log& log, ReadShare& share, std::int64_t from, std::int64_t to) {
-  constexpr std::int64_t sample_bytes = 10 << 20;
-  LogScanner scanner(log, share, from, to);
-  std::int64_t records = 0;
-  while (!scanner.is_at_end() && scanner.bytes() < sample_bytes) {
-    if (!scanner.advance()) {
-      co_await scanner.fetch();
-      if (scanner.position() == scanner.start()) records = 0;  // retention may have overtaken the sample
-    } else if (!scanner.whole_batch().empty()) {
-      records += codec::load<codec::RecordBatchHeader>(scanner.whole_batch()).record_count;
-      scanner.skip_batch();
-    } else {
-      for (; scanner.record() != nullptr; scanner.skip_record()) ++records;
-    }
-  }
-  const auto sampled = scanner.position() - scanner.start();
-  if (sampled <= 0) co_return 0;
-  co_return static_cast<double>(sampled - records) / static_cast<double>(sampled) *
-      static_cast<double>(to - scanner.start());
-}
-
-struct CheckedTopic {
-  bool is_compacted = false;
-  std::vector<std::string> warnings;
+struct PartitionPlan {
+  SourceRange range;  // what remains to be copied
+  std::int64_t log_start = 0;
+  std::int64_t copy_start = 0, copied = 0;  // the bounds of the destination's log
+  PartitionWork work = {};
 };
 
-struct Estimator {
-  const config::Mirror& config;
-  kafka::Client& source;
-  kafka::Client& destination;
-  ReadBudget budget;
+struct TopicPlan {
+  bool is_compacted = false;
+  bool is_seeded = false;
+  std::vector<PartitionPlan> partitions;
+  Warnings warnings;
+};
 
-  Async<std::vector<ConfigAdjustment>> validate(const SelectedTopic& topic, const kafka::TopicConfig& original) {
-    auto configs = desired_config(original, {config.follow_log_start.value_or(true)});
+// Finds out what the mirror would write.
+struct Planner {
+  MirrorClusters& clusters;
+  std::size_t partition_count;
+  Semaphore sampling{clusters.scheduler, 512};  // partitions
+
+  Async<> validate(const SelectedTopic& topic, const kafka::TopicConfig& original, Warnings& warnings) {
+    auto configs = desired_config(original, {clusters.config.follow_log_start.value_or(true)});
     std::optional shape = kafka::TopicShape{topic.partitions};
     if (topic.destination_partitions > 0) {
-      const auto current = co_await destination.describe_config(topic.destination_name);
+      const auto obstacle = co_await find_obstacle(clusters, topic, original);
+      if (!obstacle.empty()) warnings.push_back("the destination topic cannot be continued: " + obstacle);
+      const auto current = co_await clusters.destination.describe_config(topic.destination_name);
       configs = config_changes(configs, current);
       shape.reset();
     }
-    co_return co_await apply_config(destination, topic.destination_name, shape, configs,
-                                    kafka::AdminMode::validate_only);
+    const auto adjustments = co_await apply_config(clusters.destination, topic.destination_name, shape, configs,
+                                                   kafka::AdminMode::validate_only);
+    for (const auto& adjustment : adjustments) warnings.push_back(adjustment.describe());
   }
 
-  Async<CheckedTopic> check_topic(const SelectedTopic& topic) {
-    CheckedTopic checked;
+  Async<PartitionWork> sample(SourceRange range, Warnings& warnings) {
+    const auto permit = co_await sampling.acquire(1);
     try {
-      const auto original = co_await source.describe_config(topic.name);
-      checked.is_compacted = is_compacted(original);
-      const auto adjustments = co_await validate(topic, original);
-      for (const auto& adjustment : adjustments) checked.warnings.push_back(adjustment.describe());
+      co_return co_await sample_work(clusters.source, range, partition_count);
     } catch (const kafka::Error& error) {
-      checked.warnings.push_back(std::string("the copy cannot be created or configured: ") + error.what());
+      if (!error.is_retriable()) throw;
+      warnings.push_back(unreadable(range, error));
+    } catch (const std::runtime_error& error) {
+      warnings.push_back(unreadable(range, error));
     }
-    co_return checked;
+    co_return PartitionWork();
   }
 
-  Async<Estimate> estimate_partition(const SelectedTopic& topic, std::int32_t partition, bool is_compacted) {
-    const Log log{source, {topic.name, partition}, "source", is_compacted};
-    const kafka::TopicPartition copy{topic.destination_name, partition};
-    Estimate estimate;
-    estimate.log_start = co_await source.offset(log.partition, OffsetSpec::log_start);
-    const auto end = co_await source.offset(log.partition, OffsetSpec::last_stable);
-    std::int64_t copied = 0;
-    if (partition < topic.destination_partitions)
-      copied = co_await destination.offset(copy, OffsetSpec::high_watermark);
-    const auto from = std::max(estimate.log_start, copied);
-    if (from >= end) co_return estimate;
-    estimate.offsets = end - from;
-    // The old part of a compacted log has more holes than the new part, so long logs are sampled in thirds.
-    const int samples = estimate.offsets < 1000 ? 1 : 3;
-    const auto step = estimate.offsets / samples;
-    ReadShare share{budget};
-    try {
-      for (int i = 0; i < samples; ++i) {
-        const auto to = i + 1 == samples ? end : from + (i + 1) * step;
-        const auto holes = co_await sample_holes(log, share, from + i * step, to);
-        estimate.markers += holes;
-      }
-    } catch (const UnreadableLog& error) {
-      estimate.warnings.emplace_back(error.what());
+  static std::string unreadable(const SourceRange& range, const std::exception& error) {
+    return to_string(range.partition) + " cannot be read, so the estimate leaves out its records: " + error.what();
+  }
+
+  Async<PartitionPlan> plan_partition(const SelectedTopic& topic, std::int32_t partition, TopicPlan& parent) {
+    PartitionPlan plan{{{topic.name, partition}, parent.is_compacted}};
+    const auto copy = clusters.at_destination(plan.range.partition);
+    const bool is_new = partition >= topic.destination_partitions;
+    plan.log_start = co_await clusters.source.offset(plan.range.partition, OffsetSpec::log_start);
+    const auto end = co_await clusters.source.offset(plan.range.partition, OffsetSpec::last_stable);
+    if (!is_new) plan.copied = co_await clusters.destination.offset(copy, OffsetSpec::high_watermark);
+    if (plan.copied > 0) plan.copy_start = co_await clusters.destination.offset(copy, OffsetSpec::log_start);
+    plan.range.from = std::max(plan.log_start, plan.copied);
+    plan.range.to = std::max(plan.range.from, end);
+    plan.work = co_await sample(plan.range, parent.warnings);
+    plan.work.is_new = is_new;
+    co_return plan;
+  }
+
+  // Only the holes after a partition's seed end remain markers.
+  Async<> apply_seeding(const SelectedTopic& topic, TopicPlan& plan) {
+    const auto ends = co_await plan_seeding(clusters, topic);
+    plan.is_seeded = !ends.empty();
+    std::vector<Async<PartitionWork>> pending;
+    for (std::size_t i = 0; i < ends.size(); ++i) {
+      auto rest = plan.partitions[i].range;
+      if (ends[i] > rest.from) rest.from = ends[i] + 1;
+      pending.push_back(sample(rest, plan.warnings));
     }
-    co_return estimate;
+    const auto rests = co_await gather(std::move(pending));
+    for (std::size_t i = 0; i < rests.size(); ++i) {
+      auto& work = plan.partitions[i].work;
+      work.seeded_holes = std::max(0.0, work.markers - rests[i].markers);
+      work.seeded_runs = std::max(0.0, work.marker_runs - rests[i].marker_runs);
+      work.markers = rests[i].markers;
+      work.marker_runs = rests[i].marker_runs;
+    }
+  }
+
+  // Padding would reach a subscribed group, and cannot be deleted behind records. Markers take its place there.
+  Async<> advance_to_log_starts(const SelectedTopic& topic, TopicPlan& plan) {
+    if (std::ranges::none_of(plan.partitions, [](const auto& one) { return one.copied < one.log_start; })) co_return;
+    const auto subscribers = co_await clusters.subscribers_of(topic.destination_name);
+    for (auto& one : plan.partitions) {
+      const bool can_pad = subscribers != Subscribers::some && one.copy_start >= one.copied;
+      (can_pad ? one.work.padding : one.work.markers) += static_cast<double>(one.range.from - one.copied);
+    }
+  }
+
+  Async<TopicPlan> plan_topic(const SelectedTopic& topic) {
+    TopicPlan plan;
+    try {
+      const auto original = co_await clusters.source.describe_config(topic.name);
+      plan.is_compacted = is_compacted(original);
+      co_await validate(topic, original, plan.warnings);
+    } catch (const kafka::Error& error) {
+      plan.warnings.push_back(std::string("the copy cannot be created or configured: ") + error.what());
+    }
+    std::vector<Async<PartitionPlan>> pending;
+    pending.reserve(static_cast<std::size_t>(topic.partitions));
+    for (std::int32_t i = 0; i < topic.partitions; ++i) pending.push_back(plan_partition(topic, i, plan));
+    plan.partitions = co_await gather(std::move(pending));
+    const bool is_empty = std::ranges::all_of(plan.partitions, [](const auto& one) { return one.copied == 0; });
+    const bool has_holes = std::ranges::any_of(plan.partitions, [](const auto& one) { return one.work.markers > 0; });
+    if (plan.is_compacted && is_empty && has_holes) co_await apply_seeding(topic, plan);
+    co_await advance_to_log_starts(topic, plan);
+    co_return plan;
   }
 };
 
+Async<double> cleaner_backoff(kafka::Client& destination, double otherwise) {
+  try {
+    const auto config = co_await destination.describe_broker_config(destination.metadata().controller);
+    const auto milliseconds = number_of(config, "log.cleaner.backoff.ms", -1);
+    co_return milliseconds < 0 ? otherwise : static_cast<double>(milliseconds) / 1000;
+  } catch (const kafka::Error&) {
+    co_return otherwise;
+  }
+}
+
+// Must run after sampling, whose requests would delay the timed ones.
+Async<CopyConditions> measure_conditions(MirrorClusters& clusters, const std::vector<PartitionPlan>& partitions) {
+  CopyConditions conditions{.rate_max = static_cast<double>(clusters.config.rate_max),
+                            .memory_max = static_cast<double>(clusters.config.memory_max)};
+  if (partitions.empty()) co_return conditions;
+  const auto largest = std::ranges::max(partitions, {}, [](const auto& one) { return one.work.bytes; });
+  const auto copy = clusters.at_destination(largest.range.partition);
+  conditions.source_round_trip = co_await measure_round_trip(clusters.source, largest.range.partition.topic);
+  conditions.destination_round_trip = co_await measure_round_trip(clusters.destination, copy.topic);
+  constexpr double measurable_bytes = 4 << 20;
+  if (largest.work.bytes >= measurable_bytes)
+    conditions.link_rate = co_await measure_link_rate(clusters.source, largest.range, conditions.source_round_trip);
+  if (std::ranges::any_of(partitions, [](const auto& one) { return one.work.seeded_holes > 0; }))
+    conditions.cleaner_backoff = co_await cleaner_backoff(clusters.destination, conditions.cleaner_backoff);
+  co_return conditions;
+}
+
+Estimate summarize(const std::vector<PartitionPlan>& partitions, const CopyConditions& conditions) {
+  Estimate estimate;
+  std::vector<PartitionWork> work;
+  for (const auto& partition : partitions) {
+    estimate.offsets += partition.range.to - partition.range.from;
+    estimate.markers += partition.work.markers;
+    estimate.log_start = std::max(estimate.log_start, partition.log_start);
+    work.push_back(partition.work);
+  }
+  estimate.seconds = copy_seconds(work, conditions);
+  estimate.disk_bytes = peak_disk_bytes(work);
+  return estimate;
+}
+
 }  // namespace
 
-void Estimate::add(const Estimate& other) {
-  offsets += other.offsets;
-  markers += other.markers;
-  log_start = std::max(log_start, other.log_start);
-  warnings.insert(warnings.end(), other.warnings.begin(), other.warnings.end());
-}
-
-double Estimate::seconds() const {
-  // Measured with records of 1 KB (tests/end_to_end/mirror_speed.py), and with three replicas.
-  constexpr double records_per_second = 85'000, markers_per_second = 25'000;
-  return (static_cast<double>(offsets) - markers) / records_per_second + markers / markers_per_second;
-}
-
-Async<std::vector<Estimate>> estimate_topics(const config::Mirror& config, kafka::Client& source,
-                                             kafka::Client& destination, const std::vector<SelectedTopic>& topics) {
-  struct Job {
-    std::size_t topic;
-    std::int32_t partition;
-    bool is_compacted;
-  };
-  auto& scheduler = source.scheduler();
-  Estimator estimator{config, source, destination, ReadBudget(scheduler)};
-  JobPool<CheckedTopic> checks(scheduler, topics.size(),
-                               [&](std::size_t i) { return estimator.check_topic(topics[i]); });
-  std::vector<Estimate> estimates(topics.size());
-  std::vector<Job> jobs;
+Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
+                                 const std::vector<SelectedTopic>& topics) {
+  MirrorClusters clusters(config, source, destination, [] { return std::optional<std::uint64_t>(); });
+  std::size_t partition_count = 0;
+  for (const auto& topic : topics) partition_count += static_cast<std::size_t>(topic.partitions);
+  Planner planner{clusters, partition_count};
+  JobPool<TopicPlan> jobs(clusters.scheduler, topics.size(),
+                          [&](std::size_t i) { return planner.plan_topic(topics[i]); });
+  std::vector<TopicPlan> plans(topics.size());
+  std::vector<PartitionPlan> all;
   for (std::size_t i = 0; i < topics.size(); ++i) {
-    const auto checked = co_await checks.result(i);
-    estimates[i].warnings = checked.warnings;
-    for (std::int32_t partition = 0; partition < topics[i].partitions; ++partition)
-      jobs.push_back({i, partition, checked.is_compacted});
+    plans[i] = co_await jobs.result(i);
+    all.insert(all.end(), plans[i].partitions.begin(), plans[i].partitions.end());
   }
-  JobPool<Estimate> partitions(scheduler, jobs.size(), [&](std::size_t i) {
-    return estimator.estimate_partition(topics[jobs[i].topic], jobs[i].partition, jobs[i].is_compacted);
-  });
-  for (std::size_t i = 0; i < jobs.size(); ++i) {
-    const auto estimate = co_await partitions.result(i);
-    estimates[jobs[i].topic].add(estimate);
-  }
+  const auto conditions = co_await measure_conditions(clusters, all);
+  Estimates estimates{{}, summarize(all, conditions)};
+  for (const auto& plan : plans)
+    estimates.topics.push_back({summarize(plan.partitions, conditions), plan.is_seeded, plan.warnings});
   co_return estimates;
 }
 

@@ -3,20 +3,28 @@
 
 namespace proxy::verification {
 
-// What remains to be copied of a topic or partition.
+// What remains to be copied of one or more topics, and what that costs.
 struct Estimate {
   std::int64_t offsets = 0;
-  double markers = 0;          // the offsets without a committed record, extrapolated from samples
+  double markers = 0;          // extrapolated from samples
   std::int64_t log_start = 0;  // the highest at the source
-  std::vector<std::string> warnings;
-
-  void add(const Estimate& other);
-  double seconds() const;
+  double seconds = 0;          // if nothing else is copied
+  double disk_bytes = 0;       // at the peak, per replica
 };
 
-// Returns an estimate for each topic, with warnings about the settings that the destination would refuse. Changes
-// nothing in either cluster.
-Async<std::vector<Estimate>> estimate_topics(const config::Mirror& config, kafka::Client& source,
-                                             kafka::Client& destination, const std::vector<SelectedTopic>& topics);
+struct TopicEstimate : Estimate {
+  bool is_seeded = false;
+  std::vector<std::string> warnings;
+};
+
+struct Estimates {
+  std::vector<TopicEstimate> topics;
+  Estimate total;  // topics are copied concurrently, so their times do not add up
+};
+
+// Estimates each topic, with warnings about refused settings and about destination topics that cannot be continued.
+// Changes nothing in either cluster.
+Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
+                                 const std::vector<SelectedTopic>& topics);
 
 }  // namespace proxy::verification

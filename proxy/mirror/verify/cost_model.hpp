@@ -1,0 +1,35 @@
+#pragma once
+#include <span>
+
+// Predicts the time and disk space of a copy from the work that remains. Times are in seconds and sizes in bytes.
+namespace proxy::verification {
+
+// What remains to be written to one partition. Counts are extrapolated from samples, so they need not be whole.
+struct PartitionWork {
+  double bytes = 0;          // of committed batches
+  double skipped_bytes = 0;  // of aborted and control batches, which are fetched but not written
+  double batches = 0;        // committed ones
+  double markers = 0;
+  double marker_runs = 0;
+  double seeded_holes = 0;
+  double seeded_runs = 0;
+  double padding = 0;  // offsets below the source's log start
+  bool is_compressed = false;
+  bool is_new = false;  // the destination lacks the partition
+};
+
+struct CopyConditions {
+  double source_round_trip = 0;
+  double destination_round_trip = 0;
+  double link_rate = 0;  // from the source; 0: unknown
+  double rate_max = 0;   // 0: unlimited
+  double memory_max = 64 << 20;
+  double cleaner_backoff = 15;  // at the destination
+};
+
+// The time that one instance takes from its start until all of these partitions are copied.
+double copy_seconds(std::span<const PartitionWork> partitions, const CopyConditions& conditions);
+// The most that the copy adds to the log segments, counting one replica of each partition.
+double peak_disk_bytes(std::span<const PartitionWork> partitions);
+
+}  // namespace proxy::verification
