@@ -73,16 +73,20 @@ def compacted(bench: Harness, load: str) -> None:
     topics = {load: 1}
     keys = 100 * bench.scaled(2000)
     generator = random.Random(0)
+    # Encoding millions of records in Python is slow, so the batches differ only in the prefix of their keys.
+    placeholder = b"#####"
+    records = []
+    for key in range(100):
+        records += [(None, None)] * 9 + [(placeholder + bytes([128 + key]), generator.randbytes(100))]
+    template = kafka_batch.build(records)
 
-    def sparse_batch(first_key: int) -> bytes:
-        records = []
-        for key in range(first_key, first_key + 100):
-            records += [(None, None)] * 9 + [(b"%d" % key, generator.randbytes(100))]
-        return kafka_batch.build(records)
+    def sparse_batch(index: int) -> bytes:
+        payload = template[kafka_batch.HEADER_SIZE :].replace(placeholder, index.to_bytes(len(placeholder), "big"))
+        return kafka_batch.with_payload(template, payload)
 
     # The cleaner drops the keyless records, once a recent timestamp has rolled their segment.
     bench.source.create_topics(topics)
-    bench.source.append(topics, map(sparse_batch, range(0, keys, 100)))
+    bench.source.append(topics, map(sparse_batch, range(keys // 100)))
     source_topics.produce(bench.source, load, [(b"last", b"")], timestamp=int(time.time() * 1000))
     admin.alter_configs(bench.source, load, {"cleanup.policy": "compact"})
     bench.poll(lambda: sum(one.count for one in bench.source.raw_batches(load, 0)) == keys + 1)
