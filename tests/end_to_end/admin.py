@@ -17,6 +17,7 @@ Message = dict[str, Any]
 
 _TIMEOUT = 120  # seconds
 _TOPIC_RESOURCE = 2
+_BROKER_RESOURCE = 4
 _COORDINATOR_ERRORS = {14, 15, 16}  # COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR
 _TRANSACTION_KEY = 1
 
@@ -99,6 +100,28 @@ def alter_configs(cluster: Cluster, topic: str, changes: Mapping[str, object]) -
     resource = {"resource_type": _TOPIC_RESOURCE, "resource_name": topic, "configs": rows}
     call(cluster, "IncrementalAlterConfigs", 0, {"resources": [resource]})
     wait_until(lambda: values.items() <= configs(cluster, topic).items(), _TIMEOUT, f"{topic} to have {values}")
+
+
+@contextlib.contextmanager
+def broker_config(cluster: Cluster, key: str, value: object) -> Iterator[None]:
+    """Overrides a dynamic config of a single-node cluster's broker inside the block."""
+    broker = {"resource_type": _BROKER_RESOURCE, "resource_name": str(cluster.nodes[0])}
+
+    def current() -> str:
+        response = call(cluster, "DescribeConfigs", 2, {"resources": [{**broker, "configuration_keys": [key]}]})
+        return response["results"][0]["configs"][0]["value"]
+
+    def alter(text: str) -> None:
+        resource = {**broker, "configs": [{"name": key, "value": text}]}
+        call(cluster, "IncrementalAlterConfigs", 0, {"resources": [resource]})
+        wait_until(lambda: current() == text, _TIMEOUT, f"the broker to have {key}={text}")
+
+    original = current()
+    alter(str(value))
+    try:
+        yield
+    finally:
+        alter(original)
 
 
 def elect_preferred(cluster: Cluster, topic: str, partition: int = 0) -> int:

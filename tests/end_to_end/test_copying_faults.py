@@ -2,6 +2,7 @@
 
 What happens follows from MIRRORPID_SEED. Ten events; a hundred with MIRRORPID_LONG=1."""
 
+import itertools
 import os
 import random
 import signal
@@ -9,8 +10,9 @@ import subprocess
 import time
 import unittest
 
-from tests.end_to_end import copying, kafka, programs
+from tests.end_to_end import compacted_topics, copying, kafka, programs, secured
 from tests.end_to_end.relays import RelayedCluster
+from tests.end_to_end.replication_cases.clusters import ALL_OPERATIONS
 from tests.end_to_end.versions import IS_LONG
 from tests.support.mirrorpid import Mirrorpid
 from tests.support.process import wait_until
@@ -22,30 +24,59 @@ TIMEOUT = 180
 TOPICS = {"plain": ("none", {}), "packed": ("zstd", {}), "committed": ("lz4", {"transactional_id": "faults", "abort_every": 3}),
           "keyed": ("gzip", {})}
 COMPACTED = {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0.01, "segment.ms": 1000, "segment.bytes": 1 << 20}
+PARTITIONS = 4  # more than brokers, so that the markers of some partitions share requests
+# Already compacted topics, by the number of the event before which each comes into the selection.
+SEEDED = {number: f"seeded-{number:03}" for number in range(0, EVENTS, 2 if IS_LONG else 5)}
+SEEDING_PHASES = ("writing", "rolling", "cleaning")
+# A topic is visible until it has an ACL that allows only somebody else.
+OPEN_AUTHORIZER = {**secured.AUTHORIZER, "super.users": "", "allow.everyone.if.no.acl.found": "true"}
 
 
 class Faults(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         programs.check_built()
-        cls.source = kafka.Cluster("3.9.2", extra={"log.cleaner.backoff.ms": 1000})
+        cls.source = kafka.Cluster("3.9.2", extra={"log.cleaner.backoff.ms": 1000, **OPEN_AUTHORIZER})
         copies = {"default.replication.factor": 3, "min.insync.replicas": 2, "broker.session.timeout.ms": 6000}
-        cls.destination = RelayedCluster("4.4.0", nodes=3, extra=copies)
+        cls.destination = RelayedCluster("4.4.0", nodes=3, extra={**copies, "log.cleaner.backoff.ms": 2000})
         kafka.start_all([cls.source, cls.destination])
         cls.addClassCleanup(cls.source.close)
         cls.addClassCleanup(cls.destination.close)
         for topic in TOPICS:
-            cls.source.create_topic(topic, 3, COMPACTED if topic == "keyed" else None)
+            cls.source.create_topic(topic, PARTITIONS, COMPACTED if topic == "keyed" else None)
 
     def setUp(self):
         self.random = random.Random(SEED)
         self.instances = []
 
     def start_instance(self):
-        options = ["--session-timeout", f"{SESSION}s", "--log-level", "debug"]
-        instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, *options)
+        options = ["--session-timeout", f"{SESSION}s", "--log-level", "debug", "--seeding", "always"]
+        instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, "seeded-.*", *options)
         self.addCleanup(instance.kill)
         self.instances.append(instance)
+
+    def create_hidden_topics(self):
+        for topic, codec in zip(SEEDED.values(), itertools.cycle(("none", "gzip"))):
+            compacted_topics.create(self.source, topic, codec)
+            secured.allow(self.source, {secured.TOPIC: [secured.READ]}, "User:other", topic)
+        wait_until(lambda: not any(map(self.source.leaders, SEEDED.values())), TIMEOUT, "the topics to be hidden")
+
+    def seed_until(self, topic, phase):
+        """Makes a hidden topic visible, and returns when its seeding enters the phase."""
+        secured.allow(self.source, {secured.TOPIC: [ALL_OPERATIONS]}, "User:*", topic)
+        # An instance does not log a phase if it loses the response to the write of the topic record.
+        lines = [f"topic={topic} phase={later}" for later in (*SEEDING_PHASES[SEEDING_PHASES.index(phase) :], "done")]
+
+        def has_entered():
+            log = "".join(instance.log() for instance in self.instances)
+            return any(line in log for line in lines)
+
+        wait_until(has_entered, TIMEOUT, lines[0])
+        print(f"{time.strftime('%H:%M:%S')} {topic} is {phase}", flush=True)
+
+    def is_seeded(self, topic):
+        state = compacted_topics.topic_record(self.destination, topic)["state"]
+        return state == "mirroring" and compacted_topics.has_source_settings(self.destination, topic)
 
     # ---- What happens
 
@@ -128,9 +159,12 @@ class Faults(unittest.TestCase):
 
     def test_nothing_is_lost_doubled_or_moved(self):
         self.logs = []
+        self.create_hidden_topics()
         loads = [
             subprocess.Popen(
-                programs.load_command(self.source.address(), topic, codec, 10_000_000, 3, SEED, per_second=150, **options),
+                programs.load_command(
+                    self.source.address(), topic, codec, 10_000_000, PARTITIONS, SEED, per_second=150, **options
+                ),
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
@@ -154,7 +188,10 @@ class Faults(unittest.TestCase):
         order = []
         while len(order) < EVENTS:
             order += self.random.sample(events, len(events))  # each before any comes again
-        for event in order[:EVENTS]:
+        phases = itertools.cycle(SEEDING_PHASES)
+        for number, event in enumerate(order[:EVENTS]):
+            if number in SEEDED:
+                self.seed_until(SEEDED[number], next(phases))
             print(f"{time.strftime('%H:%M:%S')} {event.__name__}", flush=True)
             event()
             time.sleep(self.random.uniform(0.5, 2))
@@ -165,17 +202,20 @@ class Faults(unittest.TestCase):
         def is_copied():
             return all(
                 self.destination.end_offset(topic, partition) == self.source.end_offset(topic, partition)
-                for topic in TOPICS
-                for partition in range(3)
+                for topic in (*TOPICS, *SEEDED.values())
+                for partition in self.source.leaders(topic)
             )
 
+        wait_until(lambda: all(map(self.is_seeded, SEEDED.values())), TIMEOUT, "seeding to end")
         wait_until(is_copied, TIMEOUT, "the rest to be copied")
         for instance in self.instances:
             self.assertEqual(instance.terminate(), 0, instance.log_tail())
             self.logs.append(instance.log())
         for log in self.logs:
             self.assertNotIn(" error stopped ", log)
-        code, out = copying.run("verify", self.source, self.destination, *TOPICS)
+        for topic in SEEDED.values():
+            compacted_topics.assert_seeded(self, self.source, self.destination, topic)
+        code, out = copying.run("verify", self.source, self.destination, *TOPICS, *SEEDED.values())
         print(out)
         self.assertEqual(code, 0, out)
         topics = [topic for topic in TOPICS if topic != "keyed"]

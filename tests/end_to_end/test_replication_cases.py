@@ -1,4 +1,4 @@
-"""Production events that must not leave a copy silently wrong, on real single-node clusters.
+"""Production events that must not leave a copy silently wrong, on real clusters.
 
 The tests are in replication_cases/. Their classes are derived here so that they form one module and share brokers.
 
@@ -11,16 +11,23 @@ import unittest
 
 from tests.end_to_end.replication_cases import (
     client_behavior,
+    fairness,
     group_offsets,
     log_changes,
     padding,
     reporting,
+    request_counts,
+    seeding,
     topic_records,
     topic_settings,
 )
 
 
 class ClientBehavior(client_behavior.Cases):
+    pass
+
+
+class Fairness(fairness.Cases):
     pass
 
 
@@ -37,6 +44,14 @@ class Padding(padding.Cases):
 
 
 class Reporting(reporting.Cases):
+    pass
+
+
+class RequestCounts(request_counts.Cases):
+    pass
+
+
+class Seeding(seeding.Cases):
     pass
 
 

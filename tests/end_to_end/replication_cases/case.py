@@ -1,10 +1,12 @@
 """The base class of the cases: names, the ways to run the mirror, and its logs when a test fails."""
 
 import itertools
+import json
 import os
 import re
 import sys
 import unittest
+import urllib.request
 
 from tests.end_to_end import admin, copying, secured
 from tests.end_to_end.replication_cases import clusters, logs
@@ -110,13 +112,14 @@ class Case(unittest.TestCase):
     def verify(self, *arguments, exit_code=0):
         return self.finish(self._spawn("verify", *arguments), exit_code)
 
-    def serve(self):
-        """Runs the mirror as a service, for `metric`."""
+    def serve(self, **settings):
+        """Runs the mirror as a service, for `metric` and `status`. `settings` are further keys of the mirror."""
         self._admin_port = ports.free_ports()
         source = {"bootstrap_servers": self.mirror_from.bootstrap}
+        mirror = {"name": "case", "source": source, "topics": [self.topic], "group": self.mirror_group}
         config = {
             "destination": {"bootstrap_servers": self.mirror_to.bootstrap, "client": self._destination_client},
-            "mirrors": [{"name": "case", "source": source, "topics": [self.topic], "group": self.mirror_group}],
+            "mirrors": [mirror | settings],
             "admin": {"listen": f"127.0.0.1:{self._admin_port}"},
             "log": {"level": "info"},
         }
@@ -128,6 +131,11 @@ class Case(unittest.TestCase):
 
     def metric(self, name, **labels):
         return prometheus.scrape(self._admin_port).get(f"mirrorpid_mirror_{name}", **labels)
+
+    def status(self):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self._admin_port}/api/v1/status", timeout=TIMEOUT) as response:
+            (mirror,) = json.load(response)["mirrors"]
+        return mirror
 
     # --- Waiting and asserting ---
 

@@ -6,8 +6,7 @@ import itertools
 from tests.end_to_end import admin, secured
 from tests.end_to_end.replication_cases import clusters, logs
 from tests.end_to_end.replication_cases.case import Case, long_only
-
-HEARTBEAT = "API 12"
+from tests.end_to_end.replication_cases.frame_relay import HEARTBEAT
 
 
 class Cases(Case):

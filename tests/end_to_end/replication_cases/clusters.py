@@ -1,4 +1,4 @@
-"""The single-node clusters that the cases share. Each starts when a test first needs it."""
+"""The clusters that the cases share. Each starts when a test first needs it."""
 
 import contextlib
 import types
@@ -9,7 +9,6 @@ from tests.end_to_end.replication_cases.frame_relay import FrameRelay
 from tests.support import ports
 from tests.support.process import wait_until
 
-VERSIONS = {"source": "4.4.0", "destination": "4.4.0", "older": "3.9.2"}
 SECOND_USER = "restricted"  # for ACLs on resources that all tests share
 ALL_OPERATIONS = 2  # in an ACL
 
@@ -41,8 +40,8 @@ class CaseCluster(relays.RelayedCluster):
 
     relay_type = FrameRelay
 
-    def __init__(self, version: str) -> None:
-        super().__init__(version, extra=_BROKER_CONFIGS)
+    def __init__(self, version: str, configs: admin.Message | None = None) -> None:
+        super().__init__(version, extra=_BROKER_CONFIGS | (configs or {}))
 
     def launch(self) -> None:
         self.authenticated = types.SimpleNamespace(bootstrap=[f"127.0.0.1:{ports.free_ports()}"])
@@ -73,6 +72,18 @@ class CaseCluster(relays.RelayedCluster):
         wait_until(lambda: admin.call(self, "DescribeAcls", 2, request)["resources"], _TIMEOUT, "the ACL")
 
 
+class ThreeNodeCluster(relays.RelayedCluster):
+    """Topics have three replicas by default. One cleaner is slow, so a clean leader says nothing of its followers."""
+
+    relay_type = FrameRelay
+
+    def __init__(self, version: str) -> None:
+        super().__init__(version, nodes=3, extra={"default.replication.factor": 3})
+
+    def _properties(self, node: int) -> admin.Message:
+        return super()._properties(node) | {"log.cleaner.backoff.ms": 10_000 if node == 3 else 200}
+
+
 def client_properties(user: str = secured.USER) -> dict[str, str]:
     """What a client of the `authenticated` listener needs."""
     return {
@@ -83,12 +94,22 @@ def client_properties(user: str = secured.USER) -> dict[str, str]:
     }
 
 
-_running: dict[str, CaseCluster] = {}
+_ROLES = {
+    "source": lambda: CaseCluster("4.4.0"),
+    "destination": lambda: CaseCluster("4.4.0"),
+    "older": lambda: CaseCluster("3.9.2"),
+    # Only long tests use these.
+    "limited": lambda: CaseCluster(
+        "3.9.2", {"log.cleaner.enable": "false", "max.incremental.fetch.session.cache.slots": 0}
+    ),
+    "replicated": lambda: ThreeNodeCluster("4.4.0"),
+}
+_running: dict[str, relays.RelayedCluster] = {}
 
 
-def shared(*roles: str) -> list[CaseCluster]:
-    """The clusters for these keys of VERSIONS. They run until the test module ends."""
-    missing = {role: CaseCluster(VERSIONS[role]) for role in roles if role not in _running}
+def shared(*roles: str) -> list[relays.RelayedCluster]:
+    """The clusters for these keys of _ROLES. They run until the test module ends."""
+    missing = {role: _ROLES[role]() for role in roles if role not in _running}
     kafka.start_all(missing.values())
     for role, cluster in missing.items():
         _running[role] = unittest.enterModuleContext(contextlib.closing(cluster))

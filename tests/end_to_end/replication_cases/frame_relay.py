@@ -6,11 +6,13 @@ import socket
 import struct
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from tests.end_to_end import relays
 from tests.end_to_end.admin import Message
 from tests.support import kafka_wire
+
+HEARTBEAT = "API 12"  # kafka_wire does not define it
 
 
 @dataclasses.dataclass
@@ -50,6 +52,24 @@ class FrameRelay(relays.Relay):
         self.on_request: dict[str, Callable[[Exchange], None]] = {}
         self.on_response: dict[str, Callable[[Exchange], None]] = {}
         self.response_bytes_per_second: int | None = None
+
+    @contextlib.contextmanager
+    def holding_responses(self, api: str, condition: Callable[[Exchange], bool]) -> Iterator[list[Exchange]]:
+        """Holds the responses that meet the condition until the block ends. Yields a list that collects them."""
+        held: list[Exchange] = []
+        released = threading.Event()
+
+        def hold(exchange: Exchange) -> None:
+            if condition(exchange):
+                held.append(exchange)
+                released.wait()
+
+        self.on_response[api] = hold
+        try:
+            yield held
+        finally:
+            del self.on_response[api]
+            released.set()
 
     def _connect(self, client: socket.socket) -> threading.Thread:
         return _Connection(self, client)

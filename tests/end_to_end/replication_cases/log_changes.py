@@ -1,7 +1,8 @@
 """A log changes under the mirror, or while no mirror runs."""
 
+from tests.end_to_end import admin
 from tests.end_to_end.replication_cases import logs
-from tests.end_to_end.replication_cases.case import Case
+from tests.end_to_end.replication_cases.case import Case, long_only
 
 
 class Cases(Case):
@@ -68,3 +69,31 @@ class Cases(Case):
         self.assert_copied(original)
         self.once("--follow-log-start", "on")
         self.assert_copied(original[90:])
+
+    def test_follow_log_start_off_is_remembered_by_a_run_without_the_flag(self):
+        self.create_source(logs.KEPT_FOREVER)
+        original = logs.read(self.source, self.topic)
+        self.once("--follow-log-start", "off")
+        logs.delete_records(self.source, self.topic, 90)
+        self.once()
+        self.assert_copied(original)
+
+    def delete_a_mirrored_source_topic(self):
+        """Returns the mirror, which has a second topic."""
+        self.create_source()
+        self.source.create_topic(f"{self.topic}-kept")
+        mirror = self.start()
+        self.wait(lambda: admin.committed(self.source, self.mirror_group, self.topic) == {0: 100}, "the commit")
+        self.source.delete_topic(self.topic)
+        return mirror
+
+    def test_sigterm_ends_the_mirror_after_a_source_topic_was_deleted(self):
+        self.assertEqual(self.delete_a_mirrored_source_topic().terminate(), 0)
+        self.assertEqual(len(logs.read(self.destination, self.topic)), 100)
+
+    @long_only
+    def test_sigterm_ends_the_mirror_after_it_has_dropped_a_deleted_source_topic(self):
+        mirror = self.delete_a_mirrored_source_topic()
+        self.wait_warning(mirror, self.topic, "no longer mirrored")
+        self.assertEqual(mirror.terminate(), 0)
+        self.assertEqual(len(logs.read(self.destination, self.topic)), 100)

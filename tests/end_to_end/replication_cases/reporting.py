@@ -90,6 +90,26 @@ class Cases(Case):
             "the condition of MirrorpidMirrorBehind or MirrorpidMirrorProblem",
         )
 
+    def test_a_refused_topic_is_a_problem_although_the_others_are_copied(self):
+        refused = f"{self.topic}-refused"
+        self.create_source()
+        self.source.create_topic(refused, 1)
+        self.destination.create_topic(refused, 2)
+        self.wait_warning(self.serve(topics=[self.topic, refused]), refused, "not copied")
+        self.wait(lambda: self.metric("records_total") == 100, "the other topic to be copied")
+        self.assertEqual(self.metric("problem"), 1)
+        self.assertEqual(self.status()["refused_topics"], 1)
+
+    def test_the_status_keeps_the_released_keys_of_a_troubled_partition(self):
+        self.create_source()
+        self.serve()
+        self.wait_copied()
+        for cluster in (self.destination, self.source):
+            logs.produce(cluster, self.topic, logs.numbered(1, cluster.cluster_id))
+        (troubled,) = self.wait(lambda: self.status()["troubled"], "a troubled partition")
+        self.assertEqual((troubled["partition"], troubled["state"]), (f"{self.topic}-0", "stopped"))
+        self.assertIn("another producer", troubled["reason"])
+
     def assert_json(self, output, expected):
         """The output has one row, with at least the expected keys. Returns that row."""
         (row,) = json.loads(output)
