@@ -69,7 +69,10 @@ PartitionReplicator::State PartitionReplicator::handle(const std::exception_ptr&
       progress_.blocked(failed.what());
       return State::blocked;
     }
-    if (!is_invalid || ++refusals_ <= refusals_max) {
+    // Another instance may have ended the writing phase, and a compacted topic refuses null records.
+    const bool may_be_outdated =
+        failed.code() == Code::invalid_record && link_.settings->seed_phase == SeedPhase::writing;
+    if (!is_invalid || may_be_outdated || ++refusals_ <= refusals_max) {
       progress_.retrying(failed.what());
       return State::backing_off;
     }
