@@ -94,6 +94,7 @@ if [ "$all" ]; then
   build build-release-tests release
   unit_tests unit-tests-release release
   step memory check 300 build/release/tests/mapping/mapping_tests '[.memory]'
+  step scale check 300 build/release/tests/simulation/simulation_tests '[.scale]'
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan
   python_tests proxy-tests-tsan 1800 build/tsan/mirrorpid "$jobs" tests/proxy

@@ -3,4 +3,4 @@ target_link_libraries(simulation PUBLIC replication)
 # Most of a run's time is spent here, so this part is optimised in every build.
 target_compile_options(simulation PRIVATE $<$<CONFIG:Debug>:-O1>)
 
-add_folder_tests(simulation random_test.cpp scenario_test.cpp unit_test.cpp)
+add_folder_tests(simulation random_test.cpp scale_test.cpp scenario_test.cpp unit_test.cpp)

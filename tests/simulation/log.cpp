@@ -44,6 +44,7 @@ Batch Batch::decode(std::span<const std::byte> bytes) {
     refuse(invalid_record);
   Batch batch{Type::plain, header.producer_id, header.producer_epoch, header.base_sequence};
   batch.to = header.record_count;
+  batch.is_seed = header.base_timestamp == 0x5eed5eed;
   batch.max_timestamp = header.max_timestamp;
   batch.compression = static_cast<codec::Compression>(header.attributes.value());
   batch.encoded.assign(bytes.begin(), bytes.end());
@@ -247,6 +248,20 @@ Offset Log::last_stable() const {
   for (auto entry = completed_.lower_bound(high_watermark); entry != completed_.end(); ++entry)
     stable = std::min(stable, entry->second);
   return std::max(stable, start);
+}
+
+Offset Log::active_segment_start() const {
+  Offset from = 0;
+  for (const auto& batch : journal)
+    if (batch->begins_segment) from = batch->from;
+  return from;
+}
+
+bool Log::has_keyless_records(Offset before) const {
+  for (const auto& batch : batches)
+    for (const auto& record : batch->records)
+      if (!record.has_key() && record.offset >= start && record.offset < before) return true;
+  return false;
 }
 
 Batches::const_iterator Log::find(Offset offset) const {

@@ -41,12 +41,18 @@ struct Batch {
   bool is_emptied_marker = false;
   std::vector<Record> records = {};
   mutable Bytes encoded = {};  // a cache
+  bool is_seed = false;        // its keyless records fill holes
+  bool begins_segment = false;
 
   // Validates a producer's batch as a broker does.
   static Batch decode(std::span<const std::byte> bytes);
   const Bytes& bytes() const;
   bool is_marker() const { return type == Type::commit || type == Type::abort; }
-  bool is_padding() const { return !records.empty() && !records.front().has_key(); }
+  bool is_padding() const { return !is_seed && !records.empty() && !records.front().has_key(); }
+  // Whether a marker or a null record of seeding takes the offset. Only for a batch as it was appended.
+  bool fills_hole(Offset offset) const {
+    return is_marker() || (is_seed && !records[static_cast<std::size_t>(offset - from)].has_key());
+  }
 };
 using Batches = std::vector<std::shared_ptr<const Batch>>;
 
@@ -77,6 +83,8 @@ struct Log {
   kafka::EpochEnd epoch_end(std::int32_t epoch) const;
 
   Offset last_stable() const;
+  Offset active_segment_start() const;
+  bool has_keyless_records(Offset before = INT64_MAX) const;
   // Partition.readRecords.
   kafka::Fetched read(const kafka::FetchRequest& request) const;
   // The first batch that ends after `offset`.

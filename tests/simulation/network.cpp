@@ -21,6 +21,8 @@ struct Request {
   std::function<std::any(World&, Partition&)> serve;
   kafka::SendGuard guard = {};  // set for writes, which keep their order and wait for replication
   Duration wait = {};
+  std::optional<std::int64_t> marker_producer_id = {};
+  std::int32_t node = -1;  // set for markers
 };
 
 std::exception_ptr error(std::int64_t code) {
@@ -77,12 +79,13 @@ void route_write(const Partition& partition, Leader leader) {
 }
 
 kafka::Produced append(World& world, const Landing& landing) {
-  const auto& batch = landing.batch;
+  auto batch = landing.batch;
+  batch.begins_segment = world.settings->seed_phase == SeedPhase::rolling;
   if (world.destination.log.validate(batch) == nullptr)
     world.oracle.check_write(landing);
   else
     world.count("duplicate batch");
-  return world.destination.append(batch, world.timestamp());
+  return world.destination.append(std::move(batch), world.timestamp());
 }
 
 // KafkaApis.handleWriteTxnMarkersRequest: each marker is appended on its own, and the last one's error is returned.
@@ -160,17 +163,21 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
 
   Async<kafka::Produced> produce(Leader leader, std::span<const std::byte> bytes, kafka::SendGuard guard) override {
     const auto batch = std::make_shared<Batch>(Batch::decode(bytes));
-    const auto from = World::origin(batch->records.front()).value_or(std::max(position(), sent_to_));
+    const auto last = World::origin(batch->records.back());
+    const auto from = last ? *last + 1 - batch->to : std::max(position(), sent_to_);
     sent_to_ = from + batch->to;
     const auto write = [leader, batch, from, losses = state_losses_](World& world, Partition& partition) {
       route_write(partition, leader);
       if (batch->encoded.size() > world.options.batch_size_max) refuse(message_too_large);
-      if (batch->is_padding() && world.settings->is_destination_compacted) refuse(invalid_record);
+      if (world.settings->is_destination_compacted && !std::ranges::all_of(batch->records, &Record::has_key)) {
+        world.count("keyless records refused");
+        refuse(invalid_record);
+      }
       return append(world, {*batch, from, from, losses});
     };
     auto pending = call<kafka::Produced>({"Produce", write, std::move(guard)});
     const auto produced = co_await pending;
-    if (!batch->is_padding()) instance_.acknowledged_to = from + batch->to;
+    if (last) instance_.acknowledged_to = from + batch->to;
     co_return produced;
   }
 
@@ -181,7 +188,7 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
       serve_markers(world, markers, from, losses);
       return std::any();
     };
-    return call<void>({"WriteTxnMarkers", write, std::move(guard)});
+    return call<void>({"WriteTxnMarkers", write, std::move(guard), {}, markers.producer_id, leader.node});
   }
 
   Async<> delete_records(Leader leader, Offset before) override {
@@ -211,10 +218,27 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
     if constexpr (!std::is_void_v<T>) co_return std::any_cast<T>(value);
   }
 
+  Response share(const Request& request) {
+    Response response;
+    const auto deliver = [&world = world_, request, response](Duration delay, bool has_result) {
+      world.after(delay, [&world, request, to = has_result ? response : Response()] {
+        serve(world, world.destination, request, to);
+      });
+    };
+    const auto fail = [&world = world_, response] { world.after(15ms, [=] { response.fail(error(no_response)); }); };
+    (*world_.marker_requests)[{instance_.context.mirror, request.node}].push_back(
+        {*request.marker_producer_id, deliver, fail});
+    return response;
+  }
+
   Response send(const Request& request) {
     const auto name = std::string(&partition_ == &world_.source ? "source " : "destination ") + request.api;
     world_.trace(instance_.context.mirror + " sends " + name);
     const auto& faults = world_.faults;
+    if (request.guard && world_.settings->seed_phase != SeedPhase::none &&
+        world_.happens(faults.kill_while_seeding, "kill while seeding"))
+      world_.after(world_.random(0, 20) * 1ms, [&world = world_] { world.kill(0s); });
+    if (request.marker_producer_id && world_.marker_requests != nullptr) return share(request);
     Duration delay = request.wait + world_.random(1, 10) * 1ms;
     if (request.guard) {
       last_write_arrives_ = std::max(last_write_arrives_, world_.now + delay);
@@ -260,7 +284,7 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
 proxy::PartitionLink connect(World& world, Instance& instance) {
   return {instance.context,
           {"orders", 0},
-          world.settings,
+          instance.settings,
           std::make_unique<Connection>(world, instance, world.source),
           std::make_unique<Connection>(world, instance, world.destination)};
 }

@@ -48,6 +48,12 @@ void Oracle::check_write(const Landing& landing) {
   if (is_damaged_ && log.end == landing.meant_for)
     for (const auto& earlier : std::span(log.find(landing.request_from), log.batches.end()))
       if (!earlier->is_marker()) in_place_of_markers_.insert(earlier->from);
+  if (!is_placed && !batch.is_marker()) world_.count("misplaced batch");
+  const auto& settings = *world_.settings;
+  // Only a late write for a topic that was recreated since may be meant for a later offset.
+  if (settings.seed_phase == SeedPhase::writing && landing.meant_for + batch.to > settings.seed_ends.front() &&
+      !has_destination_lost_records)
+    fail("a write took the seed end before the rolling phase");
   if (is_placed || is_damaged_) return;
   if (has_unchecked_write_) return damage("limit: lost producer state");
   if (batch.is_marker()) {
@@ -114,7 +120,7 @@ bool Oracle::is_undetectable(Offset offset, const Record* original, const Batch&
   if (reopened_.contains(offset)) return excuse("limit: transaction outcome lost");
   if (!world_.options.has_topic_ids && offset < world_.settings->initial_offset(0))
     return excuse("limit: recreated below the initial offset");
-  if (!world_.options.is_compacted || !copy.is_marker()) return false;
+  if (!world_.options.is_compacted || !copy.fills_hole(offset)) return false;
   const auto records = committed_records();
   const bool is_replaced = std::any_of(records.upper_bound(offset), records.end(),
                                        [&](const auto& later) { return later.second->key() == original->key(); });
@@ -130,7 +136,7 @@ std::string Oracle::compare_logs() {
     for (auto offset = batch->from; offset < batch->to; ++offset) {
       const auto found = records.find(offset);
       const auto* original = found == records.end() ? nullptr : found->second;
-      if (batch->is_marker() || batch->is_padding()) {
+      if (batch->fills_hole(offset) || batch->is_padding()) {
         const auto removed = world_.source.removed_at.find(offset);
         if (original == nullptr || (removed != world_.source.removed_at.end() && removed->second <= batch->appended_at))
           continue;
@@ -162,6 +168,10 @@ std::string Oracle::verdict() {
       status.lag() != source.end - status.position)
     return fmt::format("position {} and lag {}, but the source ends at {} and the copy at {}", status.position,
                        status.lag().value_or(-1), source.end, world_.destination.log.end);
+  if (world_.settings->seed_phase != SeedPhase::none) return "seeding has not ended";
+  if (!world_.settings->seed_ends.empty() &&
+      (world_.destination.log.has_keyless_records() || world_.destination.follower.has_keyless_records()))
+    return "padding is left after seeding";
   return compare_logs();
 }
 

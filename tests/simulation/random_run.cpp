@@ -1,4 +1,6 @@
 // Each run enables a random subset of the faults, so that rare combinations are not drowned by the others.
+#include <list>
+
 #include "tests/simulation/world.hpp"
 
 namespace simulation {
@@ -125,6 +127,7 @@ Options draw_options(std::uint64_t seed) {
   options.has_topic_ids = options.fetch_version > 11;
   if (random() % 3 == 0) options.batch_size_max = 300;
   if (random() % 2 == 0) options.subscribers = static_cast<proxy::Subscribers>(random() % 3);
+  options.is_seeded = options.is_compacted && random() % 2 == 0;
   return options;
 }
 
@@ -137,19 +140,69 @@ void draw_request_faults(World& world) {
     if (world.random(0, 1) == 0) *frequent = static_cast<int>(world.random(5, 50));
 }
 
-}  // namespace
+void prepare_seeding(World& world) {
+  for (auto rounds = world.random(2, 8); rounds > 0; --rounds) produce(world, world.random(0, 3) == 0);
+  world.source.replicate();
+  world.compact(world.source, world.source.log);
+  if (world.random(0, 1) == 0) world.source.rebuild_follower();  // otherwise the next leader has no holes
+  world.plan_seeding();
+  if (world.random(0, 1) == 0) world.faults.kill_while_seeding = static_cast<int>(world.random(5, 30));
+  if (world.random(0, 1) == 0) world.faults.stale_phase = static_cast<int>(world.random(50, 100));
+}
 
-Outcome run_random(std::uint64_t seed, bool prints_trace) {
-  auto options = draw_options(seed);
-  options.prints_trace = prints_trace;
-  World world(options);
+void end_faults(World& world) {
+  world.trace("the faults end");
+  world.faults = {};
+  // Seeding waits for a truncated source to regrow to its former last hole.
+  for (const auto end : world.settings->seed_ends)
+    while (world.source.log.end <= end) produce(world, false);
+  while (!world.source.log.open_transactions.empty())
+    end_transaction(world, world.source.log.open_transactions.begin()->first);
+}
+
+// All partitions of a request share its fate. `world` only draws and counts.
+void send_markers(World& world, const std::vector<QueuedMarkers>& request, int fault_percent) {
+  const auto happens = [&](int percent, const char* fault) {
+    return request.size() > 1 && world.happens(percent, fault);
+  };
+  const bool is_lost = happens(fault_percent, "shared markers lost");
+  const bool is_late = !is_lost && happens(fault_percent, "shared markers late");
+  const bool has_response = !is_lost && !is_late && !happens(fault_percent, "shared response lost");
+  // Duplicates are rare because brokers accept them, and the partitions may then stop.
+  const bool is_duplicated = !is_lost && happens(fault_percent / 5, "shared markers duplicated");
+  const bool omits_partitions = has_response && happens(fault_percent, "partitions missing from a response");
+  const auto delay = world.random(1, is_late ? 2000 : 10) * 1ms;
+  const auto second_delay = delay + world.random(0, 100) * 1ms;
+  std::set<std::int64_t> reported;  // producer ids
+  for (const auto& markers : request) {
+    const bool has_result = has_response && (reported.insert(markers.producer_id).second || !omits_partitions);
+    if (!is_lost) markers.deliver(delay, has_result);
+    if (is_duplicated) markers.deliver(second_delay, false);
+    if (!has_result) markers.fail();
+  }
+}
+
+void run_together(std::list<World>& worlds, Duration duration, int fault_percent = 0) {
+  auto& first = worlds.front();
+  if (first.marker_requests == nullptr) return first.run_for(duration);
+  for (const auto end = first.now + duration; first.now < end;) {
+    for (auto& world : worlds) world.run_for(100ms);
+    for (const auto& entry : std::exchange(*first.marker_requests, {}))
+      send_markers(first, entry.second, fault_percent);
+  }
+}
+
+// Returns the time by which all events have happened.
+Duration schedule_events(World& world) {
+  const auto& options = world.options;
   world.count(options.has_topic_ids ? "topic ids" : "no topic ids");
   world.count(options.has_append_time ? "LogAppendTime" : "CreateTime");
   world.count(options.subscribers == proxy::Subscribers::none ? "no subscribers" : "subscribers");
   world.trace("Fetch version " + std::to_string(options.fetch_version));
   draw_request_faults(world);
 
-  const auto duration_ms = world.random(1000, 16'000);
+  if (options.is_seeded) prepare_seeding(world);
+  const auto duration_ms = world.random(1000, options.is_seeded ? 8000 : 16'000);
   const auto schedule = [&](Event event, std::int64_t times) {
     for (; times > 0; --times)
       world.after(world.random(0, duration_ms) * 1ms, [&world, event] {
@@ -167,17 +220,40 @@ Outcome run_random(std::uint64_t seed, bool prints_trace) {
   if (world.random(0, 1) == 0)
     for (const auto& event : destructive_events)
       if (world.random(0, 3) == 0) schedule(event, 1);
-  world.run_for((duration_ms + 1) * 1ms);
+  return (duration_ms + 1) * 1ms;
+}
 
-  world.trace("the faults end");
-  world.faults = {};
-  while (!world.source.log.open_transactions.empty())
-    end_transaction(world, world.source.log.open_transactions.begin()->first);
-  world.run_for(10s);  // every late request has arrived, and every pause has ended
-  if (!world.oracle.verdict().empty()) world.run_for(20s);
-  const auto violation = world.oracle.verdict();
-  world.count(world.status().state == State::copying ? "ended copying" : "ended stopped");
-  return {violation, world.trace_hash, world.counts};
+}  // namespace
+
+Outcome run_random(std::uint64_t seed, bool prints_trace) {
+  const std::uint64_t partitions = seed % 20 == 19 ? 4 : 1;
+  MarkerRequests marker_requests;
+  std::list<World> worlds;
+  Duration duration{};
+  for (std::uint64_t i = 0; i < partitions; ++i) {
+    auto options = draw_options(seed + (i << 48));
+    options.prints_trace = prints_trace;
+    options.partition = i;
+    auto& world = worlds.emplace_back(options);
+    duration = std::max(duration, schedule_events(world));
+    if (partitions == 1) break;
+    world.marker_requests = &marker_requests;
+    for (int round = 0; round < 6; ++round) produce(world, true);  // a backlog makes the markers coincide
+  }
+  run_together(worlds, duration, static_cast<int>(worlds.front().random(1, 15)));
+  for (auto& world : worlds) end_faults(world);
+  run_together(worlds, 10s);  // every late request has arrived, and every pause has ended
+  if (std::ranges::any_of(worlds, [](World& world) { return !world.oracle.verdict().empty(); }))
+    run_together(worlds, 20s);
+
+  Outcome outcome{};
+  for (auto& world : worlds) {
+    if (outcome.violation.empty()) outcome.violation = world.oracle.verdict();
+    world.count(world.status().state == State::copying ? "ended copying" : "ended stopped");
+    outcome.trace_hash += world.trace_hash;
+    for (const auto& [event, number] : world.counts) outcome.counts[event] += number;
+  }
+  return outcome;
 }
 
 std::vector<std::string> fault_names() {
@@ -190,6 +266,9 @@ std::vector<std::string> fault_names() {
                                  "compaction",       "tiering",
                                  "no topic ids",     "LogAppendTime",
                                  "subscribers",      "padding"};
+  names.insert(names.end(), {"seeding ended", "phase seen late", "kill while seeding", "keyless records refused",
+                             "shared markers lost", "shared markers late", "shared response lost",
+                             "shared markers duplicated", "partitions missing from a response"});
   for (const auto& event : benign_events) names.emplace_back(event.name);
   for (const auto& event : destructive_events) names.emplace_back(event.name);
   return names;

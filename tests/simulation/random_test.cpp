@@ -34,7 +34,7 @@ TEST_CASE("a seed determines its trace") {
 
 TEST_CASE("every kind of fault occurs in the random runs") {
   auto missing = fault_names();
-  for (std::uint64_t seed = 0; seed < 500 && !missing.empty(); ++seed)
+  for (std::uint64_t seed = 0; seed < 2000 && !missing.empty(); ++seed)
     for (const auto& entry : run_random(seed).counts) std::erase(missing, entry.first);
   CAPTURE(missing);
   CHECK(missing.empty());

@@ -66,6 +66,21 @@ TEST_CASE("a Fetch response with DivergingEpoch stops the partition") {
   CHECK(world.destination.log.end == 100);
 }
 
+TEST_CASE("an instance that has not seen the end of the writing phase outlasts the refusals of its null records") {
+  Scenario world({.is_compacted = true, .is_seeded = true});
+  world.load(30, "aaaaabbbbb");
+  world.compact(world.source, world.source.log);
+  world.plan_seeding();
+  world.faults.stale_phase = 100;
+  world.run_for(5s);
+  REQUIRE(world.settings->seed_phase == SeedPhase::rolling);
+  world.truncate_destination(0);
+  world.run_for(10s);
+  CHECK(world.counts["keyless records refused"] > 10);
+  world.faults = {};
+  world.check_copied(30);
+}
+
 TEST_CASE("a hole at the end of a compacted log is filled") {
   Scenario world({.is_compacted = true, .fetch_version = 12});
   world.load(10, "abcdefghij");

@@ -12,6 +12,7 @@ namespace {
 using codec::Compression;
 using proxy::Async;
 using proxy::Write;
+using Filler = proxy::WritePlan::Filler;
 
 constexpr std::size_t large = 20'000;
 
@@ -23,7 +24,7 @@ struct FixedLog : proxy::PartitionLog {
     throw std::logic_error("unexpected request");
   }
   Async<kafka::Fetched> fetch(kafka::Leader, kafka::FetchRequest) override {
-    co_return kafka::Fetched{1000, 1000, 0, aborted, bytes};
+    co_return kafka::Fetched{10'000, 10'000, 0, aborted, bytes};
   }
 
   void add(Offset from, int count, std::size_t value_size, Batch batch = {}, int stride = 1) {
@@ -38,10 +39,13 @@ struct FixedLog : proxy::PartitionLog {
     bytes.insert(bytes.end(), batch.bytes().begin(), batch.bytes().end());
   }
 
-  std::vector<Write> plan(Offset from = 0, std::size_t size_max = 1 << 20) {
+  std::vector<Write> plan(Offset from = 0, std::size_t size_max = 1 << 20, Filler filler = Filler::markers,
+                          Offset limit = INT64_MAX) {
     const Time now;
     Clock clock(now);
-    proxy::WritePlan planned(proxy::read_slice({clock, *this, {}, false, "source"}, {from}).result(), size_max);
+    proxy::WritePlan planned(proxy::read_slice({clock, *this, {}, false, "source"}, {from}).result(), size_max, filler,
+                             limit);
+    obstacle = planned.obstacle();
     std::vector<Write> writes;
     while (const auto write = planned.next()) {
       REQUIRE(write->from == from);
@@ -53,6 +57,7 @@ struct FixedLog : proxy::PartitionLog {
     return writes;
   }
 
+  proxy::WritePlan::Obstacle obstacle = {};  // of the last plan
   Bytes bytes;
   std::vector<Record> records;
   std::vector<kafka::AbortedTransaction> aborted;
@@ -144,6 +149,61 @@ TEST_CASE("a batch that the destination would refuse or change is rewritten") {
     log.add(0, 400, 100, batch);
     CHECK(written(log.plan(0, 1000)) == log.records);
   }
+}
+
+TEST_CASE("null records fill every hole up to the limit, and the records keep their offsets") {
+  FixedLog log;
+  const Batch batch{.compression = GENERATE(Compression::none, Compression::lz4)};
+  log.add(2, 4, 10, batch, 3);
+  log.add(14, 1, 0, {Batch::Type::commit, 7});
+  log.add(1500, 4, 10, batch);
+  log.add(1510, 1, 10, batch, 5);
+  const Offset limit = GENERATE(1, 5, 6, 700, 1502, 1515);
+  auto records = written(log.plan(0, GENERATE(300U, 1U << 20), Filler::null_records, limit));
+  CHECK(std::ssize(records) == limit);
+  std::erase_if(records, [](const Record& record) { return record.content == std::string{1, 1, 0}; });
+  std::erase_if(log.records, [&](const Record& record) { return record.offset >= limit; });
+  CHECK(records == log.records);
+}
+
+TEST_CASE("short holes share a batch with the records, and have the next record's timestamp") {
+  FixedLog log;
+  log.add(2, 3, 10, {}, 3);
+  const auto writes = log.plan(0, 1 << 20, Filler::null_records, 9);
+  REQUIRE(writes.size() == 1);
+  CHECK(writes[0].null_records == 6);
+  CHECK(written(writes)[3].timestamp == log.records[1].timestamp);
+}
+
+TEST_CASE("markers end at the limit") {
+  FixedLog log;
+  log.add(5, 1, 10);
+  const auto writes = log.plan(2, 1 << 20, Filler::markers, 3);
+  REQUIRE(writes.size() == 1);
+  CHECK(writes[0].kind == Write::Kind::markers);
+  CHECK(writes[0].to == 3);
+  CHECK(log.plan(3, 1 << 20, Filler::markers, 3).empty());
+}
+
+TEST_CASE("the next mirror of a chain copies a seeded batch only if it has no padding") {
+  FixedLog first, second;
+  const bool has_holes = GENERATE(false, true);
+  first.add(0, 1, 10);
+  first.add(has_holes ? 5 : 1, 1, 10);
+  const auto writes = first.plan(0, 1 << 20, Filler::null_records);
+  REQUIRE(writes.size() == 1);
+  second.bytes.assign(writes[0].batch.begin(), writes[0].batch.end());
+  const auto original = codec::load<codec::RecordBatchHeader>(second.bytes);
+  auto header = original;
+  header.producer_id = (std::int64_t{1} << 61) + 7;
+  codec::replace_header(original, header);
+  codec::store(second.bytes, header);
+  const auto chained = second.plan(0, 1 << 20, GENERATE(Filler::markers, Filler::null_records));
+  CHECK((second.obstacle == proxy::WritePlan::Obstacle::padding) == has_holes);
+  if (has_holes)
+    CHECK(chained.empty());
+  else
+    CHECK(written(chained) == first.records);
 }
 
 TEST_CASE("a corrupt batch never gets a valid checksum") {

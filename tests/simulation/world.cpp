@@ -74,7 +74,8 @@ void World::trace(const std::string& line) {
     return fmt::format("e{} {}..{}/{}", partition.leader.epoch, partition.log.start, partition.log.high_watermark,
                        partition.log.end);
   };
-  fmt::print("{:6} [{} | {}] {}\n", (now - Time(1h)) / 1ms, describe(source), describe(destination), line);
+  fmt::print("{:6} p{} [{} | {}] {}\n", (now - Time(1h)) / 1ms, options.partition, describe(source),
+             describe(destination), line);
 }
 
 void World::produce(Partition& partition, std::string_view keys, Batch batch) {
@@ -99,6 +100,8 @@ std::optional<Offset> World::origin(const Record& record) {
 }
 
 void World::compact(Partition& partition, Log& replica, Offset to) {
+  if (&partition == &destination && settings->seed_phase != SeedPhase::none && !has_missed_roll_)
+    to = std::min(to, replica.active_segment_start());
   for (const auto offset : replica.compact(to, timestamp(), delete_retention_ms, options.fetch_version >= 13))
     partition.removed_at.emplace(offset, timestamp());
 }
@@ -110,7 +113,9 @@ void World::truncate_source(Offset to) {
 }
 
 void World::truncate_destination(Offset to) {
+  const auto rolled_at = destination.log.active_segment_start();
   destination.truncate(to);
+  if (settings->seed_phase == SeedPhase::cleaning && destination.log.end <= rolled_at) miss_roll();
   ++oracle.state_losses;
   oracle.has_destination_lost_records = true;
 }
@@ -134,7 +139,8 @@ void World::recreate_destination() {
 }
 
 void World::write_foreign(std::string_view keys, std::int64_t producer_id) {
-  produce(destination, keys, {.producer_id = producer_id});
+  produce(destination, keys,
+          {.producer_id = producer_id, .begins_segment = settings->seed_phase == SeedPhase::rolling});
   oracle.damage("another producer wrote");
 }
 
@@ -183,15 +189,69 @@ void World::sync_topic() {
     settings->is_source_compacted = options.is_compacted;
     settings->delete_retention_ms = delete_retention_ms;
     settings->batch_size_max = options.batch_size_max;
+    if (options.is_seeded) plan_seeding();
   }
+  if (settings->seed_phase != SeedPhase::none) return advance_seeding();
   if (options.is_compacted && status().copy == settings->destination_id &&
       status().position >= settings->initial_offset(0))
     settings->is_destination_compacted = true;
 }
 
+void World::plan_seeding() {
+  std::set<Offset> taken;
+  for (const auto& batch : source.log.batches) {
+    if (batch->is_marker() && !batch->is_emptied_marker) taken.insert(batch->from);
+    for (const auto& record : batch->records) taken.insert(record.offset);
+  }
+  auto last_hole = source.log.last_stable() - 1;
+  while (taken.contains(last_hole)) --last_hole;
+  if (last_hole <= source.log.start) return;
+  settings->seed_ends = {last_hole};
+  settings->seed_phase = SeedPhase::writing;
+  has_missed_roll_ = false;
+  count("seeding began");
+}
+
+// The padding stays in the active segment until that is closed by its age. The simulation skips the wait.
+void World::miss_roll() {
+  has_missed_roll_ = true;
+  count("missed roll");
+}
+
+// Like next_state() of the topic task, this reads the replicas and not the replicator's status.
+void World::advance_seeding() {
+  if (random(0, 1) == 0) return;
+  auto& phase = settings->seed_phase;
+  const auto end = settings->seed_ends.front();
+  const auto replicated = std::min(destination.log.high_watermark, destination.follower.high_watermark);
+  if (phase == SeedPhase::writing && replicated >= end) {
+    phase = SeedPhase::rolling;
+    settings->is_destination_compacted = true;
+    trace("rolling");
+    if (destination.log.end > end) miss_roll();
+  } else if (phase == SeedPhase::rolling && replicated > end) {
+    phase = SeedPhase::cleaning;
+    trace("cleaning");
+  } else if (phase == SeedPhase::cleaning) {
+    auto& replica = destination.log.has_keyless_records(end) ? destination.log : destination.follower;
+    if (replica.has_keyless_records(end)) return compact(destination, replica);
+    phase = SeedPhase::none;
+    count("seeding ended");
+  }
+}
+
+void World::refresh_settings(Instance& instance) {
+  if (!instance.settings || instance.settings->destination_id != settings->destination_id)
+    instance.settings = options.is_seeded ? std::make_shared<proxy::TopicSettings>(*settings) : settings;
+  else if (instance.settings->seed_phase == settings->seed_phase || !happens(faults.stale_phase, "phase seen late"))
+    *instance.settings = *settings;
+}
+
 // Stands in for the group membership.
 void World::heartbeat(Instance& instance) {
-  if (instance.replicator && (instance.generation != generation_ || instance.replicator->link().settings != settings))
+  refresh_settings(instance);
+  if (instance.replicator &&
+      (instance.generation != generation_ || instance.replicator->link().settings != instance.settings))
     instance.drop_partition();
   if (&instance != &owner()) return;
   session_until_ = now + session_timeout;

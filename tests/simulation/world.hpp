@@ -11,6 +11,7 @@ class PartitionReplicator;
 namespace simulation {
 
 using namespace std::chrono_literals;
+using proxy::SeedPhase;
 using Time = proxy::Scheduler::Time;
 using Duration = proxy::Scheduler::Duration;
 using State = proxy::PartitionStatus::State;
@@ -34,13 +35,16 @@ struct Options {
   int fetch_version = 13;     // at the source: 12 has DivergingEpoch, 13 topic ids
   std::size_t batch_size_max = 1 << 20;
   proxy::Subscribers subscribers = proxy::Subscribers::none;
+  bool is_seeded = false;
   bool prints_trace = false;
+  std::uint64_t partition = 0;  // for the trace
 };
 
 // What goes wrong with requests. The numbers are percentages.
 struct RequestFaults {
   int error = 0, lost_response = 0, late_request = 0, throttled = 0, slow_replication = 0, stale_metadata = 0;
   int empty_response = 0, partial_response = 0, slow_remote_read = 0, partial_markers = 0;
+  int kill_while_seeding = 0, stale_phase = 0;
   std::map<std::string, int> refused = {};  // error codes by request name, such as "destination Produce"
 };
 
@@ -51,6 +55,16 @@ struct Landing {
   Offset request_from;  // what the request's first batch or marker is meant for
   int state_losses;     // Oracle::state_losses when the sender last read the producers' state
 };
+
+// One partition's part of a WriteTxnMarkers request.
+struct QueuedMarkers {
+  std::int64_t producer_id;
+  // The broker serves it after the delay. Without a result the sender waits until fail() is called.
+  std::function<void(Duration, bool has_result)> deliver;
+  std::function<void()> fail;
+};
+// The requests that are about to be sent, by instance and broker.
+using MarkerRequests = std::map<std::pair<std::string, std::int32_t>, std::vector<QueuedMarkers>>;
 
 class World;
 
@@ -93,8 +107,9 @@ struct Instance {
   void drop_partition();
 
   Clock clock;
-  proxy::Semaphore comparisons{clock, 1};
+  proxy::Semaphore comparisons{clock, 8 << 20};
   proxy::ReplicationContext context;
+  std::shared_ptr<proxy::TopicSettings> settings;  // as this instance last saw them
   Time paused_until{}, lease_until{};
   std::uint64_t era = 0;
   int generation = 0;
@@ -126,6 +141,8 @@ class World {
   // The source offset that produce() wrote into a record's header.
   static std::optional<Offset> origin(const Record& record);
   void compact(Partition& partition, Log& replica, Offset to = INT64_MAX);
+  // Starts seeding, if the source has a hole.
+  void plan_seeding();
   void truncate_source(Offset to);
   void truncate_destination(Offset to);
   void recreate_source();
@@ -140,6 +157,7 @@ class World {
 
   Options options;
   RequestFaults faults;
+  MarkerRequests* marker_requests = nullptr;  // set if other partitions share them
   Time now{1h};
   Time commits_fail_until{}, source_missing_until{};
   Partition source, destination;
@@ -154,6 +172,9 @@ class World {
  private:
   void tick();
   void sync_topic();
+  void advance_seeding();
+  void miss_roll();
+  void refresh_settings(Instance& instance);
   void heartbeat(Instance& instance);
 
   std::mt19937_64 random_;
@@ -162,6 +183,7 @@ class World {
   Time session_until_ = now + session_timeout, unassigned_until_{};
   std::uint8_t last_topic_id_ = 2;
   int records_produced_ = 0;
+  bool has_missed_roll_ = false;
 };
 
 // The instance's connections to both clusters.
@@ -172,7 +194,7 @@ struct Outcome {
   std::uint64_t trace_hash;
   std::map<std::string, int> counts;
 };
-// Draws a topic, a load and faults from the seed.
+// Draws the partitions, their load and their faults from the seed.
 Outcome run_random(std::uint64_t seed, bool prints_trace = false);
 // The names under which random runs count their faults.
 std::vector<std::string> fault_names();
