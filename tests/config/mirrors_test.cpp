@@ -1,0 +1,51 @@
+#include "tests/config/files.hpp"
+
+namespace config::test {
+namespace {
+
+// The setting is on line 14.
+std::string with_mirror(const std::string& setting) {
+  return with_more(
+      "mirrors:\n"
+      "  - name: asia\n"
+      "    source: {bootstrap_servers: [\"asia.test:9092\"]}\n"
+      "    topics: [orders]\n"
+      "    " +
+      setting + "\n");
+}
+
+Mirror mirror_with(const std::string& setting) {
+  const auto loaded = load(with_mirror(setting));
+  CAPTURE(lines(loaded.problems));
+  REQUIRE(loaded.problems.empty());
+  return loaded.config.mirrors.at(0);
+}
+
+}  // namespace
+
+TEST_CASE("follow_log_start is on, off or unset") {
+  CHECK_FALSE(mirror_with("").follow_log_start.has_value());
+  for (const std::string word : {"on", "true", "Yes"})
+    CHECK(mirror_with("follow_log_start: " + word).follow_log_start == true);
+  for (const std::string word : {"OFF", "false", "no"})
+    CHECK(mirror_with("follow_log_start: " + word).follow_log_start == false);
+}
+
+TEST_CASE("seeding is auto unless it is set") {
+  CHECK(mirror_with("").seeding == Seeding::automatic);
+  CHECK(mirror_with("seeding: auto").seeding == Seeding::automatic);
+  CHECK(mirror_with("seeding: always").seeding == Seeding::always);
+  CHECK(mirror_with("seeding: Never").seeding == Seeding::never);
+}
+
+TEST_CASE("a wrong follow_log_start or seeding is reported with its line and the choices") {
+  const auto wrong = GENERATE(std::pair{"follow_log_start: auto", "use on or off"},
+                              std::pair{"seeding: on", "use auto, always or never"});
+  const auto found = problems(with_mirror(wrong.first));
+  CAPTURE(found);
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].starts_with("m.yaml:14:"));
+  CHECK(found[0].ends_with(wrong.second));
+}
+
+}  // namespace config::test
