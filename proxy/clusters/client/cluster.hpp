@@ -49,8 +49,8 @@ class Cluster {
     Scheduler::Time metadata_turn = {};  // the broker with the earliest turn gets the next Metadata request
   };
 
-  static const std::string& resource_of(const std::string& name) { return name; }
-  static const std::string& resource_of(const TopicPartition& partition) { return partition.topic; }
+  static std::string resource_of(const std::string& name) { return name; }
+  static std::string resource_of(const TopicPartition& partition) { return partition.topic; }
   Known& known(const config::HostPort& address);
   Async<Nothing> send_refresh();
   std::vector<config::HostPort> metadata_servers();

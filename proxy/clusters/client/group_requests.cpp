@@ -73,7 +73,7 @@ struct OffsetsApi : GroupApi<Nothing, std::shared_ptr<const GroupOffsets>> {
   }
   static std::variant<Value, Error> read_group(const MessageValue& group, std::string_view topic_name,
                                                std::string_view offset_name) {
-    const auto offsets = std::make_shared<GroupOffsets>();
+    auto offsets = std::make_shared<GroupOffsets>();
     if (code_of(group) == Code::group_id_not_found) return offsets;
     const auto* status = &group;  // the fields with the first error
     const auto add = [&](TopicPartition partition, const MessageValue& fields) {
