@@ -82,6 +82,15 @@ void truncate_source(World& world) {
   regrow(world, end);
 }
 
+// Compaction removes every record that differs, so only the leader epochs show this truncation.
+void hide_truncation(World& world) {
+  const auto end = world.source.log.end;
+  world.truncate_source(end - world.random(1, 20));
+  while (world.source.log.end < end + 7) world.produce(world.source, "abcdefg");
+  world.source.replicate();
+  world.compact(world.source, world.source.log);
+}
+
 void recreate_source(World& world) {
   const auto end = world.source.log.end;
   world.recreate_source();
@@ -220,6 +229,7 @@ Duration schedule_events(World& world) {
   if (world.random(0, 1) == 0)
     for (const auto& event : destructive_events)
       if (world.random(0, 3) == 0) schedule(event, 1);
+  if (options.is_compacted && world.random(0, 11) == 0) schedule({"hidden truncation", hide_truncation}, 1);
   return (duration_ms + 1) * 1ms;
 }
 

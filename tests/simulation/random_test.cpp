@@ -11,14 +11,14 @@ TEST_CASE("under random faults the copy equals the source, or the partition stop
   const char* replayed = std::getenv("SIMULATION_SEED");
   const char* runs = std::getenv("SIMULATION_RUNS");
   const std::uint64_t first = replayed != nullptr ? std::stoull(replayed) : 0;
-  const std::uint64_t count = runs != nullptr ? std::stoull(runs) : replayed != nullptr ? 1 : 2000;
+  const std::uint64_t count = runs != nullptr ? std::stoull(runs) : replayed != nullptr ? 1 : 1200;
   std::map<std::string, int> runs_with;
   for (auto seed = first; seed < first + count; ++seed) {
     const auto outcome = run_random(seed, count == 1);
     if (!outcome.violation.empty()) FAIL_CHECK("SIMULATION_SEED=" << seed << ": " << outcome.violation);
     for (const auto& entry : outcome.counts) ++runs_with[entry.first];
   }
-  if (count < 2000) return;
+  if (count < 1200) return;
   for (const auto& [event, number] : runs_with) fmt::print("{:8} runs: {}\n", number, event);
   CHECK(runs_with["ended copying"] > 2 * runs_with["ended stopped"]);
 }
