@@ -11,7 +11,7 @@ TEST_CASE("under random faults the copy equals the source, or the partition stop
   const char* replayed = std::getenv("SIMULATION_SEED");
   const char* runs = std::getenv("SIMULATION_RUNS");
   const std::uint64_t first = replayed != nullptr ? std::stoull(replayed) : 0;
-  const std::uint64_t count = runs != nullptr ? std::stoull(runs) : replayed != nullptr ? 1 : 1000;
+  const std::uint64_t count = runs != nullptr ? std::stoull(runs) : replayed != nullptr ? 1 : 2000;
   std::map<std::string, int> runs_with;
   for (auto seed = first; seed < first + count; ++seed) {
     const auto outcome = run_random(seed, count == 1);

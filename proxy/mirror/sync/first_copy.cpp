@@ -67,7 +67,8 @@ Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const Se
   try {
     static const kafka::Configs temporary{
         {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}};
-    co_await clusters.destination.alter_config(topic.destination_name, temporary, kafka::AdminMode::validate_only);
+    if (topic.destination_partitions > 0)  // a dry run has not created the topic
+      co_await clusters.destination.alter_config(topic.destination_name, temporary, kafka::AdminMode::validate_only);
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
     obstacle = fmt::format("its temporary settings are refused ({})", error.what());

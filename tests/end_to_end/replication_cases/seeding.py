@@ -33,6 +33,7 @@ class Cases(Case):
         topics = {f"{self.topic}-{codec}": codec for codec in ("none", "gzip")}
         for topic, codec in topics.items():
             compacted_topics.create(self.source, topic, codec)
+        self.assertIn("would be seeded", self.dry_run(*ALWAYS))
         self.assertIn("all is copied", self.once(*ALWAYS))
         self.assert_seeded(*topics)
 
