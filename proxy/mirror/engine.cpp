@@ -89,6 +89,14 @@ Async<> Engine::close() {
                                                              std::ranges::any_of(partitions, is_starting);)
     co_await clusters_.scheduler.sleep(50ms);
   co_await assignment_.close(partitions);
+  const auto padded = std::ranges::count_if(partitions, [this](const TopicPartition& partition) {
+    const auto* status = assignment_.find(partition);
+    return status != nullptr && status->position >= 0 && status->position < status->source_start;
+  });
+  if (padded > 0)
+    clusters_.warn(fmt::format(
+        "{} partitions have not reached the source's log start, and may hold padding until a mirror continues",
+        padded));
 }
 
 Async<bool> Engine::sync_final_offsets() {
@@ -114,8 +122,14 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   if (status.problem.empty() && status.refused_topics > 0)
     status.problem = fmt::format("{} topics cannot be mirrored: the log has the reasons. Correct or exclude them",
                                  status.refused_topics);
-  for (const auto& [name, topic] : topics_.topics())
-    if (topic.state() == MirroredTopic::State::pending && !topic.settings()) ++status.starting_topics;
+  std::size_t seeding = 0;
+  for (const auto& [name, topic] : topics_.topics()) {
+    const auto settings = topic.settings();
+    if (!settings && topic.state() == MirroredTopic::State::pending) ++status.starting_topics;
+    if (settings && settings->seed_phase != SeedPhase::none) ++seeding;
+  }
+  // An outage of the source ends the assignment, and with it the partitions' states, just when a failover is decided.
+  if (seeding > 0 && !status.problem.empty()) status.problem += fmt::format("; {} topics are still seeding", seeding);
   return status;
 }
 

@@ -208,6 +208,11 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   co_await find_leaders(link_, Freshness::refreshed);  // ListOffsets goes by name: this checks the topic id
   progress_.source_deleted_up_to(start);
   const auto target = std::min(start, write_limit());
+  if (constexpr std::int64_t noticeable = 1'000'000; target - writer_->end() > noticeable)
+    link_.context.log(log::Level::info, "advancing the copy to the source's log start offset",
+                      {{"mirror", link_.context.mirror},
+                       {"partition", to_string(link_.name)},
+                       {"offsets", std::to_string(target - writer_->end())}});
   for (bool has_warned = false; writer_->end() < target;) {
     const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, target);
     progress_.advanced(writer_->end());

@@ -102,8 +102,9 @@ struct Planner {
   Async<> advance_to_log_starts(const SelectedTopic& topic, TopicPlan& plan) {
     if (std::ranges::none_of(plan.partitions, [](const auto& one) { return one.copied < one.log_start; })) co_return;
     const auto subscribers = co_await clusters.subscribers_of(topic.destination_name);
+    const bool gets_emptied = !plan.is_compacted && clusters.config.follow_log_start.value_or(true);
     for (auto& one : plan.partitions) {
-      const bool can_pad = subscribers != Subscribers::some && one.copy_start >= one.copied;
+      const bool can_pad = subscribers != Subscribers::some && (gets_emptied || one.copy_start >= one.copied);
       (can_pad ? one.work.padding : one.work.markers) += static_cast<double>(one.range.from - one.copied);
     }
   }
