@@ -186,6 +186,7 @@ Mirror::Mirror(config::Mirror config, config::Cluster destination, bool is_once)
   status_.name = config_.name;
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): if the thread cannot be stopped, it must not outlive the object
 Mirror::~Mirror() {
   stop();
 }
