@@ -68,6 +68,7 @@ public class Records {
               producer.send(record);
             }
             if (!isTransactional) continue;
+            producer.flush(); // Kafka 4 can refuse an abort that overtakes the transaction's first batch.
             if (transaction % 3 == 1) producer.abortTransaction(); else producer.commitTransaction();
           }
         }
