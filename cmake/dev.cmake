@@ -1,5 +1,5 @@
 # What every target of ours links: warnings and, when SANITIZE names some, sanitizers.
-option(WARNINGS_ARE_ERRORS "Stop at the first warning" OFF)
+option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12, g++ 14 or clang 19" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers as -fsanitize takes them, e.g. address,undefined")
 option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
 
@@ -9,7 +9,9 @@ set(CMAKE_CXX_FLAGS_DEBUG "-g1")
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # ccache skips files with precompiled headers without this sloppiness. Depend mode saves preprocessing on a miss.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 
 add_library(dev INTERFACE)
@@ -20,7 +22,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Not ours: std::stable_sort of libstdc++ 12, and the macros of librdkafka's rd_kafka_producev.
   target_compile_options(dev INTERFACE -Wno-deprecated-declarations -Wno-gnu-statement-expression-from-macro-expansion)
 endif()
-if(WARNINGS_ARE_ERRORS)
+# A new warning of an untested compiler must not stop a user's build.
+if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|GNU 14|Clang 19)")
   target_compile_options(dev INTERFACE -Werror)
 endif()
 

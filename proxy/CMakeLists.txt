@@ -6,7 +6,8 @@ target_precompile_headers(replication PRIVATE
   <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <fmt/format.h> <chrono> <functional> <list> <map> <memory> <set>)
 
 # The sync tasks and verify reach Kafka through the client's header alone, so they too compile without Asio.
-file(GLOB task_sources CONFIGURE_DEPENDS mirror/lifecycle/*.cpp mirror/sync/*.cpp mirror/verify/*.cpp)
+file(GLOB task_sources CONFIGURE_DEPENDS mirror/*/*.cpp)
+list(REMOVE_ITEM task_sources ${replication_sources})
 add_library(mirror_tasks OBJECT ${task_sources}
   mirror/assignment.cpp mirror/bottleneck.cpp
   mirror/catch_up.cpp mirror/clusters.cpp mirror/engine.cpp mirror/selection.cpp)
@@ -14,16 +15,14 @@ target_link_libraries(mirror_tasks PRIVATE replication config Boost::json)
 get_target_property(replication_headers replication PRECOMPILE_HEADERS)
 target_precompile_headers(mirror_tasks PRIVATE ${replication_headers})
 
+file(GLOB_RECURSE cluster_sources CONFIGURE_DEPENDS clusters/*.cpp)
+list(FILTER cluster_sources EXCLUDE REGEX "/client/error\\.cpp$")
 # The rooms that sessions, tests and commands share, from the lowest up.
 add_library(proxy
   base/local_socket.cpp base/log.cpp base/recent.cpp base/signals.cpp
   net/asio.cpp net/connect.cpp net/listen.cpp net/proxy_header.cpp net/resolver.cpp
   net/stream.cpp net/tls.cpp
-  clusters/access.cpp clusters/broker_connection.cpp clusters/cluster.cpp
-  clusters/login.cpp clusters/rdkafka_conf.cpp clusters/topic_client.cpp clusters/topic_configs.cpp
-  clusters/client/admin_requests.cpp clusters/client/channel.cpp clusters/client/client.cpp clusters/client/cluster.cpp
-  clusters/client/fetcher.cpp clusters/client/group_requests.cpp clusters/client/log_requests.cpp
-  clusters/client/fetch_api.cpp clusters/client/fetch_session.cpp
+  ${cluster_sources}
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
   state/setup.cpp state/writer.cpp
   filters/collisions.cpp filters/request_filter.cpp filters/response_filter.cpp filters/response_reader.cpp
@@ -35,7 +34,8 @@ add_library(proxy
   server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/verbatim_mirror.cpp)
 target_link_libraries(proxy PUBLIC replication dev codec mapping config Boost::headers Boost::json Threads::Threads OpenSSL::SSL
-                                   PkgConfig::cares PkgConfig::rdkafka fmt::fmt)
+                                   PkgConfig::cares PkgConfig::rdkafka fmt::fmt
+                                   PkgConfig::curl PkgConfig::sasl PkgConfig::kerberos)
 target_compile_definitions(proxy PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 
 # They are half of what a file with coroutines takes to compile. Public: also for those that use it, above all its tests.
@@ -49,10 +49,9 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_
 file(READ ${PROJECT_SOURCE_DIR}/config/first.yaml FIRST_CONFIGURATION)
 configure_file(commands/first_configuration.cpp.in first_configuration.cpp @ONLY)
 
+file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS commands/*.cpp)
 add_executable(mirrorpid main.cpp ${CMAKE_CURRENT_BINARY_DIR}/first_configuration.cpp
-  commands/check.cpp commands/configuration.cpp commands/decode.cpp commands/demo.cpp commands/health.cpp
-  commands/map.cpp commands/mirror.cpp commands/producer_ids.cpp commands/serve.cpp commands/state_list.cpp
-  commands/dry_run.cpp commands/mirror_common.cpp commands/verify.cpp
+  ${command_sources}
   server/admin.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp server/traffic_metrics.cpp)
 # The status page as a string literal.
 file(READ server/page.html PAGE)

@@ -64,12 +64,6 @@ std::optional<Failure> login_refusal_of(rd_kafka_resp_err_t error, const std::st
         "`destination.client`",
         text);
   if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION) return {};
-  if (has_broken_scram(destination))
-    return failure(
-        "the destination refuses the login ({}): this librdkafka ({}) cannot log in by SCRAM at a broker from 4.0 "
-        "on, it needs 2.6.1 or newer (the container image has it); for older brokers check sasl.* in "
-        "`destination.client`",
-        text, rd_kafka_version_str());
   return failure("the destination refuses the login ({}): check sasl.* in `destination.client`", text);
 }
 
