@@ -1,38 +1,60 @@
 #!/bin/bash
-# Installs what is missing of the Debian packages in scripts/packages-GROUP.txt; does nothing when all are there.
-#   scripts/install.sh build [test] [lint] [all]
+# Installs the missing packages of scripts/packages-GROUP.txt with apt; does nothing when all are installed.
+#   scripts/install.sh build [test] [lint] [package] [all]
+# A line of a list names one package, or alternatives in order of preference (A | B). It may also contain:
+#   (COMMAND)   the package is not needed if this command exists
+#   [optional]  it is left out where apt does not offer it
+#   [service]   it brings a service of the same name, which is stopped and disabled if this script installed it
 set -euo pipefail
 cd "$(dirname "$0")"
 
-fail() { printf 'install.sh: %s\n' "$@" >&2; exit 1; }
+say() { printf 'install.sh: %s\n' "$@" >&2; }
+fail() { say "$@"; exit 1; }
 
-[ $# -gt 0 ] || fail "which packages? build, test, lint, all"
+[ $# -gt 0 ] || fail "which packages? build, test, lint, package, all"
 for group; do [ -f "packages-$group.txt" ] || fail "there is no list of packages called '$group'"; done
 
-# shellcheck source=/dev/null
-system=$(. /etc/os-release 2>/dev/null; echo "${ID:-} ${VERSION_ID:-}")
-release=${system#debian }
-case $system in
-  "debian 12" | "debian 13") ;;
-  *) fail "the packages are known by name for Debian 12 and 13 only, and this is another system." \
-       "Install what scripts/packages-build.txt names (Boost 1.81 or later), then build with:" \
-       "  cmake --workflow --preset demo" ;;
-esac
+if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
+  for group; do say "this system has no apt: install the equivalents of scripts/packages-$group.txt yourself"; done
+  exit 0
+fi
+
+is_installed() { grep -qx installed < <(dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null); }
+
+# apt-cache is asked once for all packages, because each call takes a second where its cache is disabled.
+find_available() {  # LINE...
+  available=$(packages_of "$@" | LC_ALL=C xargs apt-cache policy |
+    awk '/^[^ ]/ { name = $1 } $1 == "Candidate:" && $2 != "(none)" { print name }')
+}
+is_available() { grep -qxF "$1:" <<<"$available"; }
+
+packages_of() { printf '%s\n' "$@" | sed 's/([^)]*)//; s/\[[^]]*\]//g; s/|/ /g'; }
+
+# Prints the first package of a line that passes the test.
+first() {  # TEST LINE
+  local package
+  for package in $(packages_of "$2"); do
+    if "$1" "$package"; then echo "$package"; return; fi
+  done
+  return 1
+}
 
 missing=()
-while read -r package; do
-  if [[ $package == "("* ]]; then
-    command=${package%%)*}
-    if command -v "${command#(}" >/dev/null; then continue; fi
-    package=${package#*) }
-  fi
-  [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null || true)" = installed ] || missing+=("$package")
-done < <(for group; do sed -n "/^#/d; s/^$release: *//; /:/d; /./p" "packages-$group.txt"; done)
+while read -r line; do
+  if [[ $line =~ \((.+)\) ]] && command -v "${BASH_REMATCH[1]}" >/dev/null; then continue; fi
+  first is_installed "$line" >/dev/null || missing+=("$line")
+done < <(for group; do sed '/^#/d; /^$/d' "packages-$group.txt"; done | sort -u)
 [ ${#missing[@]} -gt 0 ] || exit 0
+
+# An optional package that the package lists do not have must not ask for root at every run.
+if ! grep -qvF '[optional]' < <(printf '%s\n' "${missing[@]}") && [ -n "$(apt-get indextargets)" ]; then
+  find_available "${missing[@]}"
+  [ -n "$available" ] || exit 0
+fi
 
 as_root=(env DEBIAN_FRONTEND=noninteractive)
 if [ "$(id -u)" != 0 ]; then
-  command -v sudo >/dev/null || fail "needs root or sudo to install: ${missing[*]}"
+  command -v sudo >/dev/null || fail "needs root or sudo to install:" "${missing[@]/#/  }"
   as_root=(sudo "${as_root[@]}")
 fi
 log=$(mktemp)
@@ -44,10 +66,32 @@ apt_get() {
   until "${as_root[@]}" apt-get -q -y -o DPkg::Lock::Timeout=600 "$@" </dev/null >"$log" 2>&1; do
     if grep -q 'Could not get lock' "$log" && [ $SECONDS -lt $deadline ]; then sleep 2; continue; fi
     tail -n 30 "$log" >&2
-    fail "apt-get $1 failed; it was to install: ${missing[*]}"
+    fail "apt-get $* failed"
   done
 }
 
-echo "Installing ${missing[*]}" >&2
 apt_get update
-apt_get install --no-install-recommends "${missing[@]}"
+find_available "${missing[@]}"
+packages=()
+services=()
+unavailable=()
+for line in "${missing[@]}"; do
+  if package=$(first is_available "$line"); then
+    packages+=("$package")
+    if [[ $line == *"[service]"* ]]; then services+=("$package"); fi
+  elif [[ $line == *"[optional]"* ]]; then
+    say "not available, so the tests that need it are skipped: $line"
+  else
+    unavailable+=("  $line")
+  fi
+done
+[ ${#unavailable[@]} = 0 ] || fail "apt does not offer these packages:" "${unavailable[@]}" \
+  "Use Debian 12 or newer, or Ubuntu 24.04 or newer with the universe and updates repositories enabled."
+[ ${#packages[@]} -gt 0 ] || exit 0
+
+echo "Installing ${packages[*]}" >&2
+apt_get install --no-install-recommends "${packages[@]}"
+for service in "${services[@]}"; do
+  { "${as_root[@]}" invoke-rc.d "$service" stop && "${as_root[@]}" update-rc.d "$service" disable; } >"$log" 2>&1 ||
+    say "cannot disable the service $service, which the tests do not need: $(tail -n 1 "$log")"
+done
