@@ -106,7 +106,7 @@ void StateOwner::on_record(std::int32_t partition, std::int64_t offset, mapping:
 void StateOwner::on_read_error(std::int32_t partition, std::int64_t offset, rd_kafka_resp_err_t error,
                                const std::string& text) {
   if (partition < 0) {  // a connection; one that is lost is made again
-    const bool matters = error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || login_refusal_of(error, text, destination_);
+    const bool matters = error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || login_refusal_of(error, text);
     if (!matters) return log::debug("consumer of the state topic", {{"reason", text}});
   } else if (!is_started_) {
     if (auto refused = refusal_of(StateOperation::read, error, config_.topic)) return fail(std::move(*refused));

@@ -56,8 +56,7 @@ std::optional<Failure> refusal_of(StateOperation operation, rd_kafka_resp_err_t 
   }
 }
 
-std::optional<Failure> login_refusal_of(rd_kafka_resp_err_t error, const std::string& text,
-                                        const config::Destination& destination) {
+std::optional<Failure> login_refusal_of(rd_kafka_resp_err_t error, const std::string& text) {
   if (error == RD_KAFKA_RESP_ERR__SSL)
     return failure(
         "no TLS connection to the destination ({}): check `destination.tls`, and security.protocol and ssl.* in "

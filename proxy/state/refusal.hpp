@@ -4,7 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "config/config.hpp"
 #include "proxy/base/result.hpp"
 
 namespace proxy {
@@ -16,7 +15,6 @@ enum class StateOperation { describe, create, describe_configs, read, write };
 std::optional<Failure> refusal_of(StateOperation operation, rd_kafka_resp_err_t error, const std::string& topic);
 
 // The same for what becomes of a client's connections (librdkafka's error callback); `text` is librdkafka's.
-std::optional<Failure> login_refusal_of(rd_kafka_resp_err_t error, const std::string& text,
-                                        const config::Destination& destination);
+std::optional<Failure> login_refusal_of(rd_kafka_resp_err_t error, const std::string& text);
 
 }  // namespace proxy

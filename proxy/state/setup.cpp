@@ -37,7 +37,7 @@ Attempt StateTopicSetup::prepare(Use use, const std::atomic<bool>& is_stopping) 
     rd_kafka_conf_set_opaque(conf->get(), this);
     rd_kafka_conf_set_error_cb(conf->get(), [](rd_kafka_t*, int code, const char* text, void* self) {
       auto& topic = *static_cast<StateTopicSetup*>(self);
-      if (auto refused = login_refusal_of(static_cast<rd_kafka_resp_err_t>(code), text, topic.destination_))
+      if (auto refused = login_refusal_of(static_cast<rd_kafka_resp_err_t>(code), text))
         topic.login_failure_ = std::move(refused->reason);
     });
     // A consumer: the metadata requests of a producer may create topics.
