@@ -1,0 +1,156 @@
+#include "proxy/mirror/access/access_sync.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/access/owned_topics.hpp"
+#include "proxy/mirror/access/plan_writer.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::Freshness;
+
+// Whether the quota applies to the principal, at least with some client id.
+bool may_throttle(const kafka::QuotaEntity& entity, const std::string& principal) {
+  return std::ranges::all_of(entity, [&](const auto& part) {
+    return part.second.empty() ||
+           (part.first == "user" ? "User:" + part.second == principal : part.second.starts_with("mirrorpid"));
+  });
+}
+
+}  // namespace
+
+AccessSync::AccessSync(MirrorClusters& clusters)
+    : clusters_(clusters),
+      ledger_(std::make_unique<LedgerTopic>(clusters.destination, clusters.config.name)),
+      ledger_lock_(clusters.scheduler, 1),
+      tasks_(clusters.scheduler, clusters.config.name) {}
+
+AccessSync::~AccessSync() = default;
+
+Async<> AccessSync::run() {
+  auto& scheduler = clusters_.scheduler;
+  while (clusters_.config.acls || clusters_.config.quotas) {
+    const auto records = clusters_.records.all().size();
+    co_await round(Freshness::cached);
+    // Each round lists all ACLs of both clusters, so many are synced less often. A new copy does not wait for that.
+    const auto interval = std::clamp<Scheduler::Duration>(std::ssize(ledger_->ledger().claims) * 5ms, 5s, 60s);
+    const auto due = scheduler.now() + interval;
+    do {
+      co_await scheduler.sleep(1s);
+    } while (scheduler.now() < due && records == clusters_.records.all().size());
+  }
+}
+
+Async<> AccessSync::sync_now() {
+  tasks_.cancel_running();
+  for (const auto deadline = clusters_.scheduler.now() + 30s;;) {
+    co_await round(Freshness::refreshed);
+    if (!problem().is_retriable || clusters_.scheduler.now() > deadline) co_return;
+    co_await clusters_.scheduler.sleep(500ms);
+  }
+}
+
+Async<> AccessSync::round(Freshness freshness) {
+  const auto start = [&](const char* name, Sync sync) {
+    tasks_.start(name, [&] {
+      return clusters_.destination.retry(
+          [this, sync, freshness](Freshness retried) { return attempt(sync, std::max(freshness, retried)); });
+    });
+  };
+  if (clusters_.config.acls) start("ACLs", &AccessSync::sync_acls);
+  if (clusters_.config.quotas) start("quotas", &AccessSync::sync_quotas);
+  return tasks_.wait_for_all();
+}
+
+Async<> AccessSync::attempt(Sync sync, Freshness freshness) {
+  const auto permit = co_await ledger_lock_.acquire(1);
+  if (freshness == Freshness::refreshed) co_await clusters_.destination.refresh_metadata();
+  const bool has_records = co_await clusters_.records.refresh();
+  if (!has_records)
+    throw BlockedError("only the topic records say which topics are copies: " + clusters_.records.refusal());
+  // Without this check, a mirror that may read but not write the records would own nothing and report success.
+  if (clusters_.records.all().empty() && !clusters_.records.refusal().empty())
+    throw BlockedError("no topic has a record that says it is a copy: " + clusters_.records.refusal());
+  const auto may_change = [this](const auto& entry) {
+    return clusters_.records.may_change(entry.first) &&
+           entry.second->source_cluster_id == clusters_.source.metadata().cluster_id;
+  };
+  if (std::ranges::none_of(clusters_.records.all(), may_change)) co_return;  // after a failover the source may be gone
+  if (freshness == Freshness::refreshed) co_await clusters_.source.refresh_metadata();
+  co_await (this->*sync)();
+}
+
+// The order of the reads matters. A listed ACL that a mirror created has its claim in a ledger that is read later. And
+// a source that is read after the ledger is at least as new as what the ledger's last writer saw.
+Async<> AccessSync::sync_acls() {
+  auto& destination = clusters_.destination;
+  const auto existing = co_await kafka::describe_acls(destination, destination.metadata().controller);
+  co_await ledger_->refresh();
+  const auto source = co_await kafka::describe_acls(clusters_.source, clusters_.source.metadata().controller);
+  auto ledger = ledger_->ledger();
+  const auto now = clusters_.scheduler.timestamp();
+  TranslationInput input{clusters_.source.metadata().cluster_id, changeable_topics(clusters_), source.value_or(Acls()),
+                         ledger.foreign(existing.value_or(Acls()), now), kafka::principal_of(destination)};
+  if (existing) input.may_allow_everyone = co_await kafka::may_allow_everyone(destination);
+  auto remarks = translate_acls(input, ledger);
+  if (!source) remarks.insert("the source has no authorizer, so there are no ACLs to copy");
+  warn_once(acl_remarks_, std::move(remarks));
+  auto topics = names_of(input.topics);
+  if (!existing && !ledger.acls_of(topics).promoted.empty())
+    throw BlockedError(
+        "the destination has no authorizer, so everybody may read and write the copies: set authorizer.class.name "
+        "there, or turn `acls` off");
+
+  // A deleted copy keeps an empty entry until its ACLs are gone, so that an interrupted sync is resumed.
+  const auto deleted = co_await deleted_copies(clusters_, ledger, input.topics);
+  for (const auto& name : deleted) {
+    auto& entry = ledger.topics.at(name);
+    entry = {entry.source_cluster_id, entry.topic_id, {}, digest({})};
+    ledger.clients.try_emplace(entry.clients);
+    topics.insert(name);
+  }
+  auto plan = plan_acls(std::move(ledger), existing.value_or(Acls()), topics, AccessStage::copy, now);
+  for (const auto& name : deleted) plan.after.topics.erase(name);
+  PlanWriter writer(destination, clusters_.records, *ledger_, topics);
+  co_await writer.apply(plan);
+  const auto removed = plan.revoke.size() + plan.lift.size();
+  if (plan.size() > 0)
+    log::info("updated ACLs at the destination", {{"mirror", clusters_.config.name},
+                                                  {"created", std::to_string(plan.size() - removed)},
+                                                  {"deleted", std::to_string(removed)}});
+}
+
+Async<> AccessSync::sync_quotas() {
+  auto& destination = clusters_.destination;
+  const auto existing = co_await kafka::describe_quotas(destination, destination.metadata().controller);
+  co_await ledger_->refresh();
+  const auto source = co_await kafka::describe_quotas(clusters_.source, clusters_.source.metadata().controller);
+  const auto topics = names_of(changeable_topics(clusters_));
+  if (topics.empty()) co_return;
+  const auto plan = plan_quotas(ledger_->ledger(), clusters_.source.metadata().cluster_id, source, existing);
+  auto remarks = plan.kept;
+  const auto principal = kafka::principal_of(destination);
+  for (const auto& [key, value] : plan.changes)
+    if (value && may_throttle(key.entity, principal))
+      remarks.insert(describe(key) + " may throttle the mirror too: give its user a higher quota at the destination");
+  warn_once(quota_remarks_, std::move(remarks));
+  PlanWriter writer(destination, clusters_.records, *ledger_, topics);
+  co_await writer.apply(plan);
+  if (!plan.changes.empty())
+    log::info("updated quotas at the destination",
+              {{"mirror", clusters_.config.name}, {"changed", std::to_string(plan.changes.size())}});
+}
+
+void AccessSync::warn_once(std::set<std::string>& previous, std::set<std::string> remarks) {
+  constexpr std::size_t lines_max = 20;
+  std::size_t count = 0;
+  for (const auto& remark : remarks)
+    if (!previous.contains(remark) && ++count <= lines_max) clusters_.warn(remark);
+  if (count > lines_max)
+    clusters_.warn(fmt::format("{} more warnings about ACLs or quotas are left out", count - lines_max));
+  previous = std::move(remarks);
+}
+
+}  // namespace proxy

@@ -1,0 +1,51 @@
+#pragma once
+#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/sync/item_tasks.hpp"
+
+namespace proxy {
+
+class LedgerTopic;
+
+// Copies ACLs and client quotas, if the configuration asks for it. Any number of instances may do so at once.
+class AccessSync {
+ public:
+  explicit AccessSync(MirrorClusters& clusters);
+  ~AccessSync();
+
+  // Syncs periodically until it is cancelled.
+  Async<> run();
+  // Syncs once, with retries, and waits until the brokers have the changes. A failure is reported by problem().
+  Async<> sync_now();
+  Problem problem() const { return tasks_.problem(); }
+
+ private:
+  using Sync = Async<> (AccessSync::*)();
+
+  Async<> round(kafka::Freshness freshness);
+  Async<> attempt(Sync sync, kafka::Freshness freshness);
+  Async<> sync_acls();
+  Async<> sync_quotas();
+  void warn_once(std::set<std::string>& previous, std::set<std::string> remarks);
+
+  MirrorClusters& clusters_;
+  std::unique_ptr<LedgerTopic> ledger_;
+  Semaphore ledger_lock_;
+  std::set<std::string> acl_remarks_, quota_remarks_;
+  ItemTasks tasks_;
+};
+
+// Creates the ACLs that were held back while the topics were copies, and waits until the brokers have them. Returns
+// the number of ACLs changed. A topic is released only once, so that a repetition cannot undo an operator's changes.
+Async<std::size_t> release_write_access(kafka::Client& destination, TopicRecords& records,
+                                        std::set<std::string> destination_topics);
+
+// Printable lines. ACLs that a promotion will release are no difference, nor is what only the destination has.
+struct AccessDifferences {
+  std::vector<std::string> acls, quotas, scram_users;
+  std::vector<std::string> unchecked;  // what could not be compared, or is deliberately not synced
+};
+
+// Changes nothing, and also works for a mirror that syncs neither ACLs nor quotas.
+Async<AccessDifferences> compare_access(MirrorClusters& clusters);
+
+}  // namespace proxy

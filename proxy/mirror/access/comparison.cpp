@@ -1,0 +1,108 @@
+// Compares the ACLs, quotas and SCRAM users of a mirror's clusters.
+#include <fmt/format.h>
+
+#include "proxy/mirror/access/access_sync.hpp"
+#include "proxy/mirror/access/ledger_topic.hpp"
+#include "proxy/mirror/access/owned_topics.hpp"
+#include "proxy/mirror/access/plan.hpp"
+
+namespace proxy {
+namespace {
+
+bool is_synced(const MirrorClusters& clusters, bool TopicRecord::MirrorOptions::* option) {
+  return std::ranges::any_of(owned_topics(clusters),
+                             [&](const auto& entry) { return clusters.records.find(entry.first)->mirror.*option; });
+}
+
+Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDifferences& differences) {
+  auto pending = kafka::describe_acls(clusters.source, clusters.source.metadata().controller);
+  const auto destination =
+      co_await kafka::describe_acls(clusters.destination, clusters.destination.metadata().controller);
+  const auto source = co_await pending;
+  if (!source && destination)
+    differences.unchecked.emplace_back(
+        "ACLs: only the destination has an authorizer, so applications need new ACLs there");
+  if (!source) co_return;
+  const bool syncs_acls = clusters.config.acls || is_synced(clusters, &TopicRecord::MirrorOptions::acls);
+  if (!destination) {
+    (syncs_acls ? differences.acls : differences.unchecked)
+        .emplace_back("the destination has no authorizer, so the source's ACLs do not apply there");
+    co_return;
+  }
+  co_await stored.refresh();
+  const auto now = clusters.scheduler.timestamp();
+  auto current = stored.ledger();
+  const TranslationInput input{clusters.source.metadata().cluster_id, owned_topics(clusters), *source,
+                               current.foreign(*destination, now), kafka::principal_of(clusters.destination)};
+  const auto remarks = translate_acls(input, current);
+  differences.acls = acl_differences(stored.ledger(), current, *destination, names_of(input.topics), now);
+  if (syncs_acls) differences.unchecked.insert(differences.unchecked.end(), remarks.begin(), remarks.end());
+  for (const auto& [name, topic] : input.topics)
+    if (current.topics.at(name).acls.promoted.empty())
+      differences.unchecked.push_back(log::printable(fmt::format(
+          "topic {} has no ACLs at the source: its clients depend on super.users or allow.everyone.if.no.acl.found",
+          topic.source_name)));
+}
+
+Async<> compare_quotas(MirrorClusters& clusters, LedgerTopic& stored, AccessDifferences& differences) {
+  auto pending = kafka::describe_quotas(clusters.source, clusters.source.metadata().controller);
+  const auto destination =
+      co_await kafka::describe_quotas(clusters.destination, clusters.destination.metadata().controller);
+  const auto source = co_await pending;
+  if (source == destination) co_return;
+  co_await stored.refresh();
+  const auto plan = plan_quotas(stored.ledger(), clusters.source.metadata().cluster_id, source, destination);
+  for (const auto& [key, value] : plan.changes)
+    differences.quotas.push_back(value ? fmt::format("{} is {} at the source only", describe(key), *value)
+                                       : describe(key) + " is deleted at the source only");
+  const bool syncs_quotas = clusters.config.quotas || is_synced(clusters, &TopicRecord::MirrorOptions::quotas);
+  auto& lines = syncs_quotas ? differences.unchecked : differences.quotas;
+  lines.insert(lines.end(), plan.kept.begin(), plan.kept.end());
+}
+
+Async<> compare_scram_users(MirrorClusters& clusters, AccessDifferences& differences) {
+  const auto source = co_await kafka::describe_scram_users(clusters.source);
+  if (source.empty()) co_return;
+  const auto destination = co_await kafka::describe_scram_users(clusters.destination);
+  for (const auto& user : source)
+    if (!destination.contains(user))
+      differences.scram_users.push_back(
+          log::printable(fmt::format("{} has no {} credential at the destination", user.first, user.second)));
+}
+
+Async<> unless_refused(const char* subject, Async<> comparison, AccessDifferences& differences) {
+  std::string reason;
+  try {
+    co_await comparison;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    reason = error.what();
+  } catch (const BlockedError& error) {
+    reason = error.what();
+  }
+  if (!reason.empty()) differences.unchecked.push_back(log::printable(fmt::format("{}: {}", subject, reason)));
+}
+
+Async<AccessDifferences> compare_once(MirrorClusters& clusters, kafka::Freshness freshness) {
+  if (freshness == kafka::Freshness::refreshed) co_await clusters.source.refresh_metadata();
+  co_await clusters.destination.refresh_metadata();
+  const bool has_records = co_await clusters.records.refresh();
+  LedgerTopic stored(clusters.destination, clusters.config.name);
+  AccessDifferences differences;
+  if (has_records)
+    co_await unless_refused("ACLs", compare_acls(clusters, stored, differences), differences);
+  else
+    differences.unchecked.push_back(log::printable("ACLs: " + clusters.records.refusal()));
+  co_await unless_refused("quotas", compare_quotas(clusters, stored, differences), differences);
+  co_await unless_refused("SCRAM users", compare_scram_users(clusters, differences), differences);
+  co_return differences;
+}
+
+}  // namespace
+
+Async<AccessDifferences> compare_access(MirrorClusters& clusters) {
+  return clusters.destination.retry(
+      [&clusters](kafka::Freshness freshness) { return compare_once(clusters, freshness); });
+}
+
+}  // namespace proxy

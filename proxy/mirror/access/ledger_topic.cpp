@@ -1,0 +1,64 @@
+#include "proxy/mirror/access/ledger_topic.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/lease.hpp"
+#include "proxy/mirror/replication/context.hpp"
+
+namespace proxy {
+
+LedgerTopic::LedgerTopic(kafka::Client& client, std::string mirror)
+    : scheduler_(client.scheduler()),
+      topic_(client, std::move(mirror), ledger_topic_name,
+             {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
+             "ACLs and quotas cannot be synced") {}
+
+void LedgerTopic::throw_refusal() const {
+  throw BlockedError(fmt::format("topic {} is unavailable: {}", ledger_topic_name, topic_.refusal()));
+}
+
+Async<> LedgerTopic::read() {
+  const auto began_at = Lease::now();
+  const bool is_readable = co_await topic_.update(table_);
+  if (!is_readable) throw_refusal();
+  read_at_ = began_at;
+}
+
+Async<> LedgerTopic::refresh() {
+  co_await read();
+  const std::pair end(table_.topic_id, table_.offset);
+  if (end != parsed_up_to_) ledger_ = parse_ledger(table_.values);
+  parsed_up_to_ = end;
+}
+
+Async<> LedgerTopic::store(const Ledger& desired) {
+  std::vector<codec::Record> records;
+  for (auto& [key, value] : ledger_records(ledger_, desired))
+    records.push_back({scheduler_.timestamp(), std::move(key), std::move(value)});
+  if (records.empty()) co_return;
+  const auto is_stored = [this](const codec::Record& record) {
+    const auto found = table_.values.find(*record.key);
+    return found == table_.values.end() ? record.value.empty() : found->second == record.value;
+  };
+  while (!records.empty()) {
+    const auto end = table_.offset;
+    auto pending = topic_.append_at(end, records);
+    const bool is_writable = co_await pending;
+    if (!is_writable) throw_refusal();
+    co_await read();
+    const auto count = table_.offset - end;
+    if (count <= 0 || count > std::ssize(records) || !std::all_of(records.begin(), records.begin() + count, is_stored))
+      throw kafka::Error(
+          kafka::Code::no_response,
+          fmt::format("cannot write to {}: its followers lag, or others keep writing to it", ledger_topic_name));
+    records.erase(records.begin(), records.begin() + count);
+  }
+  ledger_ = desired;
+  parsed_up_to_ = {table_.topic_id, table_.offset};
+}
+
+kafka::SendGuard LedgerTopic::guard() const {
+  return [deadline = read_at_ + std::chrono::seconds(20)] { return Lease::now() < deadline; };
+}
+
+}  // namespace proxy

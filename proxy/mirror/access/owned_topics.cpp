@@ -1,0 +1,64 @@
+#include "proxy/mirror/access/owned_topics.hpp"
+
+#include "proxy/mirror/selection.hpp"
+
+namespace proxy {
+namespace {
+
+bool is_listed(const kafka::Client& client, const std::string& name, mapping::TopicId id) {
+  const auto found = client.metadata().topics.find(name);
+  return found != client.metadata().topics.end() && found->second.partitions() > 0 && found->second.id == id;
+}
+
+Async<bool> is_deleted(kafka::Client& client, std::string name, mapping::TopicId id) {
+  try {
+    const auto topic = co_await client.topic(name, kafka::Freshness::refreshed);
+    co_return topic.id != id;
+  } catch (const kafka::Error& error) {
+    co_return error.code() == kafka::Code::unknown_topic_or_partition;
+  }
+}
+
+}  // namespace
+
+OwnedTopics owned_topics(const MirrorClusters& clusters) {
+  const auto& config = clusters.config;
+  OwnedTopics topics;
+  for (const auto& [name, record] : clusters.records.all()) {
+    if (!record || record->is_promoted() || record->source_cluster_id != clusters.source.metadata().cluster_id)
+      continue;
+    const auto& source_name = record->source_topic;
+    if (name != config.topic_prefix + source_name || !matches(config.topics, source_name) ||
+        matches(config.exclude, source_name, true) ||
+        !is_listed(clusters.destination, name, record->destination_topic_id))
+      continue;
+    auto groups = record->mirror.groups;
+    groups.insert(groups.end(), config.groups.begin(), config.groups.end());
+    topics[name] = {source_name, record->destination_topic_id, std::move(groups),
+                    record->generation > 0 || record->reversed_at != Cutover()};
+  }
+  return topics;
+}
+
+OwnedTopics changeable_topics(const MirrorClusters& clusters) {
+  auto topics = owned_topics(clusters);
+  std::erase_if(topics, [&](const auto& entry) { return !clusters.records.may_change(entry.first); });
+  return topics;
+}
+
+Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledger& ledger, const OwnedTopics& owned) {
+  std::map<std::string, Async<bool>> pending;
+  for (const auto& [name, topic] : ledger.topics)
+    if (topic.source_cluster_id == clusters.source.metadata().cluster_id && !topic.is_released &&
+        !owned.contains(name) && clusters.records.may_change(name) &&
+        !is_listed(clusters.destination, name, topic.topic_id))
+      pending.emplace(name, is_deleted(clusters.destination, name, topic.topic_id));
+  std::set<std::string> names;
+  for (auto& entry : pending) {
+    const bool is_gone = co_await entry.second;
+    if (is_gone) names.insert(entry.first);
+  }
+  co_return names;
+}
+
+}  // namespace proxy

@@ -1,0 +1,15 @@
+#pragma once
+#include "proxy/mirror/access/translation.hpp"
+#include "proxy/mirror/clusters.hpp"
+
+namespace proxy {
+
+// The selected topics whose record says that they are copies of this source, by the cached records and metadata. The
+// source's metadata is not consulted, so revocations also reach the copy of a deleted topic.
+OwnedTopics owned_topics(const MirrorClusters& clusters);
+// Those of them that this process may change.
+OwnedTopics changeable_topics(const MirrorClusters& clusters);
+// The copies that have ACLs in the ledger, but have been deleted, or replaced by a topic that is not a copy.
+Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledger& ledger, const OwnedTopics& owned);
+
+}  // namespace proxy

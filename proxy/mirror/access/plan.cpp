@@ -1,0 +1,158 @@
+#include "proxy/mirror/access/plan.hpp"
+
+#include <fmt/ranges.h>
+
+#include "proxy/base/log.hpp"
+
+namespace proxy {
+namespace {
+
+// The ACLs on groups, transactional ids and the cluster that the other topics need. Any of those may be in the middle
+// of its release.
+Acls needed_by_others(const Ledger& ledger, const std::set<std::string>& topics) {
+  std::set<const Acls*> sets;
+  for (const auto& [name, topic] : ledger.topics) {
+    if (topics.contains(name)) continue;
+    const auto& acls = ledger.clients.at(topic.clients);
+    sets.insert(&acls.promoted);
+    if (!topic.is_released) sets.insert(&acls.copy);
+  }
+  Acls needed;
+  for (const auto* acls : sets) needed.insert(acls->begin(), acls->end());
+  return needed;
+}
+
+void drop_unused(Ledger& ledger, std::int64_t now) {
+  std::set<std::string> used;
+  for (const auto& entry : ledger.topics) used.insert(entry.second.clients);
+  std::erase_if(ledger.clients, [&](const auto& entry) { return !used.contains(entry.first); });
+  std::erase_if(ledger.claims, [&](const auto& entry) { return !entry.second.holds(now); });
+}
+
+std::optional<double> value_of(const kafka::Quotas& quotas, const kafka::QuotaKey& key) {
+  const auto found = quotas.find(key);
+  return found == quotas.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace
+
+bool AclPlan::is_applied(const Acls& destination) const {
+  const auto exists = [&](const Acl& acl) { return destination.contains(acl); };
+  return std::ranges::all_of(admit, exists) && std::ranges::all_of(deny, exists) &&
+         std::ranges::all_of(allow, exists) && std::ranges::none_of(revoke, exists) &&
+         std::ranges::none_of(lift, exists);
+}
+
+AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::string>& topics, AccessStage stage,
+                  std::int64_t now) {
+  drop_unused(ledger, now);
+  const auto staged = ledger.acls_of(topics);
+  const auto& wanted = stage == AccessStage::copy ? staged.copy : staged.promoted;
+  const auto foreign = ledger.foreign(destination, now);
+  std::set<std::string> mirrors;
+  for (const auto& [name, topic] : ledger.topics)
+    if (topics.contains(name)) mirrors.insert(topic.mirror_principals.begin(), topic.mirror_principals.end());
+
+  AclPlan plan;
+  for (const auto& acl : wanted) {
+    const auto claim = ledger.claims.find(acl);
+    const bool is_revoked = claim != ledger.claims.end() && claim->second.is_revoked;
+    if ((destination.contains(acl) && !is_revoked) || is_covered(acl, foreign)) continue;
+    (!acl.allows() ? plan.deny : mirrors.contains(acl.principal) ? plan.admit : plan.allow).insert(acl);
+    ledger.claims[acl] = {now};
+  }
+  plan.before = ledger;
+
+  const auto needed = needed_by_others(ledger, topics);
+  for (auto& [acl, claim] : ledger.claims) {
+    const bool is_of_others = acl.resource == Acl::Resource::topic ? !topics.contains(acl.name) : needed.contains(acl);
+    // An ACL is deleted once even if it is not listed, because the broker that was asked may lag.
+    if (is_of_others || wanted.contains(acl) || (claim.is_revoked && !destination.contains(acl))) continue;
+    (acl.allows() ? plan.revoke : plan.lift).insert(acl);
+    claim.is_revoked = true;
+  }
+  for (auto& [name, topic] : ledger.topics)
+    if (topics.contains(name)) topic.is_released = stage == AccessStage::promoted;
+  drop_unused(ledger, now);
+  plan.after = std::move(ledger);
+  return plan;
+}
+
+std::vector<std::string> acl_differences(const Ledger& stored, const Ledger& current, const Acls& destination,
+                                         const std::set<std::string>& topics, std::int64_t now) {
+  std::set<std::string> unreleased;
+  for (const auto& [name, topic] : stored.topics)
+    if (topics.contains(name) && !topic.is_released &&
+        topic.source_cluster_id == current.topics.at(name).source_cluster_id)
+      unreleased.insert(name);
+  const auto held = stored.acls_of(unreleased);
+  const auto wanted = current.acls_of(topics).promoted;
+  const auto foreign = stored.foreign(destination, now);
+  auto expected = destination;
+  std::ranges::set_difference(held.promoted, held.copy, std::inserter(expected, expected.end()));
+
+  std::vector<std::string> lines;
+  for (const auto& acl : wanted) {
+    auto denial = acl;
+    denial.permission = Acl::Permission::deny;
+    if (!is_covered(acl, expected))
+      lines.push_back("missing at the destination: " + describe(acl));
+    else if (is_covered(denial, foreign) && !is_covered(denial, wanted))
+      lines.push_back("overridden by a DENY at the destination: " + describe(acl));
+  }
+  for (const auto& acl : held.promoted)
+    if (!wanted.contains(acl) && expected.contains(acl) && !foreign.contains(acl))
+      lines.push_back("deleted at the source only: " + describe(acl));
+  return lines;
+}
+
+bool QuotaPlan::is_applied(const kafka::Quotas& destination) const {
+  return std::ranges::all_of(changes,
+                             [&](const auto& change) { return value_of(destination, change.first) == change.second; });
+}
+
+QuotaPlan plan_quotas(const Ledger& ledger, const std::string& source_cluster_id, const kafka::Quotas& source,
+                      const kafka::Quotas& destination) {
+  std::set<kafka::QuotaKey> keys;
+  for (const auto& entry : source)
+    if (!entry.first.entity.contains("ip")) keys.insert(entry.first);  // addresses belong to the source's network
+  for (const auto& [key, claim] : ledger.quotas)
+    if (claim.source_cluster_id == source_cluster_id) keys.insert(key);
+
+  QuotaPlan plan{{}, {}, ledger, ledger};
+  for (const auto& key : keys) {
+    const auto wanted = value_of(source, key), actual = value_of(destination, key);
+    const auto claim = ledger.quotas.find(key);
+    const bool is_claimed = claim != ledger.quotas.end() && claim->second.source_cluster_id == source_cluster_id;
+    if (actual && !(is_claimed && claim->second.values.contains(*actual))) {
+      if (wanted && wanted != actual)
+        plan.kept.insert(
+            fmt::format("{} is {} at the source and stays {} at the destination, where this mirror did not set it",
+                        describe(key), *wanted, *actual));
+      if (is_claimed && !wanted) plan.after.quotas.erase(key);
+    } else if (wanted) {
+      plan.after.quotas[key] = {source_cluster_id, {*wanted}};
+      if (wanted == actual) continue;
+      plan.before.quotas[key] = {source_cluster_id, {*wanted, actual.value_or(*wanted)}};
+      plan.changes[key] = wanted;
+    } else if (actual && source.empty()) {
+      plan.kept.insert(
+          describe(key) +
+          " stays at the destination, because the source lists no quotas at all. If that is intended, delete it");
+    } else {
+      if (actual) plan.changes[key] = std::nullopt;
+      plan.after.quotas.erase(key);
+    }
+  }
+  return plan;
+}
+
+std::string describe(const kafka::QuotaKey& key) {
+  std::vector<std::string> parts;
+  parts.reserve(key.entity.size());
+  for (const auto& [type, name] : key.entity)
+    parts.push_back(name.empty() ? "the default " + type : fmt::format("{} {}", type, name));
+  return log::printable(fmt::format("{} of {}", key.name, fmt::join(parts, " and ")));
+}
+
+}  // namespace proxy

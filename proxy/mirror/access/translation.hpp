@@ -1,0 +1,30 @@
+#pragma once
+#include "proxy/mirror/access/ledger.hpp"
+
+namespace proxy {
+
+// A destination topic that the mirror owns.
+struct OwnedTopic {
+  std::string source_name;
+  mapping::TopicId id = {};
+  std::vector<std::string> groups = {};  // patterns of the selected groups
+  bool was_source = false;
+};
+using OwnedTopics = std::map<std::string, OwnedTopic>;  // by destination name
+
+std::set<std::string> names_of(const OwnedTopics& topics);
+
+struct TranslationInput {
+  std::string source_cluster_id;
+  OwnedTopics topics;
+  Acls source;
+  Acls foreign;                     // the destination's ACLs that no mirror has created
+  std::string own_principal = {};   // at the destination
+  bool may_allow_everyone = false;  // at the destination, on a resource without ACLs
+};
+
+// Replaces the ledger's entries of the topics by what the source's ACLs call for. Returns remarks on what it leaves
+// out. Throws BlockedError if the result would not be safe to apply.
+std::set<std::string> translate_acls(const TranslationInput& input, Ledger& ledger);
+
+}  // namespace proxy
