@@ -6,14 +6,43 @@
 
 #include "config/clusters.hpp"
 #include "config/fingerprint.hpp"
+#include "config/patterns.hpp"
 
 namespace config {
 namespace {
 
+Parsed<std::vector<std::string>> parse_pattern_list(std::string_view text) {
+  auto patterns = split_list(text);
+  for (const auto& pattern : patterns)
+    if (auto parsed = parse_pattern(pattern); !parsed.value) return {{}, std::move(parsed.problem)};
+  return {std::move(patterns), {}};
+}
+
+Parsed<bool> parse_switch(std::string_view text) {
+  for (const auto* word : {"on", "true", "yes"})
+    if (boost::iequals(text, word)) return {true, {}};
+  for (const auto* word : {"off", "false", "no"})
+    if (boost::iequals(text, word)) return {false, {}};
+  return {{}, "is not a boolean: use true or false"};
+}
+
 void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>& patterns) {
-  if (!entry || !reader.expect(*entry->value, YamlNode::Kind::list)) return;
-  for (const YamlNodePtr& item : entry->value->items)
-    if (auto pattern = reader.read(*item, parse_pattern)) patterns.push_back(std::move(pattern->value));
+  if (!entry) return;
+  const auto add = [&](const std::string& pattern, const Text& text) {
+    patterns.push_back(pattern);
+    if (const auto warning = pattern_warning(pattern))
+      reader.warn(text.place, text.from_environment
+                                  ? in_quotes(text.written) +
+                                        " looks like a shell wildcard or a list, but is one regular expression"
+                                  : *warning);
+  };
+  if (entry->value->kind == YamlNode::Kind::text) {
+    if (const auto list = reader.read(*entry->value, parse_pattern_list))
+      for (const auto& pattern : list->value) add(pattern, list->text);
+  } else if (reader.expect(*entry->value, YamlNode::Kind::list)) {
+    for (const YamlNodePtr& item : entry->value->items)
+      if (const auto pattern = reader.read(*item, parse_pattern)) add(pattern->value, pattern->text);
+  }
 }
 
 Parsed<std::string> parse_mirror_name(std::string_view text) {
@@ -28,12 +57,12 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   mirror.source.client_key = "mirrors[].source.client";
   const Section section(reader, node, node.place,
                         {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
-                         "memory_max", "session_timeout", "follow_log_start", "seeding"});
+                         "memory_max", "session_timeout", "follow_log_start", "seeding", "acls", "quotas"});
   const auto name = section.read_required("name", mirror.name, parse_mirror_name);
   if (name && !names.insert(name->value).second)
     reader.complain(name->place, "name " + in_quotes(name->written) + " is already that of another mirror");
   if (const Entry* source = section.require("source")) {
-    const Section cluster(reader, *source->value, source->key->place, {"bootstrap_servers", "client"});
+    const Section cluster(reader, *source->value, source->key->place, {"bootstrap_servers", "client", "client_file"});
     read_servers(reader, cluster, mirror.source);
     read_client(reader, cluster, mirror.source);
   }
@@ -50,6 +79,8 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   section.read("session_timeout", mirror.session_timeout, parse_session_timeout);
   section.read("follow_log_start", mirror.follow_log_start, parse_follow_log_start);
   section.read("seeding", mirror.seeding, parse_seeding);
+  section.read("acls", mirror.acls, parse_switch);
+  section.read("quotas", mirror.quotas, parse_switch);
   return mirror;
 }
 
@@ -65,7 +96,9 @@ Parsed<std::string> parse_pattern(std::string_view text) {
   try {
     const boost::regex pattern{std::string(text)};
   } catch (const boost::regex_error&) {
-    return {{}, "is no regular expression"};
+    if (text == "*") return {{}, "is not a regular expression: use '.*' to match all names"};
+    if (text.starts_with('*')) return {{}, "is not a regular expression: use '.*' instead of '*' to match any text"};
+    return {{}, "is not a regular expression"};
   }
   if (text.empty()) return {{}, "is empty"};
   return {std::string(text), {}};
@@ -84,10 +117,7 @@ Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
 }
 
 Parsed<bool> parse_follow_log_start(std::string_view text) {
-  for (const auto* word : {"on", "true", "yes"})
-    if (boost::iequals(text, word)) return {true, {}};
-  for (const auto* word : {"off", "false", "no"})
-    if (boost::iequals(text, word)) return {false, {}};
+  if (auto parsed = parse_switch(text); parsed.value) return parsed;
   return {{}, "is not a value of follow_log_start: use on or off"};
 }
 

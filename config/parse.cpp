@@ -39,15 +39,19 @@ struct Unit {
   std::uint64_t factor;
 };
 
-// Largest first, so that a bound is shown in the largest unit that it is a multiple of.
-constexpr Unit duration_units[] = {{"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}};
-constexpr Unit size_units[] = {{"GiB", 1U << 30U}, {"MiB", 1U << 20U}, {"KiB", 1U << 10U}, {"", 1}};
+// Largest first, so that a bound is shown in the largest unit that it is a multiple of. The decimal sizes
+// follow the plain number, so they are read but never shown.
+constexpr Unit duration_units[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}};
+constexpr Unit size_units[] = {
+    {"GiB", 1U << 30U}, {"MiB", 1U << 20U}, {"KiB", 1U << 10U}, {"", 1}, {"GB", 1'000'000'000},
+    {"MB", 1'000'000},  {"KB", 1000},       {"kB", 1000},       {"B", 1}};
 
 std::optional<std::uint64_t> quantity(std::string_view text, std::span<const Unit> units) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc{}) return std::nullopt;
-  const std::string_view name = text.substr(static_cast<std::size_t>(end - text.data()));
+  std::string_view name = text.substr(static_cast<std::size_t>(end - text.data()));
+  if (name.size() > 1 && name.front() == ' ') name.remove_prefix(1);
   const auto unit = std::ranges::find(units, name, &Unit::name);
   // An int64_t must hold it: durations are signed.
   constexpr auto max = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
@@ -114,7 +118,7 @@ Parsed<std::int64_t> parse_number(std::string_view text, std::int64_t low, std::
 Parsed<std::chrono::milliseconds> parse_duration(std::string_view text, std::chrono::milliseconds low,
                                                  std::chrono::milliseconds high) {
   const auto count = quantity(text, duration_units);
-  if (!count) return {{}, "is no duration: a number with ms, s, m or h, as in 250ms or 10s"};
+  if (!count) return {{}, "is no duration: a number with ms, s, m, h or d, as in 250ms or 10s"};
   const auto problem =
       within(*count, static_cast<std::uint64_t>(low.count()), static_cast<std::uint64_t>(high.count()), duration_units);
   if (problem) return {{}, *problem};
@@ -123,7 +127,7 @@ Parsed<std::chrono::milliseconds> parse_duration(std::string_view text, std::chr
 
 Parsed<std::uint64_t> parse_size(std::string_view text, std::uint64_t low, std::uint64_t high) {
   const auto size = quantity(text, size_units);
-  if (!size) return {{}, "is no size: a number of bytes, or one with KiB, MiB or GiB, as in 16MiB"};
+  if (!size) return {{}, "is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB"};
   if (const auto problem = within(*size, low, high, size_units)) return {{}, *problem};
   return {size, {}};
 }
@@ -142,6 +146,9 @@ Parsed<std::uint16_t> parse_port(std::string_view text) {
 }
 
 Parsed<HostPort> parse_host_port(std::string_view text) {
+  // Ignoring the scheme, as Kafka's clients do, would let SASL_SSL://host:port connect in plaintext.
+  if (text.find("://") != std::string_view::npos)
+    return {{}, "has a scheme: write only host:port; the client property security.protocol selects TLS and SASL"};
   const bool bracketed = text.starts_with('[');
   std::size_t host_end = text.find(bracketed ? ']' : ':');
   if (bracketed && host_end == std::string_view::npos) return {{}, "has no closing bracket"};

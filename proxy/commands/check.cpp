@@ -8,11 +8,81 @@
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/output.hpp"
+#include "proxy/commands/preflight.hpp"
+#include "proxy/net/event_loop.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
+namespace {
 
 namespace json = boost::json;
+using preflight::Severity;
+
+// The results of --connect.
+struct Connected {
+  ClusterMap::Nodes nodes;  // of the destination
+  json::array problems, warnings;
+  int exit_code = exit_done;
+
+  // `mirror` is empty for the proxy's findings.
+  void add(const preflight::Report& report, const std::string& mirror) {
+    print_findings(report, mirror.empty() ? "" : "mirror " + mirror + ": ");
+    for (const auto& [severity, message, topic] : report.findings) {
+      json::object entry{{"message", log::printable(message)}};
+      if (!mirror.empty()) entry["mirror"] = mirror;
+      if (!topic.empty()) entry["topic"] = topic;
+      (severity == Severity::warning ? warnings : problems).push_back(std::move(entry));
+    }
+    if (exit_code == exit_done || report.has(Severity::failure)) exit_code = exit_code_for(report);
+  }
+};
+
+preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes& nodes) {
+  preflight::Report report;
+  std::string unchecked;
+  try {
+    EventLoop loop;
+    kafka::Client destination(loop, config.destination, "destination");
+    loop.run(destination.refresh_metadata());
+    report = loop.run(preflight::check_proxy(config, destination));
+  } catch (const kafka::Error& error) {
+    if (error.code() == kafka::Code::authentication_failed) return {{{Severity::failure, error.what()}}};
+    unchecked = error.what();  // the proxy connects through librdkafka, which supports more settings and brokers
+  }
+  constexpr std::chrono::seconds timeout{10}, connect_timeout{3};
+  if (auto listed = ClusterWatcher::ask_once(config.destination, timeout)) {
+    nodes = std::move(*listed);
+    if (!unchecked.empty())
+      report.add(Severity::warning, "the destination's brokers and ACLs were not checked: " + unchecked);
+  } else {
+    report.add(Severity::failure, "the destination does not answer: " + listed.error().reason + "; " +
+                                      explain_unreachable(config.destination, connect_timeout));
+  }
+  return report;
+}
+
+preflight::Report connect_mirror(const config::Config& config, const config::Mirror& mirror, ClusterMap::Nodes& nodes) {
+  try {
+    EventLoop loop;
+    kafka::Client source(loop, mirror.source, "source"), destination(loop, config.destination, "destination");
+    auto report = run_preflight(loop, mirror, source, destination);
+    // A service waits for topics to be created.
+    if (!report.selection.unmatched.empty()) report.add(Severity::warning, report.selection.unmatched_message());
+    nodes.insert(destination.metadata().brokers.begin(), destination.metadata().brokers.end());
+    return {std::move(report.findings)};
+  } catch (const std::runtime_error& error) {
+    return {{{Severity::failure, error.what()}}};
+  }
+}
+
+Connected connect_all(const config::Config& config) {
+  Connected connected;
+  if (!config.sources.empty()) connected.add(connect_proxy(config, connected.nodes), "");
+  for (const auto& mirror : config.mirrors) connected.add(connect_mirror(config, mirror, connected.nodes), mirror.name);
+  return connected;
+}
+
+}  // namespace
 
 int check(const std::string& config_path, bool connect, Format format) {
   bool is_empty = false;
@@ -22,18 +92,8 @@ int check(const std::string& config_path, bool connect, Format format) {
     std::fputs(first_configuration, stdout);
   }
   if (!config) return exit_usage;
-  ClusterMap::Nodes nodes;
-  if (connect) {
-    constexpr std::chrono::seconds timeout{10};
-    auto told = ClusterWatcher::ask_once(config->destination, timeout);
-    if (!told) {
-      constexpr std::chrono::seconds connect_timeout{3};
-      complain("the destination does not answer: " + told.error().reason + "; " +
-               explain_unreachable(config->destination, connect_timeout));
-      return exit_failed;
-    }
-    nodes = std::move(*told);
-  }
+  const auto connected = connect ? connect_all(*config) : Connected();
+  const auto& nodes = connected.nodes;
   json::array sources;
   json::array findings;
   for (const auto& source : config->sources) {
@@ -70,11 +130,16 @@ int check(const std::string& config_path, bool connect, Format format) {
   if (format == Format::json) {
     json::object all{{"file", config_path}, {"sources", sources}};
     all["findings"] = findings;
-    if (connect) all["destination_nodes"] = found;
+    if (connect) {
+      all["destination_nodes"] = found;
+      all["problems"] = connected.problems;
+      all["warnings"] = connected.warnings;
+    }
     print(json::serialize(all));
-  } else if (findings.empty()) {
-    print(config_path + ": no problems");
+  } else if (findings.empty() && connected.problems.empty()) {
+    print(config_path + (connected.warnings.empty() ? ": no problems" : ": usable, but see the warnings"));
   }
+  if (connected.exit_code != exit_done) return connected.exit_code;
   return findings.empty() ? exit_done : exit_findings;
 }
 

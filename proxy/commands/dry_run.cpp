@@ -7,13 +7,14 @@
 
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/verify/discovery.hpp"
+#include "proxy/commands/preflight.hpp"
 #include "proxy/mirror/verify/estimate.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy {
 namespace {
 
+using preflight::Severity;
 using verification::Estimate;
 using verification::TopicEstimate;
 
@@ -32,11 +33,15 @@ std::string disk_text(const Estimate& estimate) {
          " of disk per replica";
 }
 
-void print_json(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates) {
+void print_json(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates,
+                const preflight::Report& report) {
   boost::json::array rows;
   for (std::size_t i = 0; i < topics.size(); ++i) {
-    boost::json::array warnings;
-    for (const auto& warning : estimates[i].warnings) warnings.emplace_back(warning);
+    boost::json::array warnings, problems;
+    for (const auto& [severity, message, topic] : report.findings) {
+      if (topic == topics[i].name) warnings.emplace_back(message);
+      if (topic == topics[i].name && severity != Severity::warning) problems.emplace_back(message);
+    }
     if (estimates[i].markers > 0) warnings.emplace_back(marker_limits);
     rows.push_back({{"topic", topics[i].name},
                     {"destination_topic", topics[i].destination_name},
@@ -47,7 +52,8 @@ void print_json(const std::vector<SelectedTopic>& topics, const std::vector<Topi
                     {"seconds", estimates[i].seconds},
                     {"disk_bytes", std::llround(estimates[i].disk_bytes)},
                     {"seeding", estimates[i].is_seeded},
-                    {"warnings", std::move(warnings)}});
+                    {"warnings", std::move(warnings)},
+                    {"problems", std::move(problems)}});
   }
   print(boost::json::serialize(rows));
 }
@@ -61,9 +67,8 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
         topics[i].name, action_for(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
         estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : "",
         estimate.is_seeded ? ", would be seeded" : "", duration_text(estimate.seconds), disk_text(estimate)));
-    std::fflush(stdout);  // keeps the order where both streams go to one file
-    for (const auto& warning : estimate.warnings) complain(fmt::format("warning: {}: {}", topics[i].name, warning));
   }
+  std::fflush(stdout);  // keeps the order where both streams go to one file
   if (total.markers > 0) complain(fmt::format("warning: {}", marker_limits));
   print("at the peak about " + disk_text(total));
   print(
@@ -72,25 +77,39 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
                   topics.size(), total.offsets, total.markers, duration_text(total.seconds)));
 }
 
+void print_estimates(const verification::Estimates& estimates, Format format, preflight::MirrorReport& report) {
+  const auto& topics = report.selection.topics;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    for (const auto& warning : estimates.topics[i].warnings) report.add(Severity::warning, warning, topics[i].name);
+    if (estimates.topics[i].markers > 0 && !report.may_write_markers)
+      report.add(Severity::problem, "it has offset gaps, and the ACL for markers is missing", topics[i].name);
+  }
+  if (format == Format::json)
+    print_json(topics, estimates.topics, report);
+  else
+    print_text(topics, estimates.topics, estimates.total);
+}
+
 }  // namespace
 
 int dry_run(const MirrorCommand& command) {
+  preflight::MirrorReport report;
   try {
     EventLoop loop;
     kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
-    const auto selection =
-        loop.run(verification::discover_topics(command.mirror, source, destination, kafka::Client::Use::write));
-    const auto estimates =
-        loop.run(verification::estimate_topics(command.mirror, source, destination, selection.topics));
-    if (command.format == Format::json)
-      print_json(selection.topics, estimates.topics);
-    else
-      print_text(selection.topics, estimates.topics, estimates.total);
-    return exit_done;
+    report = run_preflight(loop, command.mirror, source, destination);
+    if (!report.selection.unmatched.empty()) report.add(Severity::failure, report.selection.unmatched_message());
+    if (!report.has(Severity::failure))
+      print_estimates(
+          loop.run(verification::estimate_topics(command.mirror, source, destination, report.selection.topics)),
+          command.format, report);
   } catch (const std::runtime_error& error) {
-    complain(error.what());
-    return exit_failed;
+    report.add(Severity::failure, std::string("cannot estimate the copy: ") + error.what());
   }
+  print_findings(report);
+  if (command.mirror.groups.empty() && command.format == Format::text)
+    complain("note: no consumer group offsets are synced; select groups with --groups");
+  return exit_code_for(report);
 }
 
 }  // namespace proxy

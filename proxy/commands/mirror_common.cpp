@@ -9,17 +9,13 @@
 namespace proxy {
 
 bool prepare(MirrorCommand& command) {
-  command.mirror.source.client_key = "--source-config";
-  command.destination.client_key = "--destination-config";
   for (auto [file, cluster] : {std::pair(&command.source_properties, &command.mirror.source),
                                std::pair(&command.destination_properties, &command.destination)}) {
     if (file->empty()) continue;
-    auto properties = read_properties(*file);
-    if (!properties) {
-      complain(properties.error().reason);
+    if (const auto used = use_client_file(*file, *cluster); !used) {
+      complain(used.error().reason);
       return false;
     }
-    cluster->client = std::move(*properties);
   }
   if (const auto checked = Mirror::check(command.mirror, command.destination); !checked) {
     complain(checked.error().reason);

@@ -34,14 +34,6 @@ namespace {
 
 constexpr std::chrono::seconds stop_reserve{30};
 
-void warn_of_scram(const config::Config& config) {
-  if (has_broken_scram(config.destination))
-    log::error(
-        "this librdkafka cannot log in by SCRAM at a broker from 4.0 on: it needs 2.6.1 or newer (the container "
-        "image has it)",
-        {{"librdkafka", rd_kafka_version_str()}});
-}
-
 // What the program sends itself when the admin endpoint is asked for a drain. Not SIGTERM: whoever asked and then sends
 // that has not asked twice.
 constexpr int drain_signal = SIGUSR1;
@@ -303,7 +295,6 @@ Result<> begin(Program& program, std::optional<config::Config> config, bool join
     }));
     if (started) supervisor.keep(service.sockets());          // should it end before it serves
     if (started && were_kept) supervisor.wait_until_heard();  // the admin endpoint may have got one's port
-    warn_of_scram(service.config());
     if (started && service.config().admin)
       started = admin.emplace(service.config().admin->listen, service, drain).start(joins);
     if (!started && before) {
@@ -387,6 +378,12 @@ int serve(const std::string& config_path, bool joins) {
   if (!all_through) {
     log::error("stopped with requests unanswered: `limits.drain_timeout` expired");
     return exit_failed;
+  }
+  for (const auto& mirror : service.mirrors()) {
+    const auto status = mirror.status();
+    if (status.outcome != MirrorOutcome::failed) continue;
+    log::error("the mirror failed, or did not sync its last group offsets", {{"mirror", status.name}});
+    has_failed = true;
   }
   log::info("stopped");
   return has_failed ? exit_failed : exit_done;

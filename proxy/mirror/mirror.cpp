@@ -8,6 +8,7 @@
 #include "proxy/mirror/bottleneck.hpp"
 #include "proxy/mirror/engine.hpp"
 #include "proxy/mirror/membership.hpp"
+#include "proxy/mirror/readiness/recorded_topics.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy {
@@ -53,7 +54,8 @@ class Mirror::Runner {
     }
     task = {};
     if (engine_) co_await engine_->close();
-    if (outcome_ == MirrorOutcome::running && !config_.groups.empty()) {
+    const bool is_retired = engine_ ? engine_->is_retired() : retired_.has_value();
+    if (outcome_ == MirrorOutcome::running && !config_.groups.empty() && !is_retired) {
       bool is_synced = false;
       if (engine_ && engine_->is_member())
         is_synced = co_await engine_->sync_final_offsets();
@@ -89,13 +91,17 @@ class Mirror::Runner {
         co_await topics;
         co_await pending;
         problem_.clear();
+        retired_.reset();
         co_return;
       } catch (const kafka::Error& error) {
-        if (mirror_.is_once_ && (!error.is_retriable() || loop_.now() > deadline)) throw;
+        const bool is_final = !error.is_retriable() || error.code() == kafka::Code::authentication_failed;
+        if (mirror_.is_once_ && (is_final || loop_.now() > deadline)) throw;
         if (std::exchange(problem_, error.what()) != error.what())
           log::warn("retrying: " + problem_, {{"mirror", config_.name}});
       }
-      co_await loop_.sleep(1s);
+      if (!mirror_.is_once_) retired_ = co_await retired_status(config_, destination_);
+      const auto pause = retired_ ? 10s : 1s;
+      co_await loop_.sleep(pause);
     }
   }
 
@@ -112,20 +118,23 @@ class Mirror::Runner {
     if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
       throw FatalError(started.error().reason);
     log::milestone("mirroring", {{"mirror", config_.name}, {"group", clusters_->group}});
+    if (config_.groups.empty())
+      log::info("no consumer group offsets are synced; select groups with --groups or `groups`",
+                {{"mirror", config_.name}});
     engine_.emplace(*clusters_, [this](std::set<std::string> topics) {
       if (!is_stopping_) membership_->subscribe(std::move(topics));
     });
   }
 
   void publish() {
-    auto status = engine_ ? engine_->status(membership_->problem()) : MirrorStatus();
+    auto status = engine_ ? engine_->status(membership_->problem()) : retired_.value_or(MirrorStatus());
     status.name = config_.name;
     status.outcome = outcome_;
     timespec cpu{};
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
     status.bottleneck =
         bottleneck_.sample(status, source_.fetch_pressure(), loop_.now(), cpu.tv_sec * 1s + cpu.tv_nsec * 1ns);
-    if (!problem_.empty()) status.problem = problem_;
+    if (!problem_.empty() && !retired_) status.problem = problem_;
     const std::lock_guard lock(mirror_.mutex_);
     std::swap(mirror_.status_, status);
   }
@@ -174,7 +183,8 @@ class Mirror::Runner {
   Async<> revocation_;
   BottleneckMonitor bottleneck_;
 
-  std::string problem_;  // why the engine has not started or has failed
+  std::string problem_;                  // why the engine has not started or has failed
+  std::optional<MirrorStatus> retired_;  // while the source is unreachable and all topics are promoted
   MirrorOutcome outcome_ = MirrorOutcome::running;
   bool is_stopping_ = false;
   Signal changed_;
@@ -193,6 +203,7 @@ Mirror::~Mirror() {
 
 Result<> Mirror::check(const config::Mirror& config, const config::Cluster& destination) {
   for (const auto* cluster : {&config.source, &destination}) {
+    if (cluster->bootstrap_servers.empty() && cluster->client.empty()) continue;  // `failover` needs no source
     if (const auto access = Access::make(*cluster); !access) return access.error();
     if (const auto client = make_client(RD_KAFKA_CONSUMER, *cluster); !client)
       return failure("{}: {}", cluster->client_key, client.error().reason);

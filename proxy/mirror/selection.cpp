@@ -4,6 +4,7 @@
 
 #include <boost/regex.hpp>
 
+#include "config/patterns.hpp"
 #include "proxy/base/log.hpp"
 
 namespace proxy {
@@ -26,12 +27,27 @@ const boost::regex& compiled(const std::string& pattern) {
   return cache.try_emplace(pattern, pattern).first->second;
 }
 
+// `orders.v2` looks like a name, but also matches `orders-v2`.
+void warn_if_dot_matched(const std::string& pattern, const std::string& name) {
+  if (pattern == name) return;
+  const auto literal = config::as_topic_name(pattern);
+  if (!literal || *literal == name) return;
+  constexpr std::size_t warnings_max = 100;
+  thread_local std::set<std::pair<std::string, std::string>> warned;
+  if (warned.size() == warnings_max || !warned.emplace(pattern, name).second) return;
+  log::warn(
+      fmt::format("pattern '{}' also matches {}, because a dot matches any character: write '{}' for the exact name",
+                  pattern, name, config::escape_dots(*literal)));
+}
+
 }  // namespace
 
 bool matches(const std::vector<std::string>& patterns, const std::string& name, bool if_too_complex) {
   return std::ranges::any_of(patterns, [&](const std::string& pattern) {
     try {
-      return boost::regex_match(name, compiled(pattern));
+      const bool is_match = boost::regex_match(name, compiled(pattern));
+      if (is_match) warn_if_dot_matched(pattern, name);
+      return is_match;
     } catch (const std::runtime_error&) {
       thread_local log::Limit limit;
       limit.write(log::Level::warn, "left out, because the pattern is too complex to match: simplify it",

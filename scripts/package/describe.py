@@ -5,13 +5,10 @@
 """
 
 import dataclasses
-import os
 import pathlib
 import re
 import subprocess
 import sys
-
-FILES = ("--config", "--source-config", "--destination-config")  # their values name files
 
 
 @dataclasses.dataclass
@@ -19,7 +16,6 @@ class Option:
     names: list  # the long one last
     value: str  # what stands for its value; "" where it takes none
     choices: list
-    is_required: bool
     text: str
 
 
@@ -28,7 +24,9 @@ class Command:
     words: tuple  # ("state", "list"); () is the program itself
     text: str
     options: list
-    arguments: str  # the positional ones
+    arguments: list  # (name, description) of the positional ones
+    usages: list
+    examples: list
     commands: list
 
     @property
@@ -38,8 +36,7 @@ class Command:
 
 def help_of(program, words):
     command = [program, *words, "--help"]
-    env = {**os.environ, "COLUMNS": "80"}
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True, env=env).stdout
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
 
 
 def entries(text):
@@ -57,54 +54,42 @@ def entries(text):
 
 def option_of(entry, text):
     names, _, value = entry.partition(" ")
-    names = re.split(r",\s*", names)
-    is_required = value.endswith("REQUIRED")
-    choices = re.findall(r"([\w-]+)->", value)
-    kind = value.partition("=")[0].partition(":")[0].removesuffix("REQUIRED").strip(" .")
-    if names[-1] in FILES:
-        kind = "FILE"
-    elif choices:
-        kind = "|".join(choices)
-    return Option(names, {"TEXT": "VALUE", "INT": "NUMBER"}.get(kind, kind), choices, is_required, text)
+    return Option(names.split(","), value, value.split("|") if "|" in value else [], text)
 
 
 def describe(program, words=()):
     """The command and all below it."""
     text = help_of(program, words)
     found = entries(text)
-    lines = [line for line in text.splitlines() if line]
     options = [option_of(name, about) for section, name, about in found if section == "options"]
-    arguments = [name.split()[0].upper() + "..." for section, name, _ in found if section == "positionals"]
-    below = [name for section, name, _ in found if section == "subcommands"]
-    about = next(line for line in lines if not line.lower().startswith("usage:"))
-    if not arguments and (usage := re.search(r": .* (\w+\.\.\.)$", about)):  # ids, which may look like options
-        arguments = [usage[1]]
-    about = re.sub(r": \w+ .*\.\.\.$", "", about)
+    arguments = [(name, about) for section, name, about in found if section == "arguments"]
+    usages, examples, below = (
+        [name for section, name, _ in found if section == wanted] for wanted in ("usage", "examples", "subcommands")
+    )
     commands = [command for name in below for command in describe(program, (*words, name))]
-    return [Command(words, about, options, " ".join(arguments), below), *commands]
+    return [Command(words, text.splitlines()[0], options, arguments, usages, examples, below), *commands]
 
 
 # --- The man page ---
 
 
 def roff(text):
-    text = text.replace("\\", r"\e").replace("-", r"\-")
-    return re.sub(r"^([.'])", r"\\&\1", text)
+    text = text.replace("\\", r"\e").replace("-", r"\-").replace("'", r"\(aq")
+    return re.sub(r"^(\.)", r"\\&\1", text)
 
 
 def man_page(commands, version):
     page = [
         f'.TH MIRRORPID 1 "" "mirrorpid {version}" "User Commands"',
         ".SH NAME",
-        r"mirrorpid \- copies Apache Kafka clusters without mixing anybody up",
+        rf"mirrorpid \- {roff(commands[0].text)}",
         ".SH SYNOPSIS",
     ]
     for command in commands:
         if command.commands:
             continue
-        required = [f"{option.names[-1]} {option.value}" for option in command.options if option.is_required]
-        usage = " ".join(part for part in (*required, "[OPTION...]", command.arguments) if part)
-        page += [f".B mirrorpid {roff(command.name)}", roff(usage), ".br"]
+        for usage in command.usages:
+            page += [roff(usage), ".br"]
     page += [
         ".SH DESCRIPTION",
         "mirrorpid copies topics to another cluster with the same records at the same offsets, and is a proxy that",
@@ -114,24 +99,27 @@ def man_page(commands, version):
     for command in commands:
         page += [f".SH {command.name.upper()}" if command.words else ".SH OPTIONS"]
         page += [roff(command.text[0].upper() + command.text[1:].rstrip(".") + ".")] if command.words else []
+        for name, text in command.arguments:
+            page += [".TP", name, roff(text)]
         for option in command.options:
             if command.words and "--help" in option.names:
                 continue
             names = ", ".join(rf"\fB{roff(name)}\fR" for name in option.names)
             page += [".TP", f"{names} {roff(option.value)}".strip(), roff(option.text)]
+        page += [".PP", "Examples:", ".RS", ".nf", *map(roff, command.examples), ".fi", ".RE"]
     page += [
         ".SH FILES",
         ".TP",
         "/etc/mirrorpid/mirrorpid.yaml",
-        "What the service serves. There is none at first: /etc/mirrorpid/example.yaml is one to begin with.",
+        "The service's configuration. It is not installed: start from /etc/mirrorpid/example.yaml.",
         ".TP",
         "/etc/mirrorpid/environment",
-        "NAME=VALUE lines for ${NAME} in that file; the service manager reads it, so root alone may.",
+        "NAME=VALUE lines for ${NAME} in that file; the service manager reads it, so only root needs access.",
         ".SH EXIT STATUS",
-        ".TP", "0", "done",
+        ".TP", "0", "success",
         ".TP", "1", "failed while running",
         ".TP", "2", "the command line or the configuration is wrong",
-        ".TP", "3", "it worked, and found what it looked for: differences, or nodes without a port",
+        ".TP", "3", "the command ran, and found differences, problems or topics that are not ready",
     ]  # fmt: skip
     return "\n".join(page) + "\n"
 
@@ -146,13 +134,14 @@ def options_with_values(commands):
 
 def bash(commands):
     valued = options_with_values(commands)
+    files = [name for name, option in valued.items() if option.value == "FILE"]
     lines = [
         "# bash completion of mirrorpid",
         "_mirrorpid() {",
         '  local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} command="" words="" word',
         "  COMPREPLY=()",
         "  case $previous in",
-        f"    -c|{'|'.join(FILES)})",
+        f"    {'|'.join(files)})",
         "      compopt -o filenames",
         '      mapfile -t COMPREPLY < <(compgen -f -- "$current")',
         "      return ;;",

@@ -84,7 +84,7 @@ TEST_CASE("the state topic's keys are checked") {
   CHECK(problems(with("state: off", "state: []")) == Lines{"m.yaml:2:8: expected a mapping, found a list"});
   CHECK(problems(with("state: off", "state: {topic: t, partitions: 0, write_timeout: 1}")) ==
         Lines{"m.yaml:2:31: '0' is no number from 1 to 10000",
-              "m.yaml:2:49: '1' is no duration: a number with ms, s, m or h, as in 250ms or 10s"});
+              "m.yaml:2:49: '1' is no duration: a number with ms, s, m, h or d, as in 250ms or 10s"});
   CHECK(problems(with("state: off", "state: {topic: a/b, producer_id_expiration: 3h}")).size() == 2);
   for (const auto* topic : {"__consumer_offsets", "__cluster_metadata", ".."})
     CHECK(problems(with("state: off", fmt::format("state: {{topic: {}}}", topic))).size() == 1);
@@ -125,19 +125,20 @@ TEST_CASE("a bad address is shown at its place") {
 }
 
 TEST_CASE("bad numbers, durations, sizes and words are shown at their place") {
-  CHECK(problems(with_more("limits:\n"
-                           "  frame_size_max: 16MB\n"
-                           "  in_flight_max: 0\n"
-                           "  drain_timeout: 30\n"
-                           "  connect_timeout: 6s\n"
-                           "  threads: 257\n"
-                           "log: {level: warning, format: xml}\n")) ==
-        Lines{"m.yaml:11:19: '16MB' is no size: a number of bytes, or one with KiB, MiB or GiB, as in 16MiB",
-              "m.yaml:12:18: '0' is no number from 1 to 100000",
-              "m.yaml:13:18: '30' is no duration: a number with ms, s, m or h, as in 250ms or 10s",
-              "m.yaml:14:20: '6s' is out of range: 100ms to 5s", "m.yaml:15:12: '257' is no number from 0 to 256",
-              "m.yaml:16:14: 'warning' is none of trace, debug, info, warn, error",
-              "m.yaml:16:31: 'xml' is none of text, json"});
+  CHECK(
+      problems(with_more("limits:\n"
+                         "  frame_size_max: 16Mb\n"
+                         "  in_flight_max: 0\n"
+                         "  drain_timeout: 30\n"
+                         "  connect_timeout: 6s\n"
+                         "  threads: 257\n"
+                         "log: {level: warning, format: xml}\n")) ==
+      Lines{"m.yaml:11:19: '16Mb' is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB",
+            "m.yaml:12:18: '0' is no number from 1 to 100000",
+            "m.yaml:13:18: '30' is no duration: a number with ms, s, m, h or d, as in 250ms or 10s",
+            "m.yaml:14:20: '6s' is out of range: 100ms to 5s", "m.yaml:15:12: '257' is no number from 0 to 256",
+            "m.yaml:16:14: 'warning' is none of trace, debug, info, warn, error",
+            "m.yaml:16:31: 'xml' is none of text, json"});
 }
 
 TEST_CASE("limits reach to their bounds") {

@@ -21,11 +21,12 @@ TEST_CASE("a duration is a whole number with its unit") {
   CHECK(duration("10s").value == 10s);
   CHECK(duration("5m").value == 5min);
   CHECK(duration("1h").value == 1h);
+  CHECK(parse_duration("7d", 0h, 200h).value == 168h);
   CHECK(duration("0s").value == 0s);
-  for (const char* text : {"", "10", "s", "-1s", "+1s", "1.5s", "10 s", "10S", "10d", "0x1s", "18446744073709551616ms",
+  for (const char* text : {"", "10", "s", "-1s", "+1s", "1.5s", "10S", "10w", "0x1s", "18446744073709551616ms",
                            "5124095576030h", "10s "}) {
     INFO(text);
-    CHECK(duration(text).problem == "is no duration: a number with ms, s, m or h, as in 250ms or 10s");
+    CHECK(duration(text).problem == "is no duration: a number with ms, s, m, h or d, as in 250ms or 10s");
   }
 }
 
@@ -37,14 +38,16 @@ TEST_CASE("a duration's bounds belong to it and are shown in its units") {
   CHECK(parse_duration("2h", 0ms, 90min).problem == "is out of range: 0ms to 90m");
 }
 
-TEST_CASE("a size is a number of bytes, or of binary units") {
+TEST_CASE("a size is a number of bytes, or of binary or decimal units") {
   CHECK(size("4096").value == 4096);
   CHECK(size("64KiB").value == 65536);
   CHECK(size("16MiB").value == 16777216);
+  CHECK(size("16 MiB").value == 16777216);
+  CHECK(size("10MB").value == 10'000'000);
   CHECK(size("1GiB").value == 1073741824);
-  for (const char* text : {"", "16MB", "16M", "16 MiB", "-1", "1.5GiB", "KiB", "99999999999GiB"}) {
+  for (const char* text : {"", "16Mb", "16M", "16 ", "-1", "1.5GiB", "KiB", "99999999999GiB"}) {
     INFO(text);
-    CHECK(size(text).problem == "is no size: a number of bytes, or one with KiB, MiB or GiB, as in 16MiB");
+    CHECK(size(text).problem == "is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB");
   }
   CHECK(parse_size("1023", 1024, 2147483647).problem == "is out of range: 1KiB to 2147483647");
   CHECK(parse_size("2GiB", 1024, 2147483647).problem == "is out of range: 1KiB to 2147483647");

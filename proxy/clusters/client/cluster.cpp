@@ -1,6 +1,7 @@
 #include "proxy/clusters/client/cluster.hpp"
 
 #include "codec/messages.hpp"
+#include "proxy/base/shell.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -45,22 +46,13 @@ TopicMetadata read_topic(const codec::MessageValue& fields, const TopicMetadata&
   return topic;
 }
 
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-' || c == ':';
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 }  // namespace
 
 Cluster::Cluster(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits)
     : loop_(loop),
       role_(std::move(role)),
       bootstrap_servers_(config.bootstrap_servers),
+      has_client_settings_(!config.client.empty() || config.tls),
       budget_(loop, limits.memory_max, limits.rate_max),
       refresh_(loop, [this] { return send_refresh(); }, 50ms) {
   auto access = Access::make(config);
@@ -74,9 +66,17 @@ Error Cluster::explain(const Error& error, std::string_view api, const Acl& acl)
   const auto resource = error.code() == Code::cluster_authorization_failed ? "--cluster"
                         : error.code() == Code::group_authorization_failed ? "--group " + shell_word(acl.resource)
                                                                            : "--topic " + shell_word(acl.resource);
-  return {error.code(),
-          fmt::format("{} at the {} is not authorized: kafka-acls.sh --add --allow-principal {} --operation {} {}", api,
-                      role_, shell_word(access_->principal()), acl.operation, resource)};
+  return {error.code(), fmt::format("{} at the {} is not authorized: {}", api, role_,
+                                    grant_command(fmt::format("--operation {} {}", acl.operation, resource)))};
+}
+
+// The command does not name this client's own properties, whose principal can rarely grant itself anything.
+std::string Cluster::grant_command(const std::string& arguments) const {
+  std::string servers;
+  for (const auto& address : bootstrap_servers_) servers += (servers.empty() ? "" : ",") + to_string(address);
+  return fmt::format("kafka-acls.sh --bootstrap-server {}{} --add --allow-principal {} {}", shell_word(servers),
+                     has_client_settings_ ? " --command-config admin.properties" : "", shell_word(principal()),
+                     arguments);
 }
 
 Cluster::Known& Cluster::known(const config::HostPort& address) {
@@ -137,10 +137,22 @@ Async<Nothing> Cluster::send_refresh() {
       co_return Nothing();
     } catch (const Error& error) {
       known(address).metadata_turn = loop_.now() + 30s;
-      last = error;
+      // A server that is down must not hide that another one refused the credentials.
+      if (last.code() != Code::authentication_failed) last = error;
     }
   }
   throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}", role_, last.what()));
+}
+
+void Cluster::avoid_as_controller(std::int32_t node) {
+  avoided_controllers_.insert(node);
+  choose_controller();
+}
+
+void Cluster::choose_controller() {
+  for (const auto& [node, address] : metadata_.brokers)
+    if (!metadata_.brokers.contains(metadata_.controller) || avoided_controllers_.contains(metadata_.controller))
+      metadata_.controller = node;
 }
 
 void Cluster::update(const codec::MessageValue& response, bool has_all_topics) {
@@ -162,7 +174,7 @@ void Cluster::update(const codec::MessageValue& response, bool has_all_topics) {
     return !addresses.contains(entry.first) && entry.second.broker.use_count() == 1;
   });
   metadata_.controller = int32_of(response["ControllerId"]);
-  if (!metadata_.brokers.contains(metadata_.controller)) metadata_.controller = metadata_.brokers.begin()->first;
+  choose_controller();
 
   std::map<std::string, TopicMetadata> topics;
   for (const auto& fields : response["Topics"].elements) {

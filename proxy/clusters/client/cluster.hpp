@@ -23,6 +23,8 @@ class Cluster {
   Async<Nothing> refresh_brokers();
   Async<Nothing> refresh(const std::string& topic);
   const Metadata& metadata() const { return metadata_; }
+  // Sends the controller's requests to another broker from now on. A KRaft cluster names any broker as its controller.
+  void avoid_as_controller(std::int32_t node);
   FetchBudget& budget() { return budget_; }
 
   std::shared_ptr<Broker> broker(const config::HostPort& address);
@@ -42,6 +44,10 @@ class Cluster {
   }
   // Adds the API, the cluster and the remedy for a denied request to an error's message.
   Error explain(const Error& error, std::string_view api, const Acl& acl) const;
+  // The command with which an administrator allows this client's principal what `arguments` (shell words) describe.
+  std::string grant_command(const std::string& arguments) const;
+  std::string principal() const { return access_->principal(); }
+  const std::string& role() const { return role_; }
 
  private:
   struct Known {
@@ -54,14 +60,17 @@ class Cluster {
   Known& known(const config::HostPort& address);
   Async<Nothing> send_refresh();
   std::vector<config::HostPort> metadata_servers();
+  void choose_controller();
   void update(const codec::MessageValue& response, bool has_all_topics);
 
   EventLoop& loop_;
   std::string role_;
   std::vector<config::HostPort> bootstrap_servers_;
+  bool has_client_settings_;
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
   Metadata metadata_;
+  std::set<std::int32_t> avoided_controllers_;
   std::map<std::string, Known> brokers_;                              // by address
   std::optional<std::set<std::string>> stale_topics_{std::in_place};  // of the next refresh; none: all
   Coalesced<Nothing> refresh_;

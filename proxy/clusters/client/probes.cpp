@@ -1,0 +1,112 @@
+#include "proxy/clusters/client/probes.hpp"
+
+#include "codec/messages.hpp"
+#include "proxy/clusters/client/cluster.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+using codec::MessageValue;
+using codec::Version;
+using codec::Writer;
+
+constexpr std::int8_t no = 0, yes = 1;
+
+std::set<Permission> permissions_in(const MessageValue& bits) {
+  std::set<Permission> allowed;
+  for (auto bit = static_cast<int>(Permission::read); bit <= static_cast<int>(Permission::alter_configs); ++bit)
+    if (((bits.number >> bit) & 1) != 0) allowed.insert(static_cast<Permission>(bit));
+  return allowed;
+}
+
+// The key is a topic, or empty for the cluster. Only these versions report both.
+struct AuthorizedOperations : Api<Lane::admin, std::string, Nothing, Permissions> {
+  static constexpr Call call{"Metadata", {8, 10}, &codec::metadata::response};
+  static std::size_t capacity(Version) { return 2000; }
+
+  static void write(Writer& body, Version version, const Items& items) {
+    body.array(items.size() - items.count(""));
+    for (const auto& [topic, item] : items) {
+      if (topic.empty()) continue;
+      if (version >= 10) body.raw(mapping::TopicId{}.bytes);
+      body.string(topic).no_tags();
+    }
+    body.integer(no);                             // AllowAutoTopicCreation
+    body.integer(items.contains("") ? yes : no);  // IncludeClusterAuthorizedOperations
+    body.integer(yes).no_tags();                  // IncludeTopicAuthorizedOperations
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    const auto& cluster = response["ClusterAuthorizedOperations"];
+    Results results{{"", Permissions{permissions_in(cluster), cluster.number == 0, cluster.number != 0}}};
+    for (const auto& topic : response["Topics"].elements)
+      results.emplace(string_of(topic["Name"]),
+                      Permissions{permissions_in(topic["TopicAuthorizedOperations"]),
+                                  code_of(topic) == Code::topic_authorization_failed, code_of(topic) == Code::none});
+    return results;
+  }
+};
+
+constexpr codec::Field heartbeat_fields[] = {{"ThrottleTimeMs", codec::Type::int32}, {"ErrorCode", codec::Type::int16}};
+constexpr codec::Message heartbeat_response{"HeartbeatResponse", 12, {1, 2}, 4, heartbeat_fields};
+
+// Any broker checks Read on the group before it rejects the heartbeat of a member that does not exist. DescribeGroups
+// would need the coordinator, and FindCoordinator creates the offsets topic.
+struct Heartbeat : Api<Lane::groups, std::string, Nothing, Nothing> {
+  static constexpr Call call{"Heartbeat", {1, 2}, &heartbeat_response};
+  static std::size_t capacity(Version) { return 1; }
+
+  static void write(Writer& body, Version, const Items& items) {
+    constexpr std::int32_t no_generation = -1;
+    body.string(items.begin()->first).integer(no_generation).string("mirrorpid-preflight");
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    return {
+        {items.begin()->first, code_of(response) == Code::group_authorization_failed ? result(response) : Nothing()}};
+  }
+};
+
+Async<Permissions> permissions_of(Client& client, std::string key) {
+  auto pending = client.cluster().request<AuthorizedOperations>(client.metadata().controller, key, {}, "Describe");
+  try {
+    co_return co_await pending;
+  } catch (const Error& error) {
+    if (error.code() != Code::unsupported_api) throw;
+    co_return Permissions();
+  }
+}
+
+}  // namespace
+
+Async<Permissions> topic_permissions(Client& client, const std::string& topic) {
+  return permissions_of(client, topic);
+}
+
+Async<Permissions> cluster_permissions(Client& client) {
+  return permissions_of(client, "");
+}
+
+Async<> probe_group(Client& client, std::string group) {
+  auto pending = client.cluster().request<Heartbeat>(client.metadata().controller, group, {}, "Read");
+  co_await pending;
+}
+
+Async<> probe_broker(Client& client, std::int32_t node) {
+  static constexpr Call any_metadata{"Metadata", {0, 12}, &codec::metadata::response};
+  const auto broker = client.cluster().broker(node);
+  try {
+    co_await broker->channel(Lane::metadata).ready(any_metadata);
+  } catch (const Error&) {
+    client.cluster().avoid_as_controller(node);
+    throw;
+  }
+}
+
+std::string role_of(const Client& client) {
+  return client.cluster().role();
+}
+
+std::string grant_command(const Client& client, const std::string& arguments) {
+  return client.cluster().grant_command(arguments);
+}
+
+}  // namespace proxy::kafka

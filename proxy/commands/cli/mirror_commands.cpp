@@ -1,0 +1,161 @@
+#include "config/mirrors.hpp"
+#include "proxy/commands/cli/mirror_options.hpp"
+
+namespace proxy::cli {
+namespace {
+
+using Options = std::vector<Option>;
+
+// The connection and selection options, then `parts`, then the output options.
+Options options_with(std::initializer_list<Options> parts) {
+  Options all{
+      {"--from", "HOST:PORT,...", "Bootstrap servers of the source cluster"},
+      {"--to", "HOST:PORT,...", "Bootstrap servers of the destination cluster"},
+      {"--source-config", "FILE", "Client properties for the --from cluster"},
+      {"--destination-config", "FILE", "Client properties for the --to cluster"},
+      {"--exclude", "PATTERN,...", "Topics to leave out"},
+      {"--prefix", "TEXT", "Prefix of the topic names at the destination"},
+      {"--groups", "PATTERN,...", "Consumer groups whose offsets are included (default: none)"},
+      {"--group", "NAME", "The mirror's own consumer group at the source (default: named after the destination)"}};
+  for (const auto& part : parts) all.insert(all.end(), part.begin(), part.end());
+  all.push_back(log_level_option());
+  all.push_back(format_option());
+  return all;
+}
+
+Options sync_options() {
+  return {{"--acls", "", "Include the ACLs of the selected topics and groups"},
+          {"--quotas", "", "Include client quotas"}};
+}
+
+Options file_options() {
+  return {
+      {"-c,--config", "FILE", "Take the clusters and the selection from a mirror in this YAML file; TOPIC narrows it"},
+      {"--mirror", "NAME", "Which mirror of the file, if it has several"}};
+}
+
+Options copy_options() {
+  return {{"--once", "", "Exit when the records that exist now are copied"},
+          {"--dry-run", "", "Check both clusters and estimate the copy; change nothing"},
+          {"--rate", "SIZE", "Maximum bytes per second, such as 200MiB"},
+          {"--memory", "SIZE", "Memory for records (default: 64MiB)"},
+          {"--session-timeout", "DURATION", "Time until another instance takes over from a failed one (default: 10s)"},
+          {"--follow-log-start", "on|off",
+           "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
+          {"--seeding", "auto|always|never",
+           "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
+           "transaction markers (default: auto)"}};
+}
+
+Options cutover_options(const Options& own) {
+  const Options shared{{"--dry-run", "", "Print the plan and change nothing"},
+                       {"-y,--yes", "", "Do not ask for confirmation"},
+                       {"--timeout", "DURATION", "Limit for each wait (default: 90s)"}};
+  return options_with({sync_options(), file_options(), own, shared});
+}
+
+int run_mirror(const Arguments& arguments) {
+  auto command = read_mirror_options(arguments);
+  command.is_once = arguments.has("--once");
+  arguments.read("--rate", command.mirror.rate_max, config::parse_rate);
+  arguments.read("--memory", command.mirror.memory_max, config::parse_memory);
+  arguments.read("--session-timeout", command.mirror.session_timeout, config::parse_session_timeout);
+  arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
+  arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
+  return mirror(std::move(command));
+}
+
+CutoverCommand read_cutover(const Arguments& arguments, SourceServers source = SourceServers::required) {
+  CutoverCommand command;
+  static_cast<MirrorCommand&>(command) = read_mirror_options(arguments, source);
+  command.is_confirmed = arguments.has("--yes");
+  command.is_from_file = arguments.has("--config");
+  arguments.read("--timeout", command.timeout, [](std::string_view text) {
+    return config::parse_duration(text, std::chrono::seconds(1), std::chrono::days(7));
+  });
+  return command;
+}
+
+int run_promote(const Arguments& arguments) {
+  using Part = CutoverCommand::Part;
+  auto command = read_cutover(arguments);
+  for (const auto& [name, part] : {std::pair("--prepare", Part::prepare), std::pair("--commit", Part::commit),
+                                   std::pair("--cancel", Part::cancel)}) {
+    if (!arguments.has(name)) continue;
+    if (command.part != Part::whole) throw UsageError("use only one of --prepare, --commit and --cancel");
+    command.part = part;
+  }
+  command.fences = !arguments.has("--no-fence");
+  return promote(std::move(command));
+}
+
+int run_failover(const Arguments& arguments) {
+  auto command = read_cutover(arguments, SourceServers::optional);
+  command.is_forced = arguments.has("--force");
+  return failover(std::move(command));
+}
+
+int run_reverse(const Arguments& arguments) {
+  auto command = read_cutover(arguments);
+  command.recopies = arguments.has("--recopy");
+  arguments.read("--save-diverged", command.diverged_file, config::parse_not_empty);
+  return reverse(std::move(command));
+}
+
+}  // namespace
+
+std::vector<Command> mirror_commands() {
+  const std::string direct = "--from HOST:PORT --to HOST:PORT [OPTIONS] TOPIC...";
+  const std::string from_file = "--config FILE [--mirror NAME] [OPTIONS] [TOPIC...]";
+  return {
+      {.name = "mirror",
+       .summary = "Replicate topics, with the same records at the same offsets",
+       .usages = {direct},
+       .options = options_with({sync_options(), copy_options()}),
+       .operands = Operands::topics,
+       .examples = {"mirror --from a:9092 --to b:9092 --groups '.*' orders 'payments-.*'",
+                    "mirror --from a:9092 --to b:9092 --dry-run '.*'"},
+       .run = run_mirror},
+      {.name = "verify",
+       .summary = "Compare topics record by record, and group offsets with --groups",
+       .usages = {direct, from_file},
+       .options = options_with({file_options()}),
+       .operands = Operands::topics,
+       .examples = {"verify --from a:9092 --to b:9092 --groups billing orders"},
+       .run = [](const Arguments& arguments) { return verify(read_mirror_options(arguments)); }},
+      {.name = "status",
+       .summary = "Show whether topics are ready for failover, and what would be lost",
+       .usages = {direct, from_file},
+       .options = options_with({sync_options(), file_options()}),
+       .operands = Operands::topics,
+       .examples = {"status --from a:9092 --to b:9092 --groups '.*' orders", "status --config mirrorpid.yaml"},
+       .run = [](const Arguments& arguments) { return status(read_mirror_options(arguments)); }},
+      {.name = "promote",
+       .summary = "Switch to the destination without loss: fence the source and drain",
+       .usages = {direct, from_file},
+       .options = cutover_options({{"--prepare", "", "Only the reversible half: fence and drain"},
+                                   {"--commit", "", "Only the irreversible half, after --prepare"},
+                                   {"--cancel", "", "Undo a promotion that is not committed"},
+                                   {"--no-fence", "", "Do not alter the source; stop its producers first"}}),
+       .operands = Operands::topics,
+       .examples = {"promote --from a:9092 --to b:9092 --groups '.*' orders"},
+       .run = run_promote},
+      {.name = "failover",
+       .summary = "Switch to the destination when the source is unavailable",
+       .usages = {"--to HOST:PORT [OPTIONS] TOPIC...", from_file},
+       .options = cutover_options({{"--force", "", "Proceed although an instance of an older release was last seen"}}),
+       .operands = Operands::topics,
+       .examples = {"failover --to b:9092 orders"},
+       .run = run_failover},
+      {.name = "reverse",
+       .summary = "Make the old source (--to) a copy of the promoted cluster (--from)",
+       .usages = {direct, from_file},
+       .options = cutover_options({{"--save-diverged", "FILE", "Save the records that only the old source has"},
+                                   {"--recopy", "", "Delete diverged topics at the old source, to copy them again"}}),
+       .operands = Operands::topics,
+       .examples = {"reverse --from b:9092 --to a:9092 orders"},
+       .run = run_reverse},
+  };
+}
+
+}  // namespace proxy::cli

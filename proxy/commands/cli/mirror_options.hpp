@@ -1,0 +1,11 @@
+#pragma once
+#include "proxy/commands/cli/syntax.hpp"
+
+namespace proxy::cli {
+
+enum class SourceServers { required, optional };
+
+// Reads the connection and selection options, or the mirror that --config names. Throws UsageError.
+MirrorCommand read_mirror_options(const Arguments& arguments, SourceServers source = SourceServers::required);
+
+}  // namespace proxy::cli

@@ -1,0 +1,81 @@
+#include <CLI/CLI.hpp>
+
+#include "proxy/commands/cli/syntax.hpp"
+#include "proxy/commands/output.hpp"
+
+namespace proxy::cli {
+namespace {
+
+// CLI11 reads an argument in brackets as a list and drops the brackets, which would change the pattern `[ab]-[0-9]`.
+// A final character that no real argument can contain prevents that.
+constexpr char bracket_guard = '\0';
+
+std::vector<std::string> without_guards(std::vector<std::string> values) {
+  for (auto& value : values) std::erase(value, bracket_guard);
+  return values;
+}
+
+void declare(CLI::App& app, const Command& command, const std::string& path) {
+  app.formatter_fn(
+      [&command, path](const CLI::App*, const std::string&, CLI::AppFormatMode) { return help_text(command, path); });
+  for (const auto& option : command.options) {
+    if (option.names == "--version")
+      app.set_version_flag(option.names, "mirrorpid " MIRRORPID_VERSION);
+    else if (option.value.empty())
+      app.add_flag(option.names);
+    else if (option.is_list())
+      app.add_option(option.names)->take_all();
+    else
+      app.add_option(option.names);
+  }
+  if (command.operands == Operands::topics) app.add_option("topics")->expected(1, -1)->allow_extra_args()->take_all();
+  // Producer IDs are mostly negative and would be read as options, so they are taken from what is left over.
+  if (command.operands == Operands::producer_ids) app.allow_extras();
+  if (!command.subcommands.empty()) app.require_subcommand(0, 1);
+  for (const auto& subcommand : command.subcommands)
+    declare(*app.add_subcommand(subcommand.name), subcommand, path + " " + subcommand.name);
+}
+
+int run(const CLI::App& app, const Command& command) {
+  for (const auto& subcommand : command.subcommands)
+    if (app.got_subcommand(subcommand.name)) return run(*app.get_subcommand(subcommand.name), subcommand);
+  if (!command.run) throw UsageError("a subcommand is required");
+  Arguments arguments;
+  if (command.operands == Operands::producer_ids) arguments.operands = without_guards(app.remaining());
+  if (command.operands == Operands::topics) arguments.operands = without_guards(app.get_option("topics")->results());
+  for (const auto& option : command.options) {
+    const auto name = option.names.substr(option.names.find("--"));
+    const auto* given = app.get_option(name);
+    if (given->empty() || (option.value.empty() && !given->as<bool>())) continue;  // as in --yes=false
+    arguments.options[name] = without_guards(given->results());
+  }
+  return command.run(arguments);
+}
+
+int report_mistake(const CLI::App& app, const std::string& message) {
+  auto path = app.get_name();
+  for (auto below = app.get_subcommands(); !below.empty(); below = below.front()->get_subcommands())
+    path += " " + below.front()->get_name();
+  complain(message, {"see `" + path + " --help`"});
+  return exit_usage;
+}
+
+}  // namespace
+
+int dispatch(const Command& program, std::vector<std::string> arguments) {
+  CLI::App app(program.summary, program.name);
+  declare(app, program, program.name);
+  for (auto& argument : arguments)
+    if (argument.starts_with('[') && argument.ends_with(']')) argument += bracket_guard;
+  std::ranges::reverse(arguments);  // the order that CLI11 expects
+  try {
+    app.parse(arguments);
+    return run(app, program);
+  } catch (const CLI::ParseError& error) {
+    return error.get_exit_code() == 0 ? app.exit(error) : report_mistake(app, error.what());
+  } catch (const UsageError& error) {
+    return report_mistake(app, error.what());
+  }
+}
+
+}  // namespace proxy::cli

@@ -1,0 +1,120 @@
+#include "config/parse.hpp"
+#include "proxy/commands/cli/syntax.hpp"
+#include "proxy/commands/configuration.hpp"
+#include "proxy/commands/demo.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/commands/state_list.hpp"
+
+namespace proxy::cli {
+namespace {
+
+std::string config_path(const Arguments& arguments) {
+  if (!arguments.has("--config")) throw UsageError(std::string("--config is required; ") + where_to_begin);
+  return arguments.value("--config");
+}
+
+int run_serve(const Arguments& arguments) {
+  return serve(config_path(arguments), arguments.has("--join"));
+}
+
+int run_check(const Arguments& arguments) {
+  return check(config_path(arguments), arguments.has("--connect"), arguments.format());
+}
+
+int run_health(const Arguments& arguments) {
+  std::int64_t timeout_ms = 3000;
+  arguments.read("--timeout-ms", timeout_ms,
+                 [](std::string_view text) { return config::parse_number(text, 1, 60000); });
+  return health(config_path(arguments), std::chrono::milliseconds(timeout_ms), arguments.format());
+}
+
+int run_map(const Arguments& arguments) {
+  if (!arguments.has("--cluster-id") && !arguments.has("--region"))
+    throw UsageError("--cluster-id or --region is required");
+  MapOptions options{arguments.value("--cluster-id"), std::nullopt, arguments.operands, arguments.format()};
+  arguments.read("--region", options.region, config::parse_region);
+  return map(options);
+}
+
+int run_state_list(const Arguments& arguments) {
+  StateListOptions options;
+  options.config_path = config_path(arguments);
+  options.topic_id = arguments.value("--topic");
+  options.source = arguments.value("--source");
+  options.format = arguments.format();
+  return state_list(options);
+}
+
+int run_version(const Arguments&) {
+  print("mirrorpid " MIRRORPID_VERSION);
+  return exit_done;
+}
+
+}  // namespace
+
+std::vector<Command> service_commands() {
+  const Option file{"-c,--config", "FILE", "YAML configuration file"};
+  const Command list{.name = "list",
+                     .summary = "List the salted producers and the owner of each region",
+                     .usages = {"--config FILE [OPTIONS]"},
+                     .options = {file,
+                                 {"--topic", "ID", "Only this topic, by its 22-character topic ID"},
+                                 {"--source", "NAME", "Only this source, by name or cluster ID"},
+                                 format_option()},
+                     .examples = {"state list --config mirrorpid.yaml"},
+                     .run = run_state_list};
+  return {
+      {.name = "serve",
+       .summary = "Run the mirrors and proxy listeners of a configuration file",
+       .usages = {"--config FILE [OPTIONS]"},
+       .options = {file, {"--join", "", "Share the ports of a running mirrorpid with the same configuration"}},
+       .examples = {"serve --config mirrorpid.yaml"},
+       .run = run_serve},
+      {.name = "check",
+       .summary = "Validate a configuration file and report all problems",
+       .usages = {"--config FILE [OPTIONS]"},
+       .options = {file,
+                   {"--connect", "", "Also check the clusters: brokers, TLS, authentication, ACLs and topics"},
+                   format_option()},
+       .examples = {"check --config mirrorpid.yaml --connect"},
+       .run = run_check},
+      {.name = "health",
+       .summary = "Send a request to a broker through each proxy listener",
+       .usages = {"--config FILE [OPTIONS]"},
+       .options = {file,
+                   {"--timeout-ms", "NUMBER", "Timeout per listener, 1 to 60000 (default: 3000)"},
+                   format_option()},
+       .examples = {"health --config mirrorpid.yaml"},
+       .run = run_health},
+      {.name = "map",
+       .summary = "Show the IDs that the proxy gives to a source's producer IDs",
+       .usages = {"--cluster-id ID [OPTIONS] PID...", "--region NUMBER [OPTIONS] PID..."},
+       .options = {{"--cluster-id", "ID", "The source's cluster ID"},
+                   {"--region", "NUMBER", "The source's region, 0 to 4294967295; overrides --cluster-id"},
+                   format_option()},
+       .operands = Operands::producer_ids,
+       .examples = {"map --region 42 5 1000"},
+       .run = run_map},
+      {.name = "decode",
+       .summary = "Split mapped producer IDs into their fields",
+       .usages = {"[OPTIONS] PID..."},
+       .options = {format_option()},
+       .operands = Operands::producer_ids,
+       .examples = {"decode 0x8000001500000005"},
+       .run = [](const Arguments& arguments) { return decode(arguments.operands, arguments.format()); }},
+      {.name = "state",
+       .summary = "Inspect the proxy's state topic",
+       .usages = {"SUBCOMMAND [OPTIONS]"},
+       .examples = list.examples,
+       .subcommands = {list}},
+      {.name = "demo",
+       .summary = "Show on mock clusters how the proxy separates equal producer IDs",
+       .usages = {"[OPTIONS]"},
+       .options = {format_option()},
+       .examples = {"demo"},
+       .run = [](const Arguments& arguments) { return run_demo({arguments.format() == Format::json}); }},
+      {.name = "version", .summary = "Print the version", .examples = {"version"}, .run = run_version},
+  };
+}
+
+}  // namespace proxy::cli

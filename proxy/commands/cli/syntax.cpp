@@ -1,0 +1,91 @@
+#include "proxy/commands/cli/syntax.hpp"
+
+#include <strings.h>
+
+#include <sstream>
+
+namespace proxy::cli {
+namespace {
+
+// An enumerator's number is part of the released syntax too.
+template <typename Enum>
+Enum choose(const Option& option, const std::string& text, const std::map<std::string, Enum>& choices) {
+  for (const auto& [name, choice] : choices)
+    if (strcasecmp(name.c_str(), text.c_str()) == 0 || text == std::to_string(static_cast<int>(choice))) return choice;
+  throw UsageError(option.names + ": '" + text + "' is not one of " + option.value);
+}
+
+// A name and its description in two columns. scripts/package/describe.py reads this layout.
+std::string help_entry(const std::string& name, const std::string& description, std::size_t indent) {
+  constexpr std::size_t columns = 80;
+  std::string lines, line = "  " + name;
+  if (line.size() + 2 > indent) lines = std::exchange(line, "") + "\n";
+  line.resize(indent - 1, ' ');
+  std::istringstream words(description);
+  for (std::string word; words >> word;) {
+    if (line.size() + 1 + word.size() > columns) lines += std::exchange(line, std::string(indent - 1, ' ')) + "\n";
+    line += " " + word;
+  }
+  return lines + line + "\n";
+}
+
+}  // namespace
+
+std::vector<std::string> Arguments::values(const std::string& name) const {
+  return has(name) ? options.at(name) : std::vector<std::string>();
+}
+
+std::string Arguments::value(const std::string& name) const {
+  return has(name) ? options.at(name).back() : std::string();
+}
+
+std::string Arguments::required(const std::string& name) const {
+  if (!has(name)) throw UsageError(name + " is required");
+  return value(name);
+}
+
+Option format_option() {
+  return {"--format", "text|json", "Output format (default: text)"};
+}
+
+Format Arguments::format() const {
+  if (!has("--format")) return Format::text;
+  return choose<Format>(format_option(), value("--format"), {{"text", Format::text}, {"json", Format::json}});
+}
+
+Option log_level_option() {
+  return {"--log-level", "debug|info|warn|error", "Lowest level that is logged (default: info)"};
+}
+
+log::Level Arguments::log_level() const {
+  using log::Level;
+  if (!has("--log-level")) return Level::info;
+  return choose<Level>(
+      log_level_option(), value("--log-level"),
+      {{"debug", Level::debug}, {"info", Level::info}, {"warn", Level::warn}, {"error", Level::error}});
+}
+
+std::string help_text(const Command& command, const std::string& path) {
+  constexpr std::size_t option_indent = 30, command_indent = 12;
+  auto text = command.summary + "\n\nUsage:\n";
+  for (const auto& usage : command.usages) text += "  " + path + (usage.empty() ? "" : " " + usage) + "\n";
+  if (command.operands == Operands::topics)
+    text += "\nArguments:\n" + help_entry("TOPIC...",
+                                          "Regular expressions that match whole topic names, separated by spaces or "
+                                          "commas; '.*' selects all topics",
+                                          option_indent);
+  if (command.operands == Operands::producer_ids)
+    text += "\nArguments:\n" + help_entry("PID...", "Producer IDs, decimal or hexadecimal with 0x", option_indent);
+  text += "\nOptions:\n";
+  for (const auto& [names, value, description] : command.options)
+    text += help_entry(names + (value.empty() ? "" : " " + value), description, option_indent);
+  text += help_entry("-h,--help", "Print this help", option_indent);
+  text += "\nExamples:\n";
+  for (const auto& example : command.examples) text += "  mirrorpid " + example + "\n";
+  if (!command.subcommands.empty()) text += "\nSubcommands:\n";
+  for (const auto& subcommand : command.subcommands)
+    text += help_entry(subcommand.name, subcommand.summary, command_indent);
+  return text;
+}
+
+}  // namespace proxy::cli

@@ -1,0 +1,78 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "proxy/commands/commands.hpp"
+
+// The command line as data, from which both the parser and the help are built. Only parser.cpp includes CLI11, which
+// is slow to compile.
+namespace proxy::cli {
+
+// A mistake on the command line. The program prints it and exits with `exit_usage`.
+class UsageError : public std::runtime_error {
+ public:
+  using std::runtime_error::runtime_error;
+};
+
+// What was typed after a command's name.
+struct Arguments {
+  std::map<std::string, std::vector<std::string>> options;  // by long name, as in "--from"
+  std::vector<std::string> operands;
+
+  bool has(const std::string& name) const { return options.contains(name); }
+  std::vector<std::string> values(const std::string& name) const;
+  std::string value(const std::string& name) const;     // empty if the option is absent
+  std::string required(const std::string& name) const;  // throws if it is absent
+  Format format() const;
+  log::Level log_level() const;
+
+  // Sets `out` with one of the configuration's parsers, if the option is present.
+  template <typename T, typename Parse>
+  void read(const std::string& name, T& out, Parse parse) const {
+    if (has(name)) out = parsed(name, value(name), parse);
+  }
+  template <typename Parse>
+  static auto parsed(const std::string& name, const std::string& text, Parse parse) {
+    auto result = parse(text);
+    if (!result.value) throw UsageError(name + ": '" + text + "' " + result.problem);
+    return std::move(*result.value);
+  }
+};
+
+struct Option {
+  std::string names;  // "-c,--config"
+  std::string value;  // its placeholder in the help; empty: a flag
+  std::string description;
+
+  bool is_list() const { return value.ends_with(",..."); }  // a list may be given more than once
+};
+
+enum class Operands { none, topics, producer_ids };
+
+struct Command {
+  std::string name;
+  std::string summary;
+  std::vector<std::string> usages = {""};  // what follows the name
+  std::vector<Option> options = {};
+  Operands operands = Operands::none;
+  std::vector<std::string> examples = {};         // without the program's name
+  std::function<int(const Arguments&)> run = {};  // returns the exit code; empty if there are subcommands
+  std::vector<Command> subcommands = {};
+};
+
+Option format_option();
+Option log_level_option();
+
+std::vector<Command> mirror_commands();
+std::vector<Command> service_commands();
+
+// `path` is the command's full name, as in "mirrorpid state list".
+std::string help_text(const Command& command, const std::string& path);
+
+// Runs the command that the arguments name, and returns the exit code.
+int dispatch(const Command& program, std::vector<std::string> arguments);
+
+}  // namespace proxy::cli

@@ -1,0 +1,43 @@
+#include "proxy/commands/preflight.hpp"
+
+#include "proxy/clusters/cluster.hpp"
+#include "proxy/commands/commands.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/net/event_loop.hpp"
+
+namespace proxy {
+
+using preflight::Severity;
+
+preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
+                                      kafka::Client& destination) {
+  auto report = loop.run(preflight::check_mirror(mirror, source, destination));
+  if (!report.has_source) return report;
+  const config::Destination cluster{mirror.source, 0, {}};
+  if (const auto nodes = ClusterWatcher::ask_once(cluster, std::chrono::seconds(10)); !nodes)
+    report.add(Severity::problem, "the mirror's consumer group cannot connect to the source: " + nodes.error().reason);
+  return report;
+}
+
+void print_findings(const preflight::Report& report, const std::string& subject) {
+  std::fflush(stdout);  // keeps the order where both streams go to one file
+  auto findings = report.findings;
+  std::ranges::stable_sort(findings, [](const auto& a, const auto& b) {
+    return std::tie(b.severity, a.topic) < std::tie(a.severity, b.topic);
+  });
+  bool has_acls = false;
+  for (const auto& [severity, message, topic] : findings) {
+    complain(fmt::format("{}: {}{}{}{}", severity == Severity::warning ? "warning" : "error", subject, topic,
+                         topic.empty() ? "" : ": ", message));
+    has_acls = has_acls || message.find("--command-config") != std::string::npos;
+  }
+  if (has_acls)
+    complain("note: admin.properties stands for an administrator's client properties. A Deny ACL overrides any Allow");
+}
+
+int exit_code_for(const preflight::Report& report) {
+  if (report.has(Severity::failure)) return exit_failed;
+  return report.has(Severity::problem) ? exit_findings : exit_done;
+}
+
+}  // namespace proxy

@@ -1,0 +1,16 @@
+#pragma once
+#include "proxy/mirror/preflight/preflight.hpp"
+
+// What `check --connect` and `mirror --dry-run` share.
+namespace proxy {
+
+// Runs the mirror's checks, and also connects through librdkafka, as its consumer group does.
+preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
+                                      kafka::Client& destination);
+
+// Writes to standard error, the most severe first. `subject` begins each message.
+void print_findings(const preflight::Report& report, const std::string& subject = {});
+
+int exit_code_for(const preflight::Report& report);
+
+}  // namespace proxy

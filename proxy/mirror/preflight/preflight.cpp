@@ -1,0 +1,337 @@
+#include "proxy/mirror/preflight/preflight.hpp"
+
+#include <fmt/format.h>
+
+#include <variant>
+
+#include "config/patterns.hpp"
+#include "proxy/clusters/client/security_requests.hpp"
+#include "proxy/mirror/preflight/permissions.hpp"
+#include "proxy/mirror/preflight/topic_check.hpp"
+#include "proxy/mirror/verify/concurrency.hpp"
+
+namespace proxy::preflight {
+namespace {
+
+using enum Severity;
+using kafka::Permission;
+using Use = kafka::Client::Use;
+
+constexpr const char* records_topic = "__mirrorpid_topics";
+constexpr const char* cluster_resource = "--cluster";
+
+// Returns whether any of the brokers is usable.
+Async<bool> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers, Report& report) {
+  std::map<std::int32_t, Async<>> pending;
+  for (const auto& broker : brokers) pending[broker.first] = kafka::probe_broker(client, broker.first);
+  bool is_any_usable = false;
+  for (auto& probe : pending) {
+    try {
+      co_await probe.second;
+      is_any_usable = true;
+    } catch (const kafka::Error& error) {
+      const auto* hint = error.code() == kafka::Code::no_response ? "; check its advertised.listeners" : "";
+      report.add(problem, fmt::format("cannot connect to broker {} of the {}: {}{}", probe.first, role_of(client),
+                                      error.what(), hint));
+    }
+  }
+  co_return is_any_usable;
+}
+
+Async<> report_failure(Async<> check, Report& report) {
+  try {
+    co_await check;
+  } catch (const std::runtime_error& error) {
+    report.add(failure, error.what());
+  }
+}
+
+class MirrorCheck {
+ public:
+  MirrorCheck(const config::Mirror& config, kafka::Client& source, kafka::Client& destination)
+      : config_(config), source_{source}, destination_{destination} {}
+
+  Async<MirrorReport> run() {
+    auto pending = report_failure(connect(destination_, Use::write), report_);
+    co_await report_failure(connect(source_, Use::read), report_);
+    co_await pending;
+    report_.has_source = source_.is_usable;
+    if (source_.is_usable) select();
+    if (source_.is_usable && destination_.is_usable)
+      clusters_.emplace(config_, source_.client, destination_.client, [] { return std::optional<std::uint64_t>(); });
+    if (destination_.is_usable) co_await report_failure(check_internal_topics(), report_);
+
+    std::vector<Async<>> checks;
+    if (destination_.is_usable) checks.push_back(check_destination_cluster());
+    if (config_.acls) checks.push_back(check_acl_sync());
+    if (source_.is_usable) {
+      if (config_.quotas) checks.push_back(check_source_quotas());
+      checks.push_back(check_topics());
+      co_await report_failure(check_unmatched(), report_);
+      checks.push_back(check_own_group());
+      if (!config_.groups.empty()) checks.push_back(check_groups());
+    }
+    for (auto& check : checks) co_await report_failure(std::move(check), report_);
+    source_.acls.report(source_.client, report_);
+    destination_.acls.report(destination_.client, report_);
+    co_return report_;
+  }
+
+ private:
+  struct Side {
+    kafka::Client& client;
+    MissingAcls acls = {};
+    bool is_usable = false;
+  };
+
+  Async<> connect(Side& side, Use use) {
+    co_await side.client.refresh_metadata();
+    auto apis = side.client.connect(use);
+    side.is_usable = co_await check_brokers(side.client, side.client.metadata().brokers, report_);
+    if (!side.is_usable) throw FatalError("no broker of the " + role_of(side.client) + " is usable");
+    co_await apis;
+  }
+
+  bool is_own_copy() const {
+    return source_.client.metadata().cluster_id == destination_.client.metadata().cluster_id &&
+           config_.topic_prefix.empty();
+  }
+
+  void select() {
+    report_.selection = select_topics(config_, source_.client.metadata(), destination_.client.metadata());
+    for (const auto& topic : report_.selection.topics) topic_names_.insert(topic.name);
+    for (const auto& name : report_.selection.reserved)
+      report_.add(problem, "its name at the destination is reserved: choose another prefix", name);
+    if (is_own_copy())
+      report_.add(problem, "the source and the destination are the same cluster: topics need a prefix there");
+  }
+
+  // Brokers do not list a topic that may not be described.
+  Async<> check_unmatched() {
+    std::map<std::string, Async<kafka::Permissions>> pending;
+    for (const auto& pattern : report_.selection.unmatched)
+      if (const auto name = config::as_topic_name(pattern)) pending[*name] = topic_permissions(source_.client, *name);
+    for (auto& request : pending) {
+      const auto permissions = co_await request.second;
+      if (!permissions.is_hidden) continue;
+      has_hidden_topics_ = true;
+      require_at_source(request.first, permissions);
+      const SelectedTopic topic{request.first, config_.topic_prefix + request.first};
+      if (destination_.is_usable) co_await require_at_destination(topic);
+    }
+  }
+
+  bool require_at_source(const std::string& topic, const kafka::Permissions& permissions) {
+    return source_.acls.require({problem, "to read the topics", {Permission::read, Permission::describe_configs}},
+                                topic_resource(topic), permissions);
+  }
+
+  // Returns whether the copy can be inspected.
+  Async<bool> require_at_destination(const SelectedTopic& topic) {
+    const auto permissions = co_await permissions_to_own(destination_.client, topic.destination_name);
+    MissingAcls::Need now{problem,
+                          "to write the copies",
+                          {Permission::create, Permission::read, Permission::write, Permission::describe_configs}};
+    MissingAcls::Need later{warning,
+                            "to follow the source's settings, log start and partition count",
+                            {Permission::alter_configs, Permission::remove}};
+    const bool must_grow = permissions.exists && topic.destination_partitions < topic.partitions;
+    (must_grow ? now : later).operations.push_back(Permission::alter);
+    destination_.acls.require(now, topic_resource(topic.destination_name), permissions);
+    destination_.acls.require(later, topic_resource(topic.destination_name), permissions);
+    co_return !permissions.lacks(Permission::create) && !permissions.lacks(Permission::read) &&
+        !permissions.lacks(Permission::describe_configs);
+  }
+
+  void check_leaders(const kafka::Client& client, const std::string& name, const SelectedTopic& topic) {
+    const auto& metadata = client.metadata();
+    const auto found = metadata.topics.find(name);
+    if (found == metadata.topics.end()) return;
+    const auto offline = std::ranges::count_if(
+        found->second.leaders, [&](const auto& leader) { return !metadata.brokers.contains(leader.node); });
+    if (offline > 0)
+      report_.add(problem, fmt::format("partitions without a leader at the {}: {}", role_of(client), offline),
+                  topic.name);
+  }
+
+  Async<std::monostate> check_topic(const SelectedTopic& topic) {
+    if (topic.partitions == 0) report_.add(failure, "the source reports no partitions", topic.name);
+    check_leaders(source_.client, topic.name, topic);
+    check_leaders(destination_.client, topic.destination_name, topic);
+    const auto permissions = co_await topic_permissions(source_.client, topic.name);
+    const bool is_readable = require_at_source(topic.name, permissions);
+    if (clusters_ && !is_own_copy()) {
+      const bool is_visible = co_await require_at_destination(topic);
+      if (is_readable && is_visible) co_await check_copy(*clusters_, topic, report_);
+    }
+    co_return std::monostate();
+  }
+
+  Async<> check_topics() {
+    const auto& topics = report_.selection.topics;
+    verification::JobPool<std::monostate> jobs(source_.client.scheduler(), topics.size(),
+                                               [&](std::size_t i) { return check_topic(topics[i]); });
+    for (std::size_t i = 0; i < topics.size(); ++i) co_await jobs.result(i);
+  }
+
+  Async<> check_internal_topics() {
+    std::vector<std::string> names{records_topic, "__mirrorpid_progress"};
+    if (!config_.groups.empty()) names.emplace_back("__mirrorpid_group_offsets");
+    if (config_.acls || config_.quotas) names.emplace_back("__mirrorpid_access");
+    std::vector<Async<kafka::Permissions>> pending;
+    pending.reserve(names.size());
+    for (const auto& name : names) pending.push_back(permissions_to_own(destination_.client, name));
+    const auto all = co_await gather(std::move(pending));
+    const MissingAcls::Need need{
+        config_.acls || config_.quotas ? problem : warning,
+        "for the mirror's internal topics, which status, promote, failover and ACL and quota sync use",
+        {Permission::create, Permission::read, Permission::write}};
+    for (const auto& permissions : all)
+      destination_.acls.require(need, "--topic __mirrorpid_ --resource-pattern-type prefixed", permissions);
+    if (clusters_ && !all.front().lacks(Permission::read)) co_await clusters_->records.refresh();
+  }
+
+  Async<> check_own_group() {
+    const auto group = clusters_ ? clusters_->group : config_.group;
+    if (group.empty()) co_return;
+    const bool denied = co_await is_denied(kafka::probe_group(source_.client, group));
+    if (denied)
+      source_.acls.add({problem, "for the mirror's own consumer group", {Permission::read}}, group_resource(group));
+  }
+
+  Async<> check_group(kafka::Group group) {
+    std::shared_ptr<const kafka::GroupOffsets> offsets;
+    try {
+      offsets = co_await source_.client.group_offsets(group);
+    } catch (const kafka::Error& error) {
+      if (error.is_authorization_failure())
+        source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(group.id));
+      else
+        report_.add(error.code() == kafka::Code::unsupported_api ? warning : problem,
+                    "group " + group.id + ": " + error.what());
+    }
+    const auto is_selected = [this](const auto& entry) { return topic_names_.contains(entry.first.topic); };
+    const bool is_unrelated = offsets && !has_hidden_topics_ && std::ranges::none_of(*offsets, is_selected);
+    if (!destination_.is_usable || is_unrelated) co_return;
+    const bool denied = co_await is_denied(kafka::probe_group(destination_.client, group.id));
+    if (denied) destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group.id));
+  }
+
+  // Brokers do not list a group that may not be described either.
+  Async<> check_unmatched_group(std::string pattern) {
+    const auto name = config::as_topic_name(pattern);
+    bool denied = false;
+    if (name) denied = co_await is_denied(kafka::probe_group(source_.client, *name));
+    if (!denied) {
+      report_.add(warning,
+                  "the source lists no group that matches " + pattern + "; it lists only those with a Describe ACL");
+      co_return;
+    }
+    const MissingAcls::Need need{problem, "to sync group offsets", {Permission::read}};
+    source_.acls.add(need, group_resource(*name));
+    if (!destination_.is_usable) co_return;
+    denied = co_await is_denied(kafka::probe_group(destination_.client, *name));
+    if (denied) destination_.acls.add(need, group_resource(*name));
+  }
+
+  Async<> check_groups() {
+    const auto listing = co_await source_.client.list_groups();
+    for (const auto& error : listing.errors) report_.add(problem, error.what());
+    auto unmatched = config_.groups;
+    std::vector<Async<>> checks;
+    for (const auto& group : listing.groups) {
+      const bool is_mirror = group.id.starts_with(mirror_group_prefix) || group.id == config_.group;
+      if (is_mirror || !matches(config_.groups, group.id)) continue;
+      std::erase_if(unmatched, [&](const std::string& pattern) { return matches({pattern}, group.id); });
+      checks.push_back(check_group(group));
+    }
+    for (const auto& pattern : unmatched) checks.push_back(check_unmatched_group(pattern));
+    for (auto& check : checks) co_await check;
+  }
+
+  // Returns false if the cluster is known to have no authorizer.
+  static Async<bool> check_authorizer(Side& side, Permission operation) {
+    if (!side.is_usable) co_return true;
+    const auto permissions = co_await cluster_permissions(side.client);
+    if (!side.acls.require({problem, "to sync ACLs", {operation}}, cluster_resource, permissions)) co_return true;
+    const auto acls = co_await kafka::describe_acls(side.client, side.client.metadata().controller);
+    co_return acls.has_value();
+  }
+
+  Async<> check_acl_sync() {
+    const bool at_source = co_await check_authorizer(source_, Permission::describe);
+    const bool at_destination = co_await check_authorizer(destination_, Permission::alter);
+    if (!at_source)
+      report_.add(warning, "the source has no authorizer, so there are no ACLs to sync");
+    else if (!at_destination)
+      report_.add(problem, "the destination has no authorizer: set authorizer.class.name there, or do not sync ACLs");
+  }
+
+  Async<> check_source_quotas() {
+    const bool denied =
+        co_await is_denied(kafka::describe_quotas(source_.client, source_.client.metadata().controller));
+    if (denied) source_.acls.add({problem, "to sync quotas", {Permission::describe_configs}}, cluster_resource);
+  }
+
+  Async<> check_destination_cluster() {
+    auto& client = destination_.client;
+    const auto permissions = co_await cluster_permissions(client);
+    if (config_.quotas) {
+      // Without Describe on the cluster, the broker does not say whether AlterConfigs is allowed.
+      const bool denied = co_await is_denied(kafka::describe_quotas(client, client.metadata().controller));
+      if (permissions.is_hidden && !denied)
+        destination_.acls.add({warning, "to check the ACL for quota sync", {Permission::describe}}, cluster_resource);
+      else
+        destination_.acls.require({problem, "to sync quotas", {Permission::alter_configs}}, cluster_resource,
+                                  permissions);
+    }
+    if (!permissions.lacks(Permission::cluster_action)) co_return;
+    // Whether Alter suffices depends on the broker's version. Partition -1 cannot exist, so nothing is written.
+    auto probe =
+        is_denied(client.write_markers({records_topic, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr));
+    const bool denied = co_await probe;
+    report_.may_write_markers = !denied;
+    if (denied)
+      destination_.acls.add({warning,
+                             "for the markers that fill offset gaps in transactional and compacted topics",
+                             {permissions.lacks(Permission::alter) ? Permission::alter : Permission::cluster_action}},
+                            cluster_resource);
+  }
+
+  const config::Mirror& config_;
+  Side source_, destination_;
+  std::optional<MirrorClusters> clusters_;  // if both are usable
+  std::set<std::string> topic_names_;       // of the selection
+  bool has_hidden_topics_ = false;          // the source withholds their group offsets too
+  MirrorReport report_;
+};
+
+Async<> check_state_topic(kafka::Client& destination, const std::string& topic, Report& report) {
+  const auto permissions = co_await permissions_to_own(destination, topic);
+  MissingAcls acls;
+  acls.require({problem,
+                "for the state topic",
+                {Permission::create, Permission::read, Permission::write, Permission::describe_configs}},
+               topic_resource(topic), permissions);
+  acls.report(destination, report);
+}
+
+}  // namespace
+
+Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& source, kafka::Client& destination) {
+  MirrorCheck check(config, source, destination);
+  co_return co_await check.run();
+}
+
+Async<Report> check_proxy(const config::Config& config, kafka::Client& destination) {
+  Report report;
+  auto brokers = destination.metadata().brokers;
+  for (const auto& source : config.sources)  // `check` reports these brokers itself
+    std::erase_if(brokers, [&](const auto& broker) { return config::is_listener(source, broker.second); });
+  const bool is_usable = co_await check_brokers(destination, brokers, report);
+  if (is_usable && config.state)
+    co_await report_failure(check_state_topic(destination, config.state->topic, report), report);
+  co_return report;
+}
+
+}  // namespace proxy::preflight

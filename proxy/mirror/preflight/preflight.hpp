@@ -1,0 +1,20 @@
+#pragma once
+#include "proxy/mirror/preflight/report.hpp"
+#include "proxy/mirror/selection.hpp"
+
+// Finds out what would keep a mirror or the proxy from working, without changing either cluster. A check that fails is
+// reported, and those that do not depend on it still run.
+namespace proxy::preflight {
+
+struct MirrorReport : Report {
+  Selection selection;
+  bool has_source = false;  // the source has responded
+  bool may_write_markers = true;
+};
+
+Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& source, kafka::Client& destination);
+
+// Checks the brokers and the state topic's ACLs. `destination` has its metadata already.
+Async<Report> check_proxy(const config::Config& config, kafka::Client& destination);
+
+}  // namespace proxy::preflight
