@@ -24,6 +24,20 @@ inline constexpr Field response_fields[] = {
 inline constexpr Message response{"CreateTopicsResponse", 19, {4, 5}, 5, response_fields};
 }  // namespace create_topics
 
+namespace delete_topics {  // 20
+inline constexpr Field deletable_topic_result_fields[] = {
+    {"Name", Type::string},
+    {"TopicId", Type::uuid},
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"Responses", Type::structs, {}, Role::none, deletable_topic_result_fields},
+};
+inline constexpr Message response{"DeleteTopicsResponse", 20, {6, 6}, 4, response_fields};
+}  // namespace delete_topics
+
 namespace describe_configs {  // 32
 inline constexpr Field synonym_fields[] = {
     {"Name", Type::string},

@@ -44,6 +44,8 @@ struct TopicChange {
   TopicShape shape;
   Configs configs;
   AdminMode mode;
+  SendGuard guard = nullptr;
+  std::vector<std::string> reset_keys = {};
 };
 
 // The value is false where the change has been made already.
@@ -100,10 +102,11 @@ struct IncrementalAlterConfigs : ControllerApi {
   static constexpr Call call{"IncrementalAlterConfigs", {0, 1}, &codec::incremental_alter_configs::response};
 
   static void write(Writer& body, Version, const Items& items) {
-    constexpr std::int8_t set = 0;
+    constexpr std::int8_t set = 0, remove = 1;
     body.array(items.size());
     for (const auto& [topic, item] : items) {
-      body.integer(topic_resource).string(topic).array(item.configs.size());
+      body.integer(topic_resource).string(topic).array(item.configs.size() + item.reset_keys.size());
+      for (const auto& key : item.reset_keys) body.string(key).integer(remove).null_string().no_tags();
       for (const auto& [key, value] : item.configs) body.string(key).integer(set).string(value).no_tags();
       body.no_tags();
     }
@@ -111,6 +114,27 @@ struct IncrementalAlterConfigs : ControllerApi {
   }
   static Results read(const MessageValue& response, const Items&) {
     return read_results(response["Responses"], "ResourceName", std::nullopt);
+  }
+};
+
+struct TopicDeletion {
+  mapping::TopicId id;
+  SendGuard guard;
+};
+
+struct DeleteTopics : Api<Lane::admin, std::string, TopicDeletion, Nothing> {
+  static constexpr Call call{"DeleteTopics", {6, 6}, &codec::delete_topics::response};
+  static std::size_t capacity(Version) { return 1; }
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.array(1).null_string().raw(items.begin()->second.id.bytes).no_tags();
+    body.integer(controller_timeout_ms).no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    Results results;
+    for (const auto& fields : response["Responses"].elements)
+      results.emplace(items.begin()->first, code_of(fields) == Code::unknown_topic_id ? Nothing() : result(fields));
+    return results;
   }
 };
 
@@ -146,13 +170,27 @@ Async<bool> Client::create_topic(const std::string& topic, TopicShape shape, Con
                                          static_cast<int>(mode));
 }
 
-Async<bool> Client::create_partitions(const std::string& topic, std::int32_t total) {
-  return cluster_->request<CreatePartitions>(metadata().controller, topic, {{total}, {}, AdminMode::apply}, "Alter");
+Async<bool> Client::create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) {
+  return cluster_->request<CreatePartitions>(metadata().controller, topic,
+                                             {{total}, {}, AdminMode::apply, std::move(guard)}, "Alter");
 }
 
-Async<> Client::alter_config(const std::string& topic, Configs changes, AdminMode mode) {
-  auto pending = cluster_->request<IncrementalAlterConfigs>(
-      metadata().controller, topic, {{}, std::move(changes), mode}, "AlterConfigs", static_cast<int>(mode));
+Async<> Client::alter_config(const std::string& topic, Configs changes, AdminMode mode, SendGuard guard) {
+  auto pending = cluster_->request<IncrementalAlterConfigs>(metadata().controller, topic,
+                                                            {{}, std::move(changes), mode, std::move(guard)},
+                                                            "AlterConfigs", static_cast<int>(mode));
+  co_await pending;
+}
+
+Async<> Client::reset_config(const std::string& topic, const std::string& key, SendGuard guard) {
+  TopicChange change{{}, {}, AdminMode::apply, std::move(guard)};
+  change.reset_keys.push_back(key);
+  auto pending = cluster_->request<IncrementalAlterConfigs>(metadata().controller, topic, change, "AlterConfigs");
+  co_await pending;
+}
+
+Async<> Client::delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard) {
+  auto pending = cluster_->request<DeleteTopics>(metadata().controller, topic, {id, std::move(guard)}, "Delete");
   co_await pending;
 }
 

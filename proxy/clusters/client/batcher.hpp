@@ -96,7 +96,8 @@ class Batcher {
     if (entry.promise.is_abandoned()) return true;
     if constexpr (requires { entry.item.guard; }) {
       if (entry.item.guard && !entry.item.guard()) {
-        entry.promise.fail(std::make_exception_ptr(Error(Code::no_response, "withdrawn before it was sent")));
+        entry.promise.fail(
+            std::make_exception_ptr(Error(Code::no_response, "not sent, because the lease for it has lapsed")));
         return true;
       }
     }

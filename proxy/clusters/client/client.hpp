@@ -54,6 +54,8 @@ class Client {
 
   Scheduler& scheduler() const { return scheduler_; }
   FetchPressure fetch_pressure() const;
+  // For the requests that have a header of their own.
+  Cluster& cluster() const { return *cluster_; }
 
   // Repeats `attempt(freshness)` after retriable errors, for a few seconds.
   template <typename Attempt>
@@ -97,7 +99,7 @@ class Client {
                                   SendGuard guard);
   // The response has the result of only one of the markers: check the log end offset afterwards.
   Async<> write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard);
-  Async<> delete_records(const TopicPartition& partition, Leader leader, std::int64_t before);
+  Async<> delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard);
 
   // ---- Logs: with retries, at the current leader
 
@@ -112,8 +114,12 @@ class Client {
   // False: the topic exists already.
   Async<bool> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
   // False: the topic has that many partitions already.
-  Async<bool> create_partitions(const std::string& topic, std::int32_t total);
-  Async<> alter_config(const std::string& topic, Configs changes, AdminMode mode);
+  Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard);
+  Async<> alter_config(const std::string& topic, Configs changes, AdminMode mode, SendGuard guard = nullptr);
+  // Removes the topic's own value, so that the broker's applies.
+  Async<> reset_config(const std::string& topic, const std::string& key, SendGuard guard);
+  // Goes by the id, so that a late request cannot delete a recreated topic.
+  Async<> delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard);
 
   // ---- Groups (group_requests.cpp): with retries, at the current coordinator
 
@@ -121,7 +127,11 @@ class Client {
   // Committed offsets, or the start offsets of a share group. Empty if the group does not exist.
   Async<std::shared_ptr<const GroupOffsets>> group_offsets(const Group& group);
   // Returns the errors of the partitions that were refused.
-  Async<std::map<TopicPartition, Error>> commit_offsets(Group group, GroupOffsets offsets);
+  Async<std::map<TopicPartition, Error>> commit_offsets(Group group, GroupOffsets offsets, SendGuard guard);
+  // The topics for which an unfinished transaction has sent offsets of the group. None before Kafka 2.5.
+  Async<std::set<std::string>> topics_with_pending_offsets(const Group& group);
+  // The members of a classic consumer group.
+  Async<std::vector<GroupMember>> members(const std::string& group);
   Async<Subscription> subscription(Group group);
 
  private:

@@ -92,12 +92,12 @@ struct OffsetFetch : OffsetsApi {
   static constexpr Call call{"OffsetFetch", {5, 8}, &codec::offset_fetch::response};
   static std::size_t capacity(Version version) { return version >= 8 ? OffsetsApi::capacity(version) : 1; }
 
-  static void write(Writer& body, Version version, const Items& items) {
+  static void write(Writer& body, Version version, const Items& items, bool requires_stable = false) {
     if (version >= 8)
       write_groups(body, items);
     else
       body.string(items.begin()->first).null_array();
-    if (version >= 7) body.integer(std::int8_t{0});  // RequireStable: a busy transactional group never is
+    if (version >= 7) body.integer(static_cast<std::int8_t>(requires_stable));  // a busy transactional group never is
     body.no_tags();
   }
   static Results read(const MessageValue& response, const Items& items) {
@@ -106,6 +106,30 @@ struct OffsetFetch : OffsetsApi {
     Results results;
     for (const auto& group : response["Groups"].elements)
       results.emplace(string_of(group["GroupId"]), read_group(group, "Name", "CommittedOffset"));
+    return results;
+  }
+};
+
+struct PendingOffsets : GroupApi<Nothing, std::set<std::string>> {
+  static constexpr Call call = OffsetFetch::call;
+  static std::size_t capacity(Version version) { return OffsetFetch::capacity(version); }
+
+  static void write(Writer& body, Version version, const Items& items) {
+    OffsetFetch::write(body, version, items, true);
+  }
+  static std::variant<Value, Error> read_group(const MessageValue& group) {
+    Value topics;
+    if (code_of(group) == Code::group_id_not_found) return topics;
+    read_topics(group["Topics"], [&](const TopicPartition& partition, const MessageValue& fields) {
+      if (code_of(fields) == Code::unstable_offset_commit) topics.insert(partition.topic);
+    });
+    return result(group, std::move(topics));
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    if (response["Groups"].name.empty()) return {{items.begin()->first, read_group(response)}};
+    Results results;
+    for (const auto& group : response["Groups"].elements)
+      results.emplace(string_of(group["GroupId"]), read_group(group));
     return results;
   }
 };
@@ -127,6 +151,7 @@ struct DescribeShareGroupOffsets : OffsetsApi {
 
 struct Commit {
   GroupOffsets offsets;
+  SendGuard guard;
 };
 
 struct CommitApi : GroupApi<Commit, std::map<TopicPartition, Error>> {
@@ -183,42 +208,46 @@ struct AlterShareGroupOffsets : CommitApi {
 
 // ---- Subscriptions
 
-struct SubscriptionApi : GroupApi<Nothing, Subscription> {
+template <typename Description>
+struct DescribeApi : GroupApi<Nothing, Description> {
   static std::size_t capacity(Version) { return 200; }
 
-  static void write(Writer& body, Version, const Items& items) {
+  static void write(Writer& body, Version, const std::map<std::string, Nothing>& items) {
     body.array(items.size());
     for (const auto& [group, item] : items) body.string(group);
     body.integer(std::int8_t{0}).no_tags();  // IncludeAuthorizedOperations
   }
 };
 
-struct DescribeGroups : SubscriptionApi {
+struct DescribeGroups : DescribeApi<std::vector<GroupMember>> {
   static constexpr Call call{"DescribeGroups", {4, 5}, &codec::describe_groups::response};
 
+  // The metadata begins with a version and the topics. It is empty during a rebalance.
+  static std::optional<std::set<std::string>> subscribed_topics(const MessageValue& member) {
+    std::set<std::string> topics;
+    codec::Cursor in(member["MemberMetadata"].bytes);
+    in.integer<std::int16_t>();
+    for (auto left = in.integer<std::int32_t>(); left > 0 && in.good(); --left) {
+      const auto name = in.take(in.integer<std::uint16_t>());
+      if (!name.empty()) topics.emplace(reinterpret_cast<const char*>(name.data()), name.size());
+    }
+    return in.good() ? std::optional(std::move(topics)) : std::nullopt;
+  }
   static Results read(const MessageValue& response, const Items&) {
     Results results;
     for (const auto& group : response["Groups"].elements) {
-      Subscription subscription;
-      for (const auto& member : group["Members"].elements) {
-        if (group["ProtocolType"].text() != "consumer") break;
-        if (member["ClientId"].text() == own_client_id) continue;  // a mirror reads nothing through its group
-        // The metadata begins with a version and the topics. It is empty during a rebalance.
-        codec::Cursor in(member["MemberMetadata"].bytes);
-        in.integer<std::int16_t>();
-        for (auto left = in.integer<std::int32_t>(); left > 0 && in.good(); --left) {
-          const auto name = in.take(in.integer<std::uint16_t>());
-          if (!name.empty()) subscription.topics.emplace(reinterpret_cast<const char*>(name.data()), name.size());
-        }
-        if (!in.good()) subscription.is_complete = false;
-      }
-      results.emplace(string_of(group["GroupId"]), result(group, std::move(subscription)));
+      Value members;
+      if (group["ProtocolType"].text() == "consumer")
+        for (const auto& member : group["Members"].elements)
+          members.push_back(
+              {string_of(member["ClientId"]), string_of(member["ClientHost"]), subscribed_topics(member)});
+      results.emplace(string_of(group["GroupId"]), result(group, std::move(members)));
     }
     return results;
   }
 };
 
-struct ConsumerGroupDescribe : SubscriptionApi {
+struct ConsumerGroupDescribe : DescribeApi<Subscription> {
   static constexpr Call call{"ConsumerGroupDescribe", {0, 0}, &codec::consumer_group_describe::response};
 
   static Results read(const MessageValue& response, const Items&) {
@@ -293,10 +322,10 @@ Async<std::shared_ptr<const GroupOffsets>> Client::group_offsets(const Group& gr
   return to_coordinator<OffsetFetch>(group.id, {});
 }
 
-Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets) {
+Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets, SendGuard guard) {
   std::map<TopicPartition, Error> errors;
   if (offsets.empty()) co_return errors;
-  const Commit commit{std::move(offsets)};
+  const Commit commit{std::move(offsets), std::move(guard)};
   auto pending = group.type == GroupType::share ? to_coordinator<AlterShareGroupOffsets>(group.id, commit)
                                                 : to_coordinator<OffsetCommit>(group.id, commit);
   errors = co_await pending;
@@ -308,9 +337,29 @@ Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, Group
 Async<Subscription> Client::subscription(Group group) {
   if (group.is_empty || group.type == GroupType::share || group.type == GroupType::streams)
     co_return Subscription{.is_complete = group.is_empty};
-  auto pending = group.type == GroupType::consumer ? to_coordinator<ConsumerGroupDescribe>(group.id, {})
-                                                   : to_coordinator<DescribeGroups>(group.id, {});
-  co_return co_await pending;
+  if (group.type == GroupType::consumer) {
+    auto pending = to_coordinator<ConsumerGroupDescribe>(group.id, {});
+    co_return co_await pending;
+  }
+  Subscription all;
+  auto described = co_await members(group.id);
+  for (auto& member : described) {
+    if (member.client_id == own_client_id || member.client_id == mirror_member_id)
+      continue;  // a mirror reads nothing through its group
+    if (member.topics)
+      all.topics.merge(*member.topics);
+    else
+      all.is_complete = false;
+  }
+  co_return all;
+}
+
+Async<std::vector<GroupMember>> Client::members(const std::string& group) {
+  return to_coordinator<DescribeGroups>(group, {});
+}
+
+Async<std::set<std::string>> Client::topics_with_pending_offsets(const Group& group) {
+  return to_coordinator<PendingOffsets>(group.id, {});
 }
 
 }  // namespace proxy::kafka

@@ -164,11 +164,16 @@ struct WriteTxnMarkers : Api<Lane::markers, TopicPartition, MarkersItem, Nothing
   }
 };
 
-struct DeleteRecords : Api<Lane::deletes, TopicPartition, std::int64_t, Nothing> {
+struct Deletion {
+  std::int64_t before;
+  SendGuard guard;
+};
+
+struct DeleteRecords : Api<Lane::deletes, TopicPartition, Deletion, Nothing> {
   static constexpr Call call{"DeleteRecords", {1, 2}, &codec::delete_records::response};
 
   static void write(Writer& body, Version, const Items& items) {
-    write_topics(body, items, [&](std::int64_t offset) { body.integer(offset).no_tags(); });
+    write_topics(body, items, [&](const Item& item) { body.integer(item.before).no_tags(); });
     body.integer(replication_timeout_ms).no_tags();
   }
   static Results read(const MessageValue& response, const Items&) {
@@ -245,10 +250,11 @@ Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Ma
   }
 }
 
-Async<> Client::delete_records(const TopicPartition& partition, Leader leader, std::int64_t before) {
+Async<> Client::delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard) {
   // Brokers take -1 for the high watermark, so an unknown offset would delete everything.
   if (before < 0) throw std::invalid_argument("DeleteRecords with a negative offset");
-  co_await cluster_->request<DeleteRecords>(leader.node, partition, before, "Delete");
+  auto pending = cluster_->request<DeleteRecords>(leader.node, partition, {before, std::move(guard)}, "Delete");
+  co_await pending;
 }
 
 Async<std::int64_t> Client::offset(const TopicPartition& partition, OffsetSpec spec) {

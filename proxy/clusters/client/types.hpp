@@ -159,6 +159,15 @@ struct CommittedOffset {
 };
 using GroupOffsets = std::map<TopicPartition, CommittedOffset>;
 
+// The client id with which a mirror joins its group. Releases that know no topic records use another.
+inline constexpr std::string_view mirror_member_id = "mirrorpid-member-2";
+
+struct GroupMember {
+  std::string client_id;
+  std::string host;
+  std::optional<std::set<std::string>> topics;  // unknown during a rebalance
+};
+
 struct Subscription {
   std::set<std::string> topics = {};
   std::vector<std::string> patterns = {};
