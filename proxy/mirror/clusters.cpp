@@ -47,19 +47,18 @@ class KafkaDestination final : public KafkaLog<DestinationLog> {
     return client_.write_markers(partition_, at, markers, std::move(guard));
   }
   Async<> delete_records(kafka::Leader at, std::int64_t before) override {
-    return client_.delete_records(partition_, at, before);
+    return client_.delete_records(partition_, at, before, clusters_.records.guard(partition_.topic));
   }
   Async<Subscribers> subscribers() override { return clusters_.subscribers_of(partition_.topic); }
+  Async<bool> is_still_mirrored() override {
+    co_await clusters_.records.refresh();
+    const auto record = clusters_.records.find(partition_.topic);
+    co_return !record || record->is_copied();
+  }
 
  private:
   MirrorClusters& clusters_;
 };
-
-// A cluster id that is not a UUID gets a region from its text.
-mapping::Region region_of(const std::string& cluster_id) {
-  if (const auto id = mapping::ClusterId::parse(cluster_id)) return id->region();
-  return {codec::crc32c(std::as_bytes(std::span(cluster_id)))};
-}
 
 // Each destination and prefix is a copy of its own, whose instances need all partitions.
 std::string group_of(const config::Mirror& config, const std::string& destination_id) {
@@ -82,13 +81,21 @@ void write_log(log::Level level, std::string_view message, log::Fields fields) {
 
 }  // namespace
 
+// A cluster id that is not a UUID gets a region from its text.
+mapping::Region region_of(const std::string& cluster_id) {
+  if (const auto id = mapping::ClusterId::parse(cluster_id)) return id->region();
+  return {codec::crc32c(std::as_bytes(std::span(cluster_id)))};
+}
+
 MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& source_client,
-                               kafka::Client& destination_client, std::function<std::optional<std::uint64_t>()> lease)
+                               kafka::Client& destination_client, std::function<std::optional<std::uint64_t>()> lease,
+                               std::string owner)
     : config(mirror),
       scheduler(source_client.scheduler()),
       source(source_client),
       destination(destination_client),
       group(group_of(mirror, destination.metadata().cluster_id)),
+      records(destination, mirror.name, std::move(owner)),
       comparisons_(scheduler, mirror.memory_max),
       context_{scheduler,     mirror.name, region_of(source.metadata().cluster_id), comparisons_, std::move(lease),
                random_number, write_log},

@@ -1,11 +1,14 @@
 #pragma once
 #include "proxy/base/coalesced.hpp"
 #include "proxy/clusters/client/client.hpp"
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/mirror/lifecycle/topic_records.hpp"
 
 namespace proxy {
 
 inline constexpr std::string_view mirror_group_prefix = "mirrorpid-";
+
+// The region in the producer id of the mirrors of a source cluster.
+mapping::Region region_of(const std::string& cluster_id);
 
 // A partition of a real cluster, as `Interface` presents it.
 template <typename Interface = PartitionLog>
@@ -40,8 +43,9 @@ using CopiedPartitions = std::map<TopicPartition, CopiedPartition>;  // by sourc
 // The two clusters of a mirror, once both have responded.
 class MirrorClusters {
  public:
+  // `owner`: see TopicRecords.
   MirrorClusters(const config::Mirror& mirror, kafka::Client& source_client, kafka::Client& destination_client,
-                 std::function<std::optional<std::uint64_t>()> lease);
+                 std::function<std::optional<std::uint64_t>()> lease, std::string owner = {});
 
   TopicPartition at_destination(const TopicPartition& partition) const {
     return {config.topic_prefix + partition.topic, partition.partition};
@@ -55,6 +59,7 @@ class MirrorClusters {
   kafka::Client& source;
   kafka::Client& destination;
   const std::string group;  // the instances' consumer group at the source
+  TopicRecords records;     // of the destination
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();

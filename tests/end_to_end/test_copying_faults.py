@@ -78,6 +78,18 @@ class Faults(unittest.TestCase):
         state = compacted_topics.topic_record(self.destination, topic)["state"]
         return state == "mirroring" and compacted_topics.has_source_settings(self.destination, topic)
 
+    def describe_unfinished(self):
+        """Evidence for a failed run, whose brokers and logs are deleted afterwards."""
+        log = "".join(self.logs + [instance.log() for instance in self.instances]).splitlines()
+        lines = [line for line in log if "Z error " in line]
+        for topic in itertools.filterfalse(self.is_seeded, SEEDED.values()):
+            lines.append(f"{topic}: {compacted_topics.topic_record(self.destination, topic)}")
+            for partition, node in itertools.product(compacted_topics.WITH_HOLES, self.destination.nodes):
+                segments = [os.path.basename(path) for path in self.destination.segments(topic, partition, node)]
+                lines.append(f"{topic}-{partition} on node {node}: {segments}")
+            lines += sorted(line for line in log if topic in line)[-30:]
+        return "\n".join(lines)
+
     # ---- What happens
 
     def kill_an_instance(self):
@@ -206,7 +218,10 @@ class Faults(unittest.TestCase):
                 for partition in self.source.leaders(topic)
             )
 
-        wait_until(lambda: all(map(self.is_seeded, SEEDED.values())), TIMEOUT, "seeding to end")
+        try:
+            wait_until(lambda: all(map(self.is_seeded, SEEDED.values())), TIMEOUT, "seeding to end")
+        finally:
+            print(self.describe_unfinished(), flush=True)
         wait_until(is_copied, TIMEOUT, "the rest to be copied")
         for instance in self.instances:
             self.assertEqual(instance.terminate(), 0, instance.log_tail())

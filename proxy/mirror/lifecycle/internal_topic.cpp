@@ -3,21 +3,36 @@
 #include <fmt/format.h>
 
 #include "codec/record_batch.hpp"
+#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/replication/read.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 
 namespace proxy {
 
+namespace {
+
 using kafka::Freshness;
 
-InternalTopic::InternalTopic(MirrorClusters& clusters, std::string name, kafka::Configs configs,
+std::span<const codec::Record> first_batch(std::span<const codec::Record> records) {
+  constexpr std::size_t batch_size = 256 << 10;
+  std::size_t count = 0;
+  for (std::size_t size = 0; count < records.size() && size < batch_size; ++count)
+    size += records[count].key->size() + records[count].value.size();
+  return records.first(count);
+}
+
+}  // namespace
+
+InternalTopic::InternalTopic(kafka::Client& client, std::string mirror, std::string name, kafka::Configs configs,
                              std::string consequence)
-    : clusters_(clusters),
+    : client_(client),
+      mirror_(std::move(mirror)),
       partition_{std::move(name), 0},
       configs_(std::move(configs)),
       consequence_(std::move(consequence)),
-      flush_(clusters.scheduler, [this] { return unless_refused(flush()); }) {
-  configs_["segment.bytes"] = std::to_string(16 << 20);  // the active segment is never compacted
+      flush_(client.scheduler(), [this] { return unless_refused(flush()); }) {
+  configs_.try_emplace("segment.bytes", std::to_string(16 << 20));  // the active segment is never compacted
 }
 
 Async<bool> InternalTopic::unless_refused(Async<bool> operation) {
@@ -26,38 +41,51 @@ Async<bool> InternalTopic::unless_refused(Async<bool> operation) {
   } catch (const kafka::Error& error) {
     if (error.is_retriable() || error.code() == kafka::Code::offset_out_of_range) throw;
     if (std::exchange(refusal_, error.what()) != error.what())
-      clusters_.warn(fmt::format("topic {} is unavailable, so {}. It needs Create, Read and Write. {}",
-                                 partition_.topic, consequence_, refusal_));
+      log::warn(fmt::format("topic {} is unavailable, so {}. It needs Create, Read and Write. {}", partition_.topic,
+                            consequence_, refusal_),
+                {{"mirror", mirror_}});
     co_return false;
   }
 }
 
-Async<kafka::Leader> InternalTopic::find_or_create(Freshness freshness) {
-  auto& client = clusters_.destination;
+Async<std::optional<kafka::Leader>> InternalTopic::find(Freshness freshness) {
   try {
-    co_return co_await client.leader(partition_, freshness);
+    co_return co_await client_.leader(partition_, freshness);
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
+    co_return std::nullopt;
   }
+}
+
+Async<kafka::Leader> InternalTopic::find_or_create(Freshness freshness) {
+  const auto found = co_await find(freshness);
+  if (found) co_return *found;
   kafka::TopicShape shape{1};
-  if (client.metadata().brokers.size() >= 3) shape.replication_factor = 3;  // every topic depends on it at a restart
-  co_await apply_config(client, partition_.topic, shape, configs_, kafka::AdminMode::apply);
-  co_return co_await client.leader(partition_, Freshness::refreshed);
+  if (client_.metadata().brokers.size() >= 3) shape.replication_factor = 3;  // every topic depends on it at a restart
+  co_await apply_config(client_, partition_.topic, shape, configs_, kafka::AdminMode::apply);
+  co_return co_await client_.leader(partition_, Freshness::refreshed);
 }
 
 Async<bool> InternalTopic::update(Table& table) {
-  return unless_refused(
-      clusters_.destination.retry([this, &table](Freshness freshness) { return read(table, freshness); }));
+  return unless_refused(client_.retry([this, &table](Freshness freshness) { return read(table, freshness); }));
 }
 
 Async<bool> InternalTopic::read(Table& table, Freshness freshness) {
-  const auto leader = co_await find_or_create(freshness);
-  KafkaLog<> log(clusters_.destination, partition_);
+  auto found = co_await find(freshness);
+  // One broker's metadata may lag, so a topic that was seen before is looked up at others too.
+  for (int attempt = 0; !found && table.offset > 0 && attempt < 5; ++attempt)
+    found = co_await find(Freshness::refreshed);
+  if (!found) {
+    table = {};
+    co_return true;
+  }
+  const auto leader = *found;
+  KafkaLog<> log(client_, partition_);
   auto pending = log.list_offset(leader, kafka::OffsetSpec::log_start);
   const auto end = co_await log.list_offset(leader, kafka::OffsetSpec::last_stable);
   const auto start = co_await pending;
   if (table.topic_id != leader.topic_id || table.offset > end) table = {{}, leader.topic_id};
-  const LogView view{clusters_.scheduler, log, leader, true, "destination"};
+  const LogView view{client_.scheduler(), log, leader, true, "destination"};
   for (table.offset = std::max(table.offset, start); table.offset < end;) {
     const kafka::FetchRequest request{table.offset};
     auto slice = co_await read_slice(view, request);
@@ -79,19 +107,16 @@ Async<bool> InternalTopic::read(Table& table, Freshness freshness) {
 }
 
 Async<bool> InternalTopic::put(std::string key, std::string value) {
-  unsent_.push_back({clusters_.scheduler.timestamp(), std::move(key), std::move(value)});
+  unsent_.push_back({client_.scheduler().timestamp(), std::move(key), std::move(value)});
   return flush_();
 }
 
 Async<bool> InternalTopic::flush() {
-  constexpr std::size_t batch_size = 256 << 10;
   const auto records = std::exchange(unsent_, {});
   for (std::span rest = records; !rest.empty();) {
-    std::size_t count = 0;
-    for (std::size_t size = 0; count < rest.size() && size < batch_size; ++count)
-      size += rest[count].key->size() + rest[count].value.size();
+    const auto count = first_batch(rest).size();
     const auto batch = codec::build_batch(rest.first(count), {.compression = codec::Compression::gzip});
-    auto pending = clusters_.destination.retry([&](Freshness freshness) { return produce(batch, freshness); });
+    auto pending = client_.retry([&](Freshness freshness) { return produce(batch, freshness); });
     co_await pending;
     rest = rest.subspan(count);
   }
@@ -100,7 +125,29 @@ Async<bool> InternalTopic::flush() {
 
 Async<bool> InternalTopic::produce(std::span<const std::byte> batch, Freshness freshness) {
   const auto leader = co_await find_or_create(freshness);
-  co_await clusters_.destination.produce(partition_, leader, batch, nullptr);
+  co_await client_.produce(partition_, leader, batch, nullptr);
+  co_return true;
+}
+
+Async<bool> InternalTopic::append_at(std::int64_t end, std::vector<codec::Record> records) {
+  auto pending = client_.retry([&](Freshness freshness) { return produce_at(end, first_batch(records), freshness); });
+  co_return co_await unless_refused(std::move(pending));
+}
+
+// All writers share one producer id, so its sequence makes the broker take only the first of those that saw `end`.
+Async<bool> InternalTopic::produce_at(std::int64_t end, std::span<const codec::Record> records, Freshness freshness) {
+  const auto leader = co_await find_or_create(freshness);
+  const auto producers = co_await client_.describe_producers(partition_, leader);
+  const auto actual = co_await client_.epoch_end(partition_, leader, leader.epoch);
+  if (actual.offset != end) co_return true;
+  OwnId id({0});
+  id.take_over(producers, end);
+  codec::BatchOptions options{.compression = codec::Compression::gzip};
+  options.producer_id = id.producer_id();
+  options.producer_epoch = id.epoch();
+  options.base_sequence = id.take_sequence(static_cast<std::int32_t>(records.size()));
+  const auto batch = codec::build_batch(records, options);
+  co_await client_.produce(partition_, leader, batch, nullptr);
   co_return true;
 }
 

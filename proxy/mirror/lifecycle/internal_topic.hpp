@@ -1,41 +1,52 @@
 #pragma once
 #include "codec/records.hpp"
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/base/coalesced.hpp"
+#include "proxy/clusters/client/client.hpp"
 
 namespace proxy {
 
-// A compacted topic of the mirror's own at the destination, created on first use. Only partition 0 is used.
+// A compacted topic of the mirror's own, created by the first write. Only partition 0 is used.
 //
-// The mirror works without it: if the destination refuses it, a warning says what is unavailable and the calls return
+// The mirror works without it: if the cluster refuses it, a warning says what is unavailable and the calls return
 // false. Retriable errors are thrown.
 class InternalTopic {
  public:
-  // The latest value of each key, as far as the topic has been read.
+  // The latest value of each key, as far as the topic has been read. An empty value deletes its key.
   struct Table {
     std::map<std::string, std::string> values;
     mapping::TopicId topic_id;
     std::int64_t offset = 0;
   };
 
-  InternalTopic(MirrorClusters& clusters, std::string name, kafka::Configs configs, std::string consequence);
+  // `mirror` and `consequence` are for the warning.
+  InternalTopic(kafka::Client& client, std::string mirror, std::string name, kafka::Configs configs,
+                std::string consequence);
 
-  // Reads up to the high watermark.
+  // Reads up to the high watermark. A topic that does not exist is empty.
   Async<bool> update(Table& table);
   // Concurrent calls share batches.
   Async<bool> put(std::string key, std::string value);
+  // Appends the first records, as many as fit in a batch, unless the log has grown beyond `end`. However late the
+  // request arrives, the broker refuses it after another such append. Read the topic to learn what was written.
+  Async<bool> append_at(std::int64_t end, std::vector<codec::Record> records);
+  // Why a call last returned false.
+  const std::string& refusal() const { return refusal_; }
 
  private:
+  Async<std::optional<kafka::Leader>> find(kafka::Freshness freshness);
   Async<kafka::Leader> find_or_create(kafka::Freshness freshness);
   Async<bool> read(Table& table, kafka::Freshness freshness);
   Async<bool> flush();
   Async<bool> produce(std::span<const std::byte> batch, kafka::Freshness freshness);
+  Async<bool> produce_at(std::int64_t end, std::span<const codec::Record> records, kafka::Freshness freshness);
   Async<bool> unless_refused(Async<bool> operation);
 
-  MirrorClusters& clusters_;
-  TopicPartition partition_;
+  kafka::Client& client_;
+  std::string mirror_;
+  kafka::TopicPartition partition_;
   kafka::Configs configs_;
   std::string consequence_;
-  std::string refusal_;  // the last one logged
+  std::string refusal_;
   std::vector<codec::Record> unsent_;
   Coalesced<bool> flush_;
 };

@@ -6,9 +6,50 @@
 namespace proxy {
 namespace {
 
-constexpr const char* topic_name = "__mirrorpid_topics";
 constexpr std::int64_t version = 1;
-constexpr std::array<std::string_view, 5> state_names{"padding", "seeding", "rolling", "cleaning", "mirroring"};
+constexpr std::array<std::string_view, 12> state_names{"padding",   "seeding",   "rolling",   "cleaning",
+                                                       "mirroring", "promoting", "prepared",  "cancelling",
+                                                       "committed", "promoted",  "reversing", "recopying"};
+
+template <typename T>
+boost::json::array to_array(const std::vector<T>& values) {
+  boost::json::array array(values.begin(), values.end());
+  return array;
+}
+
+boost::json::object to_json(const Cutover& cutover) {
+  return {{"offsets", to_array(cutover.offsets)}, {"timestamp", cutover.timestamp}};
+}
+
+std::vector<std::int64_t> read_offsets(const boost::json::value& json) {
+  std::vector<std::int64_t> offsets;
+  for (const auto& offset : json.as_array()) offsets.push_back(offset.as_int64());
+  return offsets;
+}
+
+Cutover read_cutover(const boost::json::value& json) {
+  return {read_offsets(json.at("offsets")), json.at("timestamp").as_int64()};
+}
+
+void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
+  for (const auto& [key, value] : json) {
+    if (value.is_null()) continue;
+    if (key == "follow_log_start") record.follow_log_start = value.as_bool();
+    if (key == "seed_ends") record.seed_ends = read_offsets(value);
+    if (key == "owner") record.owner = value.as_string();
+    if (key == "unfenced")
+      record.unfenced = {std::string(value.at("value").as_string()), value.at("override").as_bool()};
+    if (key == "cutover") record.cutover = read_cutover(value);
+    if (key == "reversed_at") record.reversed_at = read_cutover(value);
+    if (key == "generation") record.generation = value.as_int64();
+    if (key == "replication_factor") record.replication_factor = value.to_number<std::int16_t>();
+  }
+  const auto* mirror = json.if_contains("mirror");
+  if (mirror == nullptr) return;
+  record.mirror = {
+      std::string(mirror->at("group").as_string()), {}, mirror->at("acls").as_bool(), mirror->at("quotas").as_bool()};
+  for (const auto& pattern : mirror->at("groups").as_array()) record.mirror.groups.emplace_back(pattern.as_string());
+}
 
 }  // namespace
 
@@ -19,7 +60,8 @@ std::string_view to_string(TopicRecord::State state) {
 std::string serialize(const TopicRecord& record) {
   boost::json::object configs;
   for (const auto& [key, value] : record.original_configs) configs[key] = value;
-  return boost::json::serialize(boost::json::object{
+  const auto& mirror = record.mirror;
+  boost::json::object json{
       {"version", version},
       {"state", to_string(record.state)},
       {"source_cluster_id", record.source_cluster_id},
@@ -29,10 +71,23 @@ std::string serialize(const TopicRecord& record) {
       {"adopted", record.is_adopted},
       {"follow_log_start",
        record.follow_log_start ? boost::json::value(*record.follow_log_start) : boost::json::value()},
-      {"initial_offsets", boost::json::array(record.initial_offsets.begin(), record.initial_offsets.end())},
-      {"seed_ends", boost::json::array(record.seed_ends.begin(), record.seed_ends.end())},
+      {"initial_offsets", to_array(record.initial_offsets)},
+      {"seed_ends", to_array(record.seed_ends)},
       {"original_configs", std::move(configs)},
-  });
+      {"mirror",
+       {{"group", mirror.group},
+        {"groups", to_array(mirror.groups)},
+        {"acls", mirror.acls},
+        {"quotas", mirror.quotas}}},
+      {"generation", record.generation},
+  };
+  if (!record.owner.empty()) json["owner"] = record.owner;
+  if (record.unfenced)
+    json["unfenced"] = {{"value", record.unfenced->value}, {"override", record.unfenced->is_override}};
+  if (record.cutover != Cutover()) json["cutover"] = to_json(record.cutover);
+  if (record.reversed_at != Cutover()) json["reversed_at"] = to_json(record.reversed_at);
+  if (record.replication_factor >= 0) json["replication_factor"] = record.replication_factor;
+  return boost::json::serialize(json);
 }
 
 std::optional<TopicRecord> parse_topic_record(std::string_view text) {
@@ -47,42 +102,14 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
                        mapping::TopicId::parse(string("destination_topic_id")).value(),
                        static_cast<TopicRecord::State>(state - state_names.begin()),
                        json.at("adopted").as_bool()};
-    for (const auto& offset : json.at("initial_offsets").as_array())
-      record.initial_offsets.push_back(offset.as_int64());
-    if (const auto* follows = json.as_object().if_contains("follow_log_start");
-        follows != nullptr && !follows->is_null())
-      record.follow_log_start = follows->as_bool();
-    if (const auto* ends = json.as_object().if_contains("seed_ends"))
-      for (const auto& offset : ends->as_array()) record.seed_ends.push_back(offset.as_int64());
+    record.initial_offsets = read_offsets(json.at("initial_offsets"));
+    read_optional_keys(json.as_object(), record);
     for (const auto& entry : json.at("original_configs").as_object())
       record.original_configs[entry.key()] = entry.value().as_string();
     return record;
   } catch (const std::exception&) {
     return std::nullopt;
   }
-}
-
-TopicRecords::TopicRecords(MirrorClusters& clusters)
-    : topic_(clusters, topic_name, {{"cleanup.policy", "compact"}},
-             "a source topic that is recreated while no mirror runs may go unnoticed, and follow_log_start defaults to "
-             "off"),
-      update_(clusters.scheduler, [this] { return topic_.update(table_); }) {}
-
-Async<std::optional<TopicRecord>> TopicRecords::load(std::string topic) {
-  co_await update_();
-  const auto found = table_.values.find(topic);
-  if (found == table_.values.end()) co_return std::nullopt;
-  auto record = parse_topic_record(found->second);
-  if (!record)
-    throw FatalError(std::string("its record in ") + topic_name +
-                     " is damaged or from a later release: upgrade mirrorpid, or write a tombstone for key " + topic);
-  co_return record;
-}
-
-Async<bool> TopicRecords::store(std::string topic, TopicRecord record) {
-  const bool is_readable = co_await update_();  // a record that cannot be read must not be overwritten
-  if (!is_readable) co_return false;
-  co_return co_await topic_.put(std::move(topic), serialize(record));
 }
 
 }  // namespace proxy

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
 
@@ -12,6 +12,31 @@ struct TopicRecord {
     rolling,
     cleaning,
     mirroring,
+    promoting,   // the source may be fenced. Mirrors copy records, and leave everything else to the command
+    prepared,    // the source is fenced and drained
+    cancelling,  // the fence is being lifted
+    committed,   // past the commit point of `promote` or `failover`; the real settings are still to be restored
+    promoted,
+    reversing,  // the topic was a source, and is being made a copy
+    recopying,  // the same, by deleting and recreating it
+  };
+
+  // A topic's max.message.bytes before it was fenced.
+  struct Unfenced {
+    std::string value;
+    bool is_override = false;  // false: it was the broker's default
+
+    bool operator==(const Unfenced&) const = default;
+  };
+
+  // What the topic's mirror was last started with, so that commands need not be told again.
+  struct MirrorOptions {
+    std::string group = {};
+    std::vector<std::string> groups = {};
+    bool acls = false;
+    bool quotas = false;
+
+    bool operator==(const MirrorOptions&) const = default;
   };
 
   std::string source_cluster_id;
@@ -25,7 +50,20 @@ struct TopicRecord {
   std::vector<std::int64_t> seed_ends = {};
   // The last explicit setting. A later run without one must not delete what the operator chose to keep.
   std::optional<bool> follow_log_start = {};
+  MirrorOptions mirror = {};
 
+  std::string owner = {};                 // the run of a command that is working on the topic
+  std::optional<Unfenced> unfenced = {};  // of the source topic; while reversing or recopying, of this topic
+  Cutover cutover = {};                   // to this topic. While committed, no offsets: the log is still to be sealed
+  Cutover reversed_at = {};               // from this topic
+  std::int64_t generation = 0;            // how often the direction has been reversed
+  std::int16_t replication_factor = -1;   // while recopying
+
+  // Whether mirrors write the topic's records.
+  bool is_copied() const { return state <= State::cancelling; }
+  // Whether mirrors also change its settings, log start, group offsets and ACLs.
+  bool is_synced() const { return state <= State::mirroring; }
+  bool is_promoted() const { return state == State::committed || state == State::promoted; }
   bool operator==(const TopicRecord&) const = default;
 };
 
@@ -33,21 +71,5 @@ std::string_view to_string(TopicRecord::State state);
 std::string serialize(const TopicRecord& record);
 // Empty if the text is malformed, or has a version or state of a later release.
 std::optional<TopicRecord> parse_topic_record(std::string_view text);
-
-// The topic records at the destination, by destination topic name.
-class TopicRecords {
- public:
-  explicit TopicRecords(MirrorClusters& clusters);
-
-  // Reads the latest record. Throws FatalError if it is not understood: it may forbid mirroring.
-  Async<std::optional<TopicRecord>> load(std::string topic);
-  // False: the destination refuses topic records.
-  Async<bool> store(std::string topic, TopicRecord record);
-
- private:
-  InternalTopic topic_;
-  InternalTopic::Table table_;
-  Coalesced<bool> update_;
-};
 
 }  // namespace proxy

@@ -24,6 +24,14 @@ inline std::int64_t offset_of(const std::vector<std::int64_t>& offsets, std::int
   return index < offsets.size() ? offsets[index] : 0;
 }
 
+// Where and when applications moved from a topic to its copy.
+struct Cutover {
+  std::vector<std::int64_t> offsets = {};  // by partition; below them the two logs have the same records
+  std::int64_t timestamp = 0;
+
+  bool operator==(const Cutover&) const = default;
+};
+
 // What the topic task tells the replicators of one topic. It updates the object in place, and creates a new one for a
 // recreated destination topic.
 struct TopicSettings {
@@ -43,6 +51,7 @@ struct TopicSettings {
   bool allows_deletion = true;  // brokers refuse DeleteRecords without the delete policy
   SeedPhase seed_phase = SeedPhase::none;
   std::vector<std::int64_t> seed_ends = {};  // by partition, the last hole of the source; 0: none
+  Cutover reversed_at = {};  // the destination was the source up to there, so applications wrote that part
 
   std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
   // The offset at which a partition waits for the next phase of seeding.

@@ -49,6 +49,8 @@ class DestinationLog : public PartitionLog {
   virtual Async<> write_markers(kafka::Leader leader, kafka::Markers markers, kafka::SendGuard guard) = 0;
   virtual Async<> delete_records(kafka::Leader leader, std::int64_t before) = 0;
   virtual Async<Subscribers> subscribers() = 0;
+  // Reads the topic record. False: the topic has been promoted, or is no copy for another reason.
+  virtual Async<bool> is_still_mirrored() { co_return true; }
 };
 
 }  // namespace proxy

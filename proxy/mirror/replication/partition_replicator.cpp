@@ -108,6 +108,9 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   if (status().position < 0) checkpoint = co_await load_checkpoint(link_);
   co_await check_truncation(logs.source, last_sent_);
   const auto end = co_await find_stable_end(link_, logs.destination);
+  // A failover changes the record and then fences the producer id, so one of the two stops this replicator.
+  const bool is_mirrored = co_await link_.destination->is_still_mirrored();
+  if (!is_mirrored) throw RetriableError("the topic is no longer mirrored");
   tail_ = co_await compare_tails(link_, logs, end.offset, checkpoint);
   if (tail_.ends_with_padding) {
     co_await link_.destination->delete_records(logs.destination.leader, end.offset);

@@ -38,6 +38,12 @@ class TailComparison {
     tail_.source_stable_offset = co_await stable;
     if (end_ == 0) co_return tail_;
     if (tail_.source_stable_offset < end_) co_await explain_short_source();
+    // `reverse` has checked the log below the cutover, which has the applications' producer ids and aborted records.
+    const auto& reversed = link_.settings->reversed_at;
+    const auto cutover = offset_of(reversed.offsets, link_.name.partition);
+    tail_.timestamp = reversed.timestamp;
+    if (end_ <= cutover) co_return tail_;
+    copy_start_ = std::max(copy_start_, cutover);
     if (copy_start_ >= end_)
       co_await check_empty_copy();
     else

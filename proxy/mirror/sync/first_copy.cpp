@@ -32,6 +32,21 @@ Async<bool> has_finished(kafka::Client& destination, TopicPartition partition, c
   co_return !broker;
 }
 
+Async<> await_setting(MirrorClusters& clusters, const SelectedTopic& topic, const char* key, double value) {
+  const auto has_value = [&](const kafka::TopicConfig& config) {
+    return std::strtod(config.value(key).c_str(), nullptr) == value;
+  };
+  for (int attempt = 0; attempt < 100; ++attempt) {
+    std::vector<Async<kafka::TopicConfig>> pending;
+    for (const auto& broker : clusters.destination.metadata().brokers)
+      pending.push_back(clusters.destination.describe_config_at(broker.first, topic.destination_name));
+    const auto configs = co_await gather(std::move(pending));
+    if (std::ranges::all_of(configs, has_value)) co_return;
+    co_await clusters.scheduler.sleep(std::chrono::milliseconds(100));
+  }
+  throw RetriableError(fmt::format("seeding needs {}={}, which not every destination broker reports", key, value));
+}
+
 }  // namespace
 
 SeedPhase seed_phase(State state) {
@@ -46,6 +61,17 @@ SeedPhase seed_phase(State state) {
 ConfigPolicy config_policy(const TopicRecord& record) {
   return {record.follow_log_start.value_or(!record.is_adopted),
           record.state == State::padding || record.state == State::seeding, seed_phase(record.state)};
+}
+
+kafka::Configs original_configs(const kafka::TopicConfig& source, const TopicRecord& record) {
+  auto policy = config_policy(record);
+  policy.needs_padding = !record.initial_offsets.empty() || !record.seed_ends.empty();
+  if (!record.seed_ends.empty()) policy.seed_phase = SeedPhase::rolling;
+  auto originals = overridden_config(source, desired_config(source, policy));
+  // Not every broker takes an empty policy, and unlimited retention means the same.
+  if (source.value("cleanup.policy").empty())
+    for (const auto* key : {"cleanup.policy", "retention.ms", "retention.bytes"}) originals.erase(key);
+  return originals;
 }
 
 Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic) {
@@ -83,17 +109,19 @@ Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const Se
   co_return ends;
 }
 
+// A KRaft broker reports a value before its logs use it, but applies one change before it reports the next. So the
+// dirty ratio is set last, and vouches for segment.ms.
+Async<> begin_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic, kafka::SendGuard guard) {
+  auto pending = clusters.destination.alter_config(topic.destination_name, {{"segment.ms", "1"}},
+                                                   kafka::AdminMode::apply, std::move(guard));
+  co_await pending;
+  co_await await_setting(clusters, topic, "segment.ms", 1);
+}
+
 Async<> await_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic) {
-  for (int attempt = 0; attempt < 20; ++attempt) {
-    std::vector<Async<kafka::TopicConfig>> pending;
-    for (const auto& broker : clusters.destination.metadata().brokers)
-      pending.push_back(clusters.destination.describe_config_at(broker.first, topic.destination_name));
-    const auto configs = co_await gather(std::move(pending));
-    // A broker reports a value a moment before its logs use it.
-    co_await clusters.scheduler.sleep(std::chrono::milliseconds(500));
-    if (std::ranges::all_of(configs, [](const auto& config) { return config.value("segment.ms") == "1"; })) co_return;
-  }
-  throw RetriableError("seeding needs segment.ms=1, which not every destination broker reports");
+  co_await await_setting(clusters, topic, "segment.ms", 1);
+  co_await await_setting(clusters, topic, "min.cleanable.dirty.ratio", 0);
+  co_await clusters.scheduler.sleep(std::chrono::milliseconds(500));  // for ZooKeeper, and a ratio that was 0 before
 }
 
 Async<State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, const TopicRecord& record,

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/clusters.hpp"
 #include "proxy/mirror/selection.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 
@@ -9,10 +9,14 @@ namespace proxy {
 
 SeedPhase seed_phase(TopicRecord::State state);
 ConfigPolicy config_policy(const TopicRecord& record);
+// The settings that a promotion restores. They include those of earlier states, which the copy may still have.
+kafka::Configs original_configs(const kafka::TopicConfig& source, const TopicRecord& record);
 
 // By partition, the hole up to which the empty copy of a compacted topic is seeded. Empty: it gets markers.
 Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic);
 
+// Sets the segment.ms of the rolling phase, ahead of its other settings.
+Async<> begin_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic, kafka::SendGuard guard);
 // Waits until every broker has the segment.ms of the rolling phase: there is only one marker to roll with.
 Async<> await_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic);
 

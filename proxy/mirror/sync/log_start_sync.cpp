@@ -50,7 +50,8 @@ Async<> LogStartSync::start_round(const CopiedPartitions& copied) {
   const auto slice = std::max<std::size_t>(500, copied.size() / 10);
   std::size_t started = 0;
   for (const auto& entry : copied) {
-    if (entry.second.position == 0) continue;
+    if (entry.second.position == 0 || !clusters_.records.may_change(clusters_.at_destination(entry.first).topic))
+      continue;
     tasks_.start("log start of " + to_string(entry.first), [&] { return sync(entry.first, entry.second); });
     if (++started % slice == 0) co_await clusters_.scheduler.sleep(100ms);
   }

@@ -14,6 +14,22 @@ using kafka::OffsetSpec;
 
 constexpr auto cleaning_patience = 1min;
 
+// Another instance or a command has changed the topic record since it was read.
+struct OutdatedRecord : std::exception {};
+
+std::string reason_for(MirroredTopic::State state) {
+  if (state == MirroredTopic::State::left_out) return "left out: another mirror copies it here from the destination";
+  return state == MirroredTopic::State::promoted ? "no longer mirrored: it was promoted at the destination" : "";
+}
+
+// A one-off run without groups must not make a later promotion skip them.
+void note_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters) {
+  options.group = clusters.group;
+  if (!clusters.config.groups.empty()) options.groups = clusters.config.groups;
+  options.acls = clusters.config.acls;
+  options.quotas = clusters.config.quotas;
+}
+
 // Retrying does not help, as with a name that collides with another in '.' and '_'.
 bool is_refusal(const kafka::Error& error) {
   return !error.is_retriable() && !error.is_authorization_failure() && error.code() != Code::offset_out_of_range;
@@ -37,9 +53,26 @@ bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration inter
     interval = phase_ == TopicRecord::State::mirroring
                    ? 0s
                    : std::min<Scheduler::Duration>((clusters_.scheduler.now() - phase_began_at_) / 10, 10s);
-  return clusters_.scheduler.now() >= checked_at_ + interval || topic.id != topic_.id ||
+  return clusters_.scheduler.now() >= checked_at_ + interval || has_record_changed() || topic.id != topic_.id ||
          topic.destination_id != topic_.destination_id || topic.partitions != topic_.partitions ||
          topic.destination_partitions != topic_.destination_partitions;
+}
+
+bool MirroredTopic::has_record_changed() const {
+  const auto found = records_.all().find(topic_.destination_name);
+  return found == records_.all().end() ? seen_record_.has_value() : found->second != seen_record_;
+}
+
+// A late change of an earlier seeding phase would undo the next one's.
+kafka::SendGuard MirroredTopic::guard() const {
+  return [this, holds = records_.guard(topic_.destination_name)] { return holds() && !has_record_changed(); };
+}
+
+// The record is consulted here because reconcile() may be waiting for a source that is gone.
+std::shared_ptr<const TopicSettings> MirroredTopic::settings() const {
+  const auto found = records_.all().find(topic_.destination_name);
+  const bool is_released = found != records_.all().end() && found->second && !found->second->is_copied();
+  return state_ == State::refused || is_released ? nullptr : settings_;
 }
 
 Async<> MirroredTopic::reconcile(SelectedTopic topic) {
@@ -48,7 +81,9 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
   if (state_ == State::in_sync) state_ = State::pending;
   try {
     const auto state = co_await synchronize();
-    enter(state, state == State::left_out ? "left out: another mirror copies it here from the destination" : "");
+    enter(state, reason_for(state));
+  } catch (const OutdatedRecord&) {
+    state_ = State::pending;
   } catch (const DivergedError& error) {
     enter(State::frozen,
           std::string("its partitions and configuration at the destination stay as they are: ") + error.what());
@@ -63,11 +98,14 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
 void MirroredTopic::enter(State state, const std::string& reason) {
   state_ = state;
   if (std::exchange(reason_, reason) == reason || reason.empty()) return;
-  log::write(state == State::left_out ? log::Level::info : log::Level::error, "topic " + topic_.name + ": " + reason,
+  const bool is_fault = state == State::frozen || state == State::refused;
+  log::write(is_fault ? log::Level::error : log::Level::info, "topic " + topic_.name + ": " + reason,
              {{"mirror", clusters_.config.name}});
 }
 
 Async<MirroredTopic::State> MirroredTopic::synchronize() {
+  auto stored = co_await load_record();
+  if (stored && !stored->is_synced()) co_return co_await follow_command(*stored);
   if (topic_.partitions == 0) throw RetriableError("the source does not list its partitions");
   if (topic_.destination_partitions > topic_.partitions)
     throw FatalError(
@@ -81,7 +119,12 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     co_await create(source);
   }
   auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
-  const auto stored = co_await load_record();
+  stored = co_await load_record();
+  if (stored && !stored->is_synced()) throw OutdatedRecord();
+  if (is_fenced(destination))
+    throw FatalError(
+        "it is fenced at the destination, as `mirrorpid promote` leaves a source: run `mirrorpid reverse` to make it a "
+        "copy");
   const bool is_new = !record_ || record_->destination_topic_id != topic_.destination_id;
   if (stored)
     record_ = settled_record_ = stored;
@@ -92,7 +135,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   std::exception_ptr error;
   try {
     co_await update(source, destination);
-  } catch (const std::exception&) {
+  } catch (const std::runtime_error&) {
     error = std::current_exception();
   }
   auto settings = settings_for(source, destination);
@@ -103,8 +146,28 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   publish(std::move(settings));
   if (error) std::rethrow_exception(error);
   // The permission to store the record may have been granted since, or the records deleted.
-  if (!stored && !is_new) co_await records_.store(topic_.destination_name, *record_);
+  if (!stored && !is_new) co_await store(*record_);
   co_return record_->state == TopicRecord::State::mirroring ? State::in_sync : State::pending;
+}
+
+// While a command has the topic, a mirror at most copies its records.
+Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& record) {
+  if (!record.is_copied()) {
+    settings_.reset();
+    record_.reset();
+    if (record.is_promoted()) co_return State::promoted;
+    throw FatalError("`mirrorpid reverse` has not finished with it. If that no longer runs, repeat it");
+  }
+  if (record.source_cluster_id != clusters_.source.metadata().cluster_id)
+    throw FatalError("it is being promoted as the copy of another cluster");
+  record_ = settled_record_ = record;
+  if (settings_ && settings_->seed_phase == SeedPhase::none && settings_->write_block.empty() &&
+      settings_->destination_id == topic_.destination_id && settings_->reversed_at == record.reversed_at)
+    co_return State::in_sync;
+  const auto source = co_await clusters_.source.describe_config(topic_.name);
+  const auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
+  publish(settings_for(source, destination));
+  co_return settings_->write_block.empty() ? State::in_sync : State::pending;
 }
 
 // Two mirrors that copied each other's copies would never end. The other one's group at the destination has this
@@ -148,11 +211,27 @@ Async<> MirroredTopic::create(const kafka::TopicConfig& source) {
 // A record of a deleted topic does not count. Neither does one of another source: the last cluster of a chain can be
 // switched to the first, which has the same offsets.
 Async<std::optional<TopicRecord>> MirroredTopic::load_record() {
-  auto record = co_await records_.load(topic_.destination_name);
-  if (record && (record->destination_topic_id != topic_.destination_id ||
-                 record->source_cluster_id != clusters_.source.metadata().cluster_id))
-    record.reset();
-  co_return record;
+  co_await records_.refresh();
+  seen_record_.reset();  // stays so if the record is not understood
+  seen_record_ = records_.find(topic_.destination_name);
+  if (!seen_record_ || seen_record_->state == TopicRecord::State::recopying) co_return seen_record_;
+  const bool is_of_topic = seen_record_->destination_topic_id == topic_.destination_id;
+  const bool is_of_source = seen_record_->source_cluster_id == clusters_.source.metadata().cluster_id;
+  co_return is_of_topic && (is_of_source || !seen_record_->is_synced()) ? seen_record_ : std::nullopt;
+}
+
+// False: the destination refuses topic records.
+Async<bool> MirroredTopic::store(const TopicRecord& record) {
+  // The record that is replaced may be about a newer topic than the last listing showed.
+  if (seen_record_ && seen_record_->destination_topic_id != record.destination_topic_id) {
+    const auto current = co_await clusters_.destination.topic(topic_.destination_name, kafka::Freshness::refreshed);
+    if (current.id != record.destination_topic_id) throw RetriableError("the destination topic was recreated");
+  }
+  auto pending = records_.replace(topic_.destination_name, seen_record_, record);
+  const auto stored = co_await pending;
+  if (stored == TopicRecords::Stored::outdated) throw OutdatedRecord();
+  if (stored == TopicRecords::Stored::yes) seen_record_ = record;
+  co_return stored == TopicRecords::Stored::yes;
 }
 
 // Stores the record of an empty topic. A topic with records is adopted, and update() stores its record after comparing.
@@ -166,6 +245,7 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   }
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
   record.follow_log_start = clusters_.config.follow_log_start;
+  note_options(record.mirror, clusters_);
   record.initial_offsets = co_await gather(std::move(starts));
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
@@ -178,14 +258,15 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   auto planned = record;
   if (is_compacted(source) && !record.is_adopted) planned.seed_ends = co_await plan_seeding(clusters_, topic_);
   if (!planned.seed_ends.empty()) planned.state = TopicRecord::State::seeding;
-  planned.original_configs = overridden_config(source, desired_config(source, config_policy(planned)));
+  planned.original_configs = original_configs(source, planned);
 
-  settled_record_ = co_await load_record();  // another instance stores its record before it writes
-  if (!settled_record_ && !record.is_adopted) {
-    const bool is_stored = co_await records_.store(topic_.destination_name, planned);
-    if (is_stored) settled_record_ = co_await load_record();
+  co_await records_.refresh();  // another instance stores its record before it writes
+  if (has_record_changed()) throw OutdatedRecord();
+  settled_record_.reset();
+  if (!record.is_adopted) {
+    const bool is_stored = co_await store(planned);
     record.is_adopted = true;  // without a stored record, seeding could not be resumed either
-    if (!settled_record_) settled_record_ = record;
+    settled_record_ = is_stored ? planned : record;
     if (settled_record_->state == TopicRecord::State::seeding)
       log::info("seeding", {{"mirror", clusters_.config.name}, {"topic", topic_.name}, {"phase", "writing"}});
   }
@@ -199,29 +280,33 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
     throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
   if (clusters_.config.follow_log_start) record.follow_log_start = clusters_.config.follow_log_start;
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
-  record.original_configs = overridden_config(source, desired(source));
+  record.original_configs = original_configs(source, record);
+  // Only at the start, so that instances with different options do not keep replacing each other's.
+  if (!settings_) note_options(record.mirror, clusters_);
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
   const bool is_configured = config_changes(desired(source), destination).empty();
   if (std::exchange(phase_, record.state) != record.state) phase_began_at_ = clusters_.scheduler.now();
-  const bool is_overdue = is_configured && clusters_.scheduler.now() > phase_began_at_ + cleaning_patience;
-  const auto next = co_await next_state(clusters_, topic_, record, is_overdue);
+  const bool is_overdue = clusters_.scheduler.now() > phase_began_at_ + cleaning_patience;
+  // A phase's settings come first: looking for its end fails while a replica is offline.
+  auto next = record.state;
+  if (is_configured || seed_phase(next) == SeedPhase::none)
+    next = co_await next_state(clusters_, topic_, record, is_overdue);
   if (record_ == settled_record_ && next == record.state && !lacks_partitions && is_configured) co_return;
 
   const bool has_begun = co_await check_copy(settings_for(source, destination));
-  if (has_begun && next != record.state) {
-    if (!record.seed_ends.empty())
-      log::info("seeding", {{"mirror", clusters_.config.name},
-                            {"topic", topic_.name},
-                            {"phase", next == TopicRecord::State::mirroring ? "done" : std::string(to_string(next))}});
-    record.state = next;
-    phase_began_at_ = clusters_.scheduler.now();
-    record.original_configs = overridden_config(source, desired(source));
-  }
-  if (record_ != settled_record_) co_await records_.store(topic_.destination_name, record);
-  settled_record_ = record;
+  auto updated = record;
+  if (has_begun) updated.state = next;
+  if (updated != settled_record_) co_await store(updated);
+  if (updated.state != record.state && !record.seed_ends.empty())
+    log::info("seeding", {{"mirror", clusters_.config.name},
+                          {"topic", topic_.name},
+                          {"phase", next == TopicRecord::State::mirroring ? "done" : std::string(to_string(next))}});
+  if (updated.state != record.state) phase_began_at_ = clusters_.scheduler.now();
+  settled_record_ = record = updated;
   co_await alter(source, destination);
   if (!lacks_partitions) co_return;
-  const bool has_added = co_await clusters_.destination.create_partitions(topic_.destination_name, topic_.partitions);
+  auto pending = clusters_.destination.create_partitions(topic_.destination_name, topic_.partitions, guard());
+  const bool has_added = co_await pending;
   topic_.destination_partitions = topic_.partitions;
   if (has_added)
     log::info("added partitions at the destination", {{"mirror", clusters_.config.name},
@@ -259,8 +344,12 @@ Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfi
   auto& client = clusters_.destination;
   auto changes = config_changes(desired(source), destination);
   if (changes.empty()) co_return;
-  const auto adjustments =
-      co_await apply_config(client, topic_.destination_name, std::nullopt, changes, kafka::AdminMode::apply);
+  co_await records_.refresh();
+  if (has_record_changed()) throw OutdatedRecord();
+  const auto holds = guard();
+  if (record_->state == TopicRecord::State::rolling) co_await begin_rolling_config(clusters_, topic_, holds);
+  auto pending = apply_config(client, topic_.destination_name, std::nullopt, changes, kafka::AdminMode::apply, holds);
+  const auto adjustments = co_await pending;
   keep(adjustments);
   if (config_changes(desired(source), destination).empty()) co_return;
   for (const auto deadline = clusters_.scheduler.now() + 5s; !changes.empty();) {
@@ -315,13 +404,15 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                        destination.value(*key), changes.at(*key));
   settings.seed_phase = seed_phase(record_->state);
   settings.seed_ends = record_->seed_ends;
+  settings.reversed_at = record_->reversed_at;
   if (settings.seed_phase == SeedPhase::cleaning && changes.contains("segment.ms"))
     settings.write_block = "segment.ms at the destination is not restored after seeding";
   return settings;
 }
 
 void MirroredTopic::publish(TopicSettings settings) {
-  if (settings_ && settings_->destination_id == settings.destination_id) {
+  if (settings_ && settings_->destination_id == settings.destination_id &&
+      settings_->reversed_at == settings.reversed_at) {
     *settings_ = std::move(settings);
     return;
   }

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/clusters.hpp"
 #include "proxy/mirror/selection.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 
@@ -17,33 +17,38 @@ class MirroredTopic {
     pending,  // something remains to be done
     in_sync,
     left_out,  // it is the copy of a destination topic
+    promoted,  // the destination topic is no longer a copy
     frozen,    // the destination topic cannot be changed; the partitions that are copies continue
     refused,   // nothing is copied
   };
 
-  MirroredTopic(MirrorClusters& clusters, TopicRecords& records, const FindOwned& find_owned)
-      : clusters_(clusters), records_(records), find_owned_(find_owned) {}
+  MirroredTopic(MirrorClusters& clusters, const FindOwned& find_owned)
+      : clusters_(clusters), records_(clusters.records), find_owned_(find_owned) {}
 
   bool is_due(const SelectedTopic& topic, Scheduler::Duration interval) const;
+  bool has_record_changed() const;
   // Throws the errors that may end; the others become the state.
   Async<> reconcile(SelectedTopic topic);
 
   State state() const { return state_; }
   const SelectedTopic& topic() const { return topic_; }
   // Null while the topic must have no replicators.
-  std::shared_ptr<const TopicSettings> settings() const { return state_ == State::refused ? nullptr : settings_; }
+  std::shared_ptr<const TopicSettings> settings() const;
 
  private:
   Async<State> synchronize();
   Async<bool> is_copy_of_destination();
   Async<> create(const kafka::TopicConfig& source);
   Async<std::optional<TopicRecord>> load_record();
+  Async<bool> store(const TopicRecord& record);
+  Async<State> follow_command(const TopicRecord& record);
   Async<> begin_record(const kafka::TopicConfig& source);
   Async<> update(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<bool> check_copy(TopicSettings settings);
   Async<> alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<std::int64_t> copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings);
 
+  kafka::SendGuard guard() const;
   bool is_source_recreated() const;
   kafka::Configs desired(const kafka::TopicConfig& source) const;
   TopicSettings settings_for(const kafka::TopicConfig& source, const kafka::TopicConfig& destination) const;
@@ -61,6 +66,7 @@ class MirroredTopic {
   Scheduler::Time checked_at_;
   TopicRecord::State phase_ = TopicRecord::State::mirroring;  // the record's state at the last check
   Scheduler::Time phase_began_at_;
+  std::optional<TopicRecord> seen_record_;  // the last one read under this name, whichever topic it is about
   std::optional<TopicRecord> record_;
   std::optional<TopicRecord> settled_record_;            // the last one stored, or refused by the destination
   std::map<std::string, ConfigAdjustment> adjustments_;  // by key

@@ -11,6 +11,7 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr const char* dirty_ratio = "min.cleanable.dirty.ratio";
+constexpr const char* legacy_limit = "message.timestamp.difference.max.ms";
 // These decide what the log holds, so the source's value counts even where it is a broker default.
 constexpr std::array log_settings{
     "cleanup.policy",
@@ -71,6 +72,10 @@ std::int64_t number_of(const kafka::TopicConfig& config, const std::string& key,
   return parse_number(config.value(key)).value_or(otherwise);
 }
 
+bool is_fenced(const kafka::TopicConfig& config) {
+  return number_of(config, fence_key, INT32_MAX) <= marker_size;
+}
+
 kafka::Configs desired_config(const kafka::TopicConfig& source, ConfigPolicy policy) {
   kafka::Configs desired;
   for (const auto* key : log_settings)
@@ -78,6 +83,7 @@ kafka::Configs desired_config(const kafka::TopicConfig& source, ConfigPolicy pol
   for (const auto& key : source.overrides)
     if (std::ranges::none_of(unreplicated_prefixes, [&](const char* prefix) { return key.starts_with(prefix); }))
       desired[key] = source.value(key);
+  if (is_fenced(source)) desired.erase(fence_key);
   desired["message.timestamp.type"] = "CreateTime";
   desired["compression.type"] = "producer";
   desired["message.timestamp.before.max.ms"] = desired["message.timestamp.after.max.ms"] = std::to_string(INT64_MAX);
@@ -99,6 +105,9 @@ kafka::Configs overridden_config(const kafka::TopicConfig& source, const kafka::
   kafka::Configs originals;
   for (const auto& [key, value] : desired)
     if (source.values.contains(key) && source.value(key) != value) originals[key] = source.value(key);
+  if (number_of(source, legacy_limit, INT64_MAX) < INT64_MAX)
+    for (const auto* key : {"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"})
+      originals.try_emplace(key, source.value(legacy_limit));
   return originals;
 }
 
@@ -111,7 +120,6 @@ kafka::Configs config_changes(const kafka::Configs& desired, const kafka::TopicC
     changes[key] = value;
   }
   // Kafka 3 takes unlimited timestamp settings for unset, and then applies this older one.
-  constexpr auto legacy_limit = "message.timestamp.difference.max.ms";
   if (number_of(destination, legacy_limit, INT64_MAX) < INT64_MAX) changes[legacy_limit] = std::to_string(INT64_MAX);
   return changes;
 }
@@ -163,7 +171,7 @@ std::optional<ConfigAdjustment> adjust_config(const kafka::Configs& configs, con
 
 Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, std::string topic,
                                                   std::optional<kafka::TopicShape> shape, kafka::Configs configs,
-                                                  kafka::AdminMode mode) {
+                                                  kafka::AdminMode mode, kafka::SendGuard guard) {
   constexpr std::size_t adjustments_max = 100;
   std::vector<ConfigAdjustment> adjustments;
   for (;;) {
@@ -171,7 +179,7 @@ Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, st
       if (shape)
         co_await destination.create_topic(topic, *shape, configs, mode);
       else if (!configs.empty())
-        co_await destination.alter_config(topic, configs, mode);
+        co_await destination.alter_config(topic, configs, mode, guard);
       co_return adjustments;
     } catch (const kafka::Error& refusal) {
       const auto adjustment = adjust_config(configs, refusal);

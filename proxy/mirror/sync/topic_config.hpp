@@ -9,6 +9,11 @@ bool is_compacted(const kafka::TopicConfig& config);
 // A numeric setting, or `otherwise` if the broker does not report it.
 std::int64_t number_of(const kafka::TopicConfig& config, const std::string& key, std::int64_t otherwise);
 
+// `promote` fences a topic through this setting. The size of a transaction marker is the highest value it uses.
+inline constexpr const char* fence_key = "max.message.bytes";
+inline constexpr std::int64_t marker_size = 78;
+bool is_fenced(const kafka::TopicConfig& config);
+
 struct ConfigPolicy {
   // Markers make a copy larger than its source, so a size limit would delete records that the source still has. A copy
   // that follows the source's log start needs no limit of its own.
@@ -43,6 +48,6 @@ std::optional<ConfigAdjustment> adjust_config(const kafka::Configs& configs, con
 // destination refuses and returns the adjustments. Throws kafka::Error for any other refusal.
 Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, std::string topic,
                                                   std::optional<kafka::TopicShape> shape, kafka::Configs configs,
-                                                  kafka::AdminMode mode);
+                                                  kafka::AdminMode mode, kafka::SendGuard guard = nullptr);
 
 }  // namespace proxy

@@ -14,19 +14,14 @@ std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata) {
 }
 
 TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
-    : clusters_(clusters),
-      find_owned_(std::move(find_owned)),
-      records_(clusters),
-      tasks_(clusters.scheduler, clusters.config.name) {}
+    : clusters_(clusters), find_owned_(std::move(find_owned)), tasks_(clusters.scheduler, clusters.config.name) {}
 
 Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
   auto& scheduler = clusters_.scheduler;
   for (;;) {
-    if (scheduler.now() >= next_listing_)
-      tasks_.start("listing topics", [this] { return start_round(); });
-    else
-      for (const auto& entry : topics_)
-        if (entry.second.state() == State::pending) start_due(entry.second.topic());
+    if (scheduler.now() >= next_listing_) tasks_.start("listing topics", [this] { return start_round(); });
+    for (const auto& entry : topics_)
+      if (entry.second.state() == State::pending || entry.second.has_record_changed()) start_due(entry.second.topic());
     // Each change of the subscription is a rebalance, so topics that are ready within moments join together.
     co_await finishes_within(scheduler, 3s, tasks_.wait_for_all());
     std::set<std::string> ready;
@@ -62,7 +57,7 @@ Async<> TopicSync::start_round() {
 void TopicSync::start_due(const SelectedTopic& selected) {
   // A topic's configuration takes over a kilobyte, so many topics are checked less often.
   const auto interval = std::clamp<Scheduler::Duration>(std::ssize(topics_) * 500ms, 24s, 90s);
-  auto& topic = topics_.try_emplace(selected.name, clusters_, records_, find_owned_).first->second;
+  auto& topic = topics_.try_emplace(selected.name, clusters_, find_owned_).first->second;
   if (topic.is_due(selected, interval))
     tasks_.start("topic " + selected.name, [&] { return topic.reconcile(selected); });
 }

@@ -30,7 +30,6 @@ class TopicSync {
 
   MirrorClusters& clusters_;
   FindOwned find_owned_;
-  TopicRecords records_;
   std::optional<Selection> selection_;
   std::map<std::string, MirroredTopic> topics_;
   std::map<std::string, int> missed_listings_;  // consecutive ones, by topic

@@ -1,0 +1,111 @@
+#include "proxy/mirror/lifecycle/topic_records.hpp"
+
+#include "proxy/mirror/lease.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* topic_name = "__mirrorpid_topics";
+
+}  // namespace
+
+TopicRecords::TopicRecords(kafka::Client& client, std::string mirror, std::string owner)
+    : scheduler_(client.scheduler()),
+      owner_(std::move(owner)),
+      topic_(client, std::move(mirror), topic_name,
+             {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
+             "topics cannot be promoted, a source topic that is recreated while no mirror runs may go unnoticed, and "
+             "follow_log_start defaults to off"),
+      refresh_(scheduler_, [this] { return read(); }),
+      write_(scheduler_, [this] { return write(); }) {}
+
+Async<bool> TopicRecords::read() {
+  const auto began_at = Lease::now();
+  const bool is_readable = co_await topic_.update(table_);
+  if (const std::pair end(table_.topic_id, table_.offset); std::exchange(parsed_up_to_, end) != end) {
+    records_.clear();
+    for (const auto& entry : table_.values) records_.emplace(entry.first, parse_topic_record(entry.second));
+  }
+  if (is_readable)
+    valid_until_ = began_at + lease;
+  else if (owner_.empty())  // a mirror also works without records
+    valid_until_ = std::chrono::nanoseconds::max();
+  co_return is_readable;
+}
+
+Async<> TopicRecords::watch() {
+  for (auto pause = 1s;;) {
+    co_await scheduler_.sleep(pause);
+    try {
+      const bool is_readable = co_await refresh();
+      pause = is_readable ? 1s : 30s;  // brokers log each denied request
+    } catch (const std::runtime_error& error) {
+      log::write(log::Level::debug, std::string("cannot read the topic records: ") + error.what(), {});
+    }
+  }
+}
+
+std::optional<TopicRecord> TopicRecords::find(const std::string& topic) const {
+  const auto found = records_.find(topic);
+  if (found == records_.end()) return std::nullopt;
+  if (!found->second)
+    throw FatalError(std::string("its record in ") + topic_name +
+                     " is damaged or from a later release: upgrade mirrorpid, or write a tombstone for key " + topic);
+  return found->second;
+}
+
+Async<std::optional<TopicRecord>> TopicRecords::load(std::string topic) {
+  co_await refresh();
+  co_return find(topic);
+}
+
+Async<TopicRecords::Stored> TopicRecords::replace(std::string topic, std::optional<TopicRecord> expected,
+                                                  std::optional<TopicRecord> desired) {
+  const auto change = std::make_shared<Change>(Change{std::move(expected), std::move(desired)});
+  for (const auto deadline = scheduler_.now() + 20s; scheduler_.now() < deadline;) {
+    unsent_[topic] = change;
+    const bool is_allowed = co_await write_();
+    if (!is_allowed) co_return Stored::refused;
+    const auto current = find(topic);
+    if (current == change->desired) co_return Stored::yes;
+    if (current != change->expected) co_return Stored::outdated;
+    co_await scheduler_.sleep_until(scheduler_.next_tick(20ms));
+  }
+  throw RetriableError(std::string("cannot write to ") + topic_name +
+                       ": its followers lag, or others keep writing to it");
+}
+
+Async<bool> TopicRecords::write() {
+  const bool is_readable = co_await refresh();
+  if (!is_readable) co_return false;
+  std::vector<codec::Record> records;
+  for (const auto& entry : std::exchange(unsent_, {})) {
+    const auto change = entry.second.lock();
+    if (!change || change->desired == change->expected) continue;
+    const auto current = records_.find(entry.first);
+    if (current == records_.end() ? !change->expected : current->second && current->second == change->expected)
+      records.push_back({scheduler_.timestamp(), entry.first, change->desired ? serialize(*change->desired) : ""});
+  }
+  if (records.empty()) co_return true;
+  const bool is_writable = co_await topic_.append_at(parsed_up_to_.second, std::move(records));
+  if (!is_writable) co_return false;
+  co_return co_await refresh();
+}
+
+bool TopicRecords::may_change(const std::string& topic) const {
+  const auto found = records_.find(topic);
+  if (found == records_.end()) return owner_.empty();
+  const auto& record = found->second;
+  return record && (owner_.empty() ? record->is_synced() : record->owner == owner_);
+}
+
+kafka::SendGuard TopicRecords::guard(std::set<std::string> topics) const {
+  return [this, topics = std::move(topics)] {
+    return Lease::now() < valid_until_ &&
+           std::ranges::all_of(topics, [this](const auto& topic) { return may_change(topic); });
+  };
+}
+
+}  // namespace proxy
