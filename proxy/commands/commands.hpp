@@ -49,6 +49,28 @@ int mirror(MirrorCommand command);
 // Reads the topics in both clusters, and compares them record by record. `mirror.topics` are patterns.
 int verify(MirrorCommand command);
 
+// Whether the topics are ready for a failover, and what one would lose.
+int status(MirrorCommand command);
+
+// The options of `promote`, `failover` and `reverse`.
+struct CutoverCommand : MirrorCommand {
+  enum class Part { whole, prepare, commit, cancel };  // of `promote`
+
+  bool is_confirmed = false;  // --yes
+  bool is_from_file = false;  // --config: `reverse` may have to swap the two clusters
+  Part part = Part::whole;
+  bool fences = true;
+  bool is_forced = false;  // `failover`: although an instance of an older release was last seen
+  bool recopies = false;
+  std::string diverged_file;                                     // empty: none
+  std::chrono::milliseconds timeout = std::chrono::seconds(90);  // for each wait
+};
+int promote(CutoverCommand command);
+// The source may have no bootstrap servers.
+int failover(CutoverCommand command);
+// The command's source is the promoted cluster.
+int reverse(CutoverCommand command);
+
 // An ApiVersions through each source's listener.
 int health(const std::string& config_path, std::chrono::milliseconds timeout, Format format);
 

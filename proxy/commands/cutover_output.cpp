@@ -1,0 +1,144 @@
+#include "proxy/commands/cutover_output.hpp"
+
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <array>
+#include <boost/algorithm/string.hpp>
+#include <boost/json/serialize.hpp>
+#include <iostream>
+
+#include "proxy/commands/mirror_common.hpp"
+#include "proxy/commands/output.hpp"
+
+namespace proxy {
+namespace {
+
+using cutover::Report;
+using Lines = std::vector<std::string>;
+
+std::string describe(const cutover::PartitionReport& partition) {
+  auto text = fmt::format("ends at offset {}", partition.end_offset);
+  if (const auto& range = partition.diverged)
+    text += fmt::format(", diverged from offset {} with {} records", range->from, range->records);
+  if (partition.lag && partition.lag_age_ms > 0)
+    text += fmt::format(", last known lag {} ({} ago)", *partition.lag,
+                        duration_text(static_cast<double>(partition.lag_age_ms) / 1000));
+  else if (partition.lag)
+    text += fmt::format(", lag {}", *partition.lag);
+  return text;
+}
+
+Lines topic_lines(const Report& report) {
+  Lines lines;
+  for (const auto& [name, topic] : report.topics) {
+    lines.push_back(name + ": " + topic.state);
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i)
+      if (topic.partitions[i].end_offset >= 0)
+        lines.push_back(fmt::format("  {}-{} {}", name, i, describe(topic.partitions[i])));
+  }
+  if (!report.active_groups.empty())
+    lines.push_back(fmt::format("groups still active at the source, whose later commits are not copied: {}",
+                                fmt::join(report.active_groups, ", ")));
+  return lines;
+}
+
+Lines plan_lines(const Report& report) {
+  auto lines = topic_lines(report);
+  for (const auto& warning : report.warnings) lines.push_back("warning: " + warning);
+  if (!report.problems.empty() || report.plan.empty()) return lines;
+  lines.emplace_back("plan:");
+  for (std::size_t i = 0; i < report.plan.size(); ++i) lines.push_back(fmt::format("  {}. {}", i + 1, report.plan[i]));
+  return lines;
+}
+
+void write_lines(std::FILE* stream, const Lines& lines) {
+  for (const auto& line : lines) std::fprintf(stream, "%s\n", log::printable(line).c_str());
+  std::fflush(stream);
+}
+
+boost::json::array to_json(const Lines& lines) {
+  boost::json::array array;
+  for (const auto& line : lines) array.emplace_back(log::printable(line));
+  return array;
+}
+
+template <typename T>
+boost::json::value value_if(bool is_known, const T& value) {
+  return is_known ? boost::json::value(value) : boost::json::value();
+}
+
+boost::json::array to_json(const std::map<std::string, cutover::TopicReport>& topics) {
+  boost::json::array array;
+  for (const auto& [name, topic] : topics) {
+    boost::json::array partitions;
+    for (const auto& one : topic.partitions) {
+      boost::json::object json{{"partition", partitions.size()},
+                               {"end_offset", value_if(one.end_offset >= 0, one.end_offset)},
+                               {"lag", value_if(one.lag.has_value(), one.lag.value_or(0))},
+                               {"lag_age_ms", value_if(one.lag.has_value(), one.lag_age_ms)},
+                               {"diverged", nullptr}};
+      if (one.diverged)
+        json["diverged"] = {{"from", one.diverged->from}, {"to", one.diverged->to}, {"records", one.diverged->records}};
+      partitions.push_back(std::move(json));
+    }
+    array.push_back({{"topic", name}, {"state", topic.state}, {"partitions", std::move(partitions)}});
+  }
+  return array;
+}
+
+}  // namespace
+
+void CutoverOutput::print_plan() {
+  if (format_ == Format::text) write_lines(stdout, plan_lines(report_));
+  warnings_printed_ = report_.warnings.size();
+  topics_printed_ = topic_lines(report_);
+}
+
+bool CutoverOutput::ask() {
+  if (format_ == Format::json || (isatty(STDERR_FILENO) == 1 && isatty(STDOUT_FILENO) != 1))
+    write_lines(stderr, plan_lines(report_));
+  std::fputs("Continue? [y/N] ", stderr);
+  std::array<char, 16> answer{};
+  std::cin.getline(answer.data(), answer.size());
+  if (isatty(STDIN_FILENO) != 1) std::fputs("\n", stderr);
+  const auto word = boost::to_lower_copy(boost::trim_copy(std::string(answer.data())));
+  return word == "y" || word == "yes";
+}
+
+int CutoverOutput::finish(Outcome outcome, const std::string& error) {
+  constexpr std::array names{"done", "unchanged", "planned", "refused", "declined", "diverged", "failed"};
+  if (format_ == Format::json) {
+    print(boost::json::serialize(boost::json::object{
+        {"command", command_},
+        {"result", names.at(static_cast<std::size_t>(outcome))},
+        {"error", value_if(!error.empty(), log::printable(error))},
+        {"plan", to_json(report_.plan)},
+        {"problems", to_json(report_.problems)},
+        {"warnings", to_json(report_.warnings)},
+        {"topics", to_json(report_.topics)},
+        {"active_groups", to_json(report_.active_groups)},
+        {"writes_blocked_ms", value_if(report_.writes_blocked_ms.has_value(), report_.writes_blocked_ms.value_or(0))},
+        {"diverged_file", value_if(!report_.diverged_file.empty(), report_.diverged_file)},
+        {"advice", report_.advice}}));
+  } else {
+    auto lines = topic_lines(report_);
+    if (lines == topics_printed_) lines.clear();
+    for (auto i = warnings_printed_; i < report_.warnings.size(); ++i)
+      lines.push_back("warning: " + report_.warnings[i]);
+    for (const auto& problem : report_.problems) lines.push_back("problem: " + problem);
+    if (report_.writes_blocked_ms)
+      lines.push_back(
+          fmt::format("Writes were blocked for {:.1f} s.", static_cast<double>(*report_.writes_blocked_ms) / 1000));
+    if (!report_.diverged_file.empty()) lines.push_back("The diverged records are in " + report_.diverged_file);
+    if (outcome == Outcome::unchanged) lines.emplace_back("There is nothing to do.");
+    if (outcome == Outcome::planned || outcome == Outcome::refused) lines.emplace_back("Nothing was changed.");
+    if (!report_.advice.empty()) lines.push_back(report_.advice);
+    write_lines(stdout, lines);
+    if (!error.empty()) complain(error);
+  }
+  if (outcome == Outcome::refused || outcome == Outcome::diverged) return exit_findings;
+  return error.empty() ? exit_done : exit_failed;
+}
+
+}  // namespace proxy

@@ -1,0 +1,29 @@
+#pragma once
+#include "proxy/commands/commands.hpp"
+#include "proxy/mirror/cutover/report.hpp"
+
+namespace proxy {
+
+// Prints the report of `promote`, `failover` or `reverse`. As JSON, standard output gets one object at the end.
+class CutoverOutput {
+ public:
+  enum class Outcome { done, unchanged, planned, refused, declined, diverged, failed };
+
+  CutoverOutput(std::string command, Format format, const cutover::Report& report)
+      : command_(std::move(command)), format_(format), report_(report) {}
+
+  void print_plan();
+  // Prints the plan to standard error if print_plan() has not shown it there, and reads the answer.
+  bool ask();
+  // Returns the exit code.
+  int finish(Outcome outcome, const std::string& error = "");
+
+ private:
+  std::string command_;
+  Format format_;
+  const cutover::Report& report_;
+  std::size_t warnings_printed_ = 0;
+  std::vector<std::string> topics_printed_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,106 @@
+#include "proxy/mirror/cutover/divergence.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/replication/log_cursor.hpp"
+
+namespace proxy::cutover {
+namespace {
+
+using kafka::OffsetSpec;
+
+// The offset of the next record at or after `from`; INT64_MAX at the end.
+Async<std::int64_t> next_record(LogCursor& cursor, std::int64_t from) {
+  for (;;) {
+    co_await cursor.advance();
+    const auto& entry = cursor.entry();
+    if (!entry) co_return INT64_MAX;
+    if (entry->kind == LogCursor::Entry::Kind::record && entry->from >= from) co_return entry->from;
+  }
+}
+
+// If the logs differ in [from, to): the offset after the last common record before the difference, or else `from`.
+Async<std::optional<std::int64_t>> first_difference(LogView former, LogView promoted, std::int64_t from,
+                                                    std::int64_t to) {
+  LogCursor left(former, from, to), right(promoted, from, to);
+  auto pending = next_record(right, from);
+  auto left_at = co_await next_record(left, from);
+  auto right_at = co_await pending;
+  for (auto common_end = from; std::min(left_at, right_at) < to;) {
+    const auto offset = std::min(left_at, right_at);
+    if (left_at == right_at) {
+      const auto &a = left.entry()->record, &b = right.entry()->record;
+      if (a.timestamp != b.timestamp || a.content != b.content) co_return common_end;
+      common_end = offset + 1;
+    } else if (!former.is_compacted && !promoted.is_compacted) {
+      co_return common_end;
+    }
+    if (left_at == offset) left_at = co_await next_record(left, from);
+    if (right_at == offset) right_at = co_await next_record(right, from);
+  }
+  co_return std::nullopt;
+}
+
+// The offset up to which the logs agree, looking back from `end` but not below `start`.
+Async<std::int64_t> common_end(LogView former, LogView promoted, std::int64_t start, std::int64_t end) {
+  for (std::int64_t window = 16; start < end; window *= 16) {
+    const auto from = std::max(start, end - window);
+    const auto difference = co_await first_difference(former, promoted, from, end);
+    if (!difference) break;
+    if (*difference > from || from == start) co_return *difference;
+  }
+  co_return end;
+}
+
+}  // namespace
+
+Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t end, std::optional<LogView> promoted,
+                                                    std::int64_t cutover) {
+  const auto start = co_await former.log.list_offset(former.leader, OffsetSpec::log_start);
+  DivergedRange range{0, end};
+  bool has_room = false;  // the promoted log has no record in the range either
+  if (promoted) {
+    auto pending = promoted->log.list_offset(promoted->leader, OffsetSpec::log_start);
+    const auto promoted_end = co_await promoted->log.list_offset(promoted->leader, OffsetSpec::last_stable);
+    const auto promoted_start = co_await pending;
+    const auto limit = std::min(end, std::min(cutover, promoted_end));
+    range.from = co_await common_end(former, *promoted, std::max(start, promoted_start), limit);
+    if (range.from == end) co_return std::nullopt;
+    if (promoted_end >= end) {
+      LogCursor cursor(*promoted, std::max(range.from, promoted_start), end);
+      const auto first = co_await next_record(cursor, range.from);
+      has_room = first >= end;
+    }
+  }
+  range.from = std::max(range.from, start);
+  range.records = co_await read_committed(former, range, nullptr);
+  if (range.records == 0 && has_room) co_return std::nullopt;
+  co_return range;
+}
+
+Async<std::int64_t> read_committed(LogView log, DivergedRange range, VisitRecord visit) {
+  std::int64_t count = 0;
+  for (auto offset = range.from; offset < range.to;) {
+    const kafka::FetchRequest request{offset};
+    auto slice = co_await read_slice(log, request);
+    if (slice.to == slice.from) throw RetriableError(fmt::format("offset {} is not committed yet", offset));
+    CommittedFilter filter(std::move(slice.fetched.aborted));
+    auto& rest = slice.fetched.records;
+    for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
+      const auto kind = filter.classify(batch);
+      if (kind != CommittedFilter::Kind::committed && kind != CommittedFilter::Kind::corrupt) continue;
+      codec::RecordReader reader(batch);
+      for (auto record = reader.next(); record && record->offset < range.to; record = reader.next()) {
+        if (record->offset < offset) continue;
+        ++count;
+        if (visit) visit(*record, reader);
+      }
+      if (reader.failed() || kind == CommittedFilter::Kind::corrupt)
+        throw FatalError(fmt::format("a batch after offset {} is corrupt", offset));
+    }
+    offset = slice.to;
+  }
+  co_return count;
+}
+
+}  // namespace proxy::cutover

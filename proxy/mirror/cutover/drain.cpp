@@ -1,0 +1,190 @@
+#include "proxy/mirror/cutover/drain.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/cutover/claim.hpp"
+#include "proxy/mirror/readiness/group_comparison.hpp"
+#include "proxy/mirror/replication/recovery.hpp"
+#include "proxy/mirror/sync/topic_config.hpp"
+
+namespace proxy::cutover {
+namespace {
+
+using namespace std::chrono_literals;
+
+Async<> require_settable(kafka::Client& destination, const GroupComparison& compared) {
+  const auto listing = co_await destination.list_groups();
+  for (const auto& difference : compared.differences) {
+    const auto there = std::ranges::find(listing.groups, difference.group, &kafka::Group::id);
+    if (difference.destination < difference.source && there != listing.groups.end() && !there->is_empty)
+      throw RetriableError(
+          "group " + difference.group +
+          " has members at the destination, so its offsets cannot be set: stop them, or leave it out of --groups");
+  }
+}
+
+}  // namespace
+
+Async<std::int64_t> Drain::inspect(const SelectedTopic& topic, std::int32_t partition,
+                                   const kafka::TopicConfig& source) {
+  auto& shared = settings_[topic.name];
+  if (!shared) {
+    TopicSettings settings{topic.id, topic.destination_id, true};
+    if (const auto record = current_record(clusters_.records, topic)) {
+      settings.source_id = record->source_topic_id;
+      settings.is_adopted = record->is_adopted;
+      settings.initial_offsets = record->initial_offsets;
+      settings.reversed_at = record->reversed_at;
+    }
+    settings.is_source_compacted = is_compacted(source);
+    settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
+    shared = std::make_shared<const TopicSettings>(std::move(settings));
+  }
+  return inspect({topic.name, partition});
+}
+
+Async<std::int64_t> Drain::inspect(const TopicPartition& partition) {
+  const auto link = clusters_.link(partition, settings_.at(partition.topic));
+  auto pending = clusters_.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
+  try {
+    const auto end = co_await pending;
+    inspected_ends_[link.name] = end;
+    co_return end;
+  } catch (const DivergedError& error) {
+    throw FatalError(to_string(link.name) + " is not a copy: " + error.what());
+  }
+}
+
+Async<Drain::Offsets> Drain::copy_ends() {
+  std::vector<Async<std::int64_t>> pending;
+  for (const auto& partition : partitions_of(topics_))
+    pending.push_back(
+        clusters_.destination.offset(clusters_.at_destination(partition), kafka::OffsetSpec::high_watermark));
+  return gather(std::move(pending));
+}
+
+Async<> Drain::catch_up() {
+  const auto partitions = partitions_of(topics_);
+  std::vector<Async<std::int64_t>> pending;
+  pending.reserve(partitions.size());
+  for (const auto& partition : partitions)
+    pending.push_back(clusters_.source.offset(partition, kafka::OffsetSpec::last_stable));
+  const auto targets = co_await gather(std::move(pending));
+  for (const auto deadline = clusters_.scheduler.now() + 2s;;) {
+    const auto ends = co_await copy_ends();
+    const auto i =
+        static_cast<std::size_t>(std::ranges::mismatch(ends, targets, std::greater_equal()).in1 - ends.begin());
+    if (i == ends.size()) co_return;
+    if (clusters_.scheduler.now() > deadline) {
+      co_await stand_in_.start_if_needed(topics_);
+      throw RetriableError(fmt::format("{} is {} offsets behind", to_string(partitions[i]), targets[i] - ends[i]));
+    }
+    co_await clusters_.scheduler.sleep(50ms);
+  }
+}
+
+Async<> Drain::require_level(const Offsets& ends) {
+  const auto partitions = partitions_of(topics_);
+  const auto copied = co_await copy_ends();
+  std::vector<Async<std::int64_t>> pending;
+  for (std::size_t i = 0; i < partitions.size(); ++i)
+    if (copied[i] >= ends[i] && copied[i] != inspected_ends_[partitions[i]]) pending.push_back(inspect(partitions[i]));
+  co_await gather(std::move(pending));
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    if (copied[i] == ends[i] && inspected_ends_[partitions[i]] == ends[i]) continue;
+    co_await stand_in_.start_if_needed(topics_);
+    throw RetriableError(
+        fmt::format("{} ends at offset {}, and its copy at {}", to_string(partitions[i]), ends[i], copied[i]));
+  }
+}
+
+std::set<std::string> Drain::names() const {
+  std::set<std::string> all;
+  for (const auto& topic : topics_) all.insert(topic.name);
+  return all;
+}
+
+Async<> Drain::sync_groups() {
+  const auto partitions = partitions_of(topics_);
+  const auto ends = co_await copy_ends();
+  CopiedPartitions copied;
+  for (std::size_t i = 0; i < partitions.size(); ++i)
+    copied[partitions[i]] = {ends[i], settings_.at(partitions[i].topic)};
+  co_await groups_.sync_now(std::move(copied));
+  require_none(groups_.problem());
+}
+
+// A transaction's marker can reach the topics before it reaches the group's coordinator.
+Async<> Drain::require_no_pending_offsets(const kafka::Group& group) {
+  if (group.type == kafka::GroupType::share || !matches(clusters_.config.groups, group.id)) co_return;
+  const auto topics = co_await clusters_.source.topics_with_pending_offsets(group);
+  for (const auto& topic : topics)
+    if (settings_.contains(topic)) throw RetriableError("group " + group.id + " has offsets in an open transaction");
+}
+
+Async<> Drain::sync_final_groups() {
+  const auto listing = co_await clusters_.source.list_groups();
+  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
+  auto settling =
+      for_each(listing.groups, [this](const kafka::Group& group) { return require_no_pending_offsets(group); });
+  co_await settling;
+  auto surveying = note_active(listing.groups);
+  co_await sync_groups();
+  const auto topics = names();
+  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
+  co_await surveying;
+  for (const auto& line : compared.unchecked) report_.warn(line);
+  co_await require_settable(clusters_.destination, compared);
+  for (const auto& difference : compared.differences) {
+    const auto& id = difference.group;
+    if (difference.destination > difference.source) {
+      report_.warn("group " + id + " has committed further at the destination, and keeps those offsets");
+      continue;
+    }
+    if (difference.destination >= inspected_ends_[difference.partition]) continue;
+    if (std::ranges::count(report_.active_groups, id) == 0)  // an active one has committed again since the sync
+      throw RetriableError(
+          fmt::format("group {} is behind at the destination on {}", id, to_string(difference.partition)));
+  }
+}
+
+Async<> Drain::note_if_active(const kafka::Group& group) {
+  if (group.is_empty || group.id == clusters_.group || group.id.starts_with(mirror_group_prefix)) co_return;
+  try {
+    const auto subscription = co_await clusters_.source.subscription(group);
+    auto topics = subscription.topics;
+    if (!subscription.is_complete) {
+      const auto offsets = co_await clusters_.source.group_offsets(group);
+      for (const auto& entry : *offsets) topics.insert(entry.first.topic);
+    }
+    const auto is_read = [&](const SelectedTopic& topic) {
+      return topics.contains(topic.name) || matches(subscription.patterns, topic.name);
+    };
+    if (std::ranges::any_of(topics_, is_read)) report_.active_groups.push_back(group.id);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    report_.warn("cannot tell whether group " + group.id + " is active at the source: " + error.what());
+  }
+}
+
+Async<> Drain::note_active(const std::vector<kafka::Group>& groups) {
+  report_.active_groups.clear();
+  return for_each(groups, [this](const kafka::Group& group) { return note_if_active(group); });
+}
+
+Async<std::size_t> Drain::survey_groups() {
+  const auto listing = co_await clusters_.source.list_groups();
+  co_await note_active(listing.groups);
+  const auto topics = names();
+  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
+  co_return compared.groups.size();
+}
+
+Async<> Drain::presync_groups() {
+  co_await sync_groups();
+  const auto topics = names();
+  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
+  co_await require_settable(clusters_.destination, compared);
+}
+
+}  // namespace proxy::cutover

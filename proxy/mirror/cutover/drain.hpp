@@ -1,0 +1,47 @@
+#pragma once
+#include "proxy/mirror/cutover/instances.hpp"
+#include "proxy/mirror/sync/group_sync.hpp"
+
+namespace proxy::cutover {
+
+// Brings copies and their group offsets level with their sources. Each call is one attempt, and throws RetriableError
+// while something is behind. Lists of offsets are in the order of partitions_of().
+class Drain {
+ public:
+  using Offsets = std::vector<std::int64_t>;
+
+  Drain(MirrorClusters& clusters, StandIn& stand_in, const Topics& topics, Report& report)
+      : clusters_(clusters), stand_in_(stand_in), topics_(topics), report_(report), groups_(clusters) {}
+
+  // Compares the ends of the logs record by record, and returns the copy's end. Throws FatalError if they differ.
+  Async<std::int64_t> inspect(const SelectedTopic& topic, std::int32_t partition, const kafka::TopicConfig& source);
+  // Requires that the copies reach the source's last stable offsets within two seconds.
+  Async<> catch_up();
+  // Requires that the copies end at these offsets, and inspects those that have grown since their last inspection.
+  Async<> require_level(const Offsets& ends);
+  // Copies the groups' offsets before the fence, which finds obstacles early and leaves the final sync little to do.
+  Async<> presync_groups();
+  // Copies them and reads them back.
+  Async<> sync_final_groups();
+  // Names the groups that have members at the source, and counts the selected groups that have offsets.
+  Async<std::size_t> survey_groups();
+
+ private:
+  Async<> sync_groups();
+  Async<> note_active(const std::vector<kafka::Group>& groups);
+  Async<Offsets> copy_ends();
+  Async<std::int64_t> inspect(const TopicPartition& partition);
+  Async<> require_no_pending_offsets(const kafka::Group& group);
+  Async<> note_if_active(const kafka::Group& group);
+  std::set<std::string> names() const;
+
+  MirrorClusters& clusters_;
+  StandIn& stand_in_;
+  const Topics& topics_;
+  Report& report_;
+  GroupSync groups_;
+  std::map<std::string, std::shared_ptr<const TopicSettings>> settings_;
+  std::map<TopicPartition, std::int64_t> inspected_ends_;
+};
+
+}  // namespace proxy::cutover

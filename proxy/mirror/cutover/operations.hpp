@@ -1,0 +1,46 @@
+#pragma once
+#include "proxy/mirror/cutover/run.hpp"
+
+namespace proxy::cutover {
+
+// What a command works on. It must outlive the operation.
+struct Context {
+  Run& run;
+  config::Mirror config;
+  const config::Cluster& destination_config;
+  kafka::Client& source;
+  kafka::Client& destination;
+};
+
+// Fills in the options that the command was not given from those of a topic's mirror.
+inline void inherit_options(config::Mirror& config, const std::vector<TopicRecord>& records) {
+  const bool has_groups = !config.groups.empty();
+  for (const auto& record : records) {
+    for (const auto& pattern : record.mirror.groups)
+      if (!has_groups && std::ranges::count(config.groups, pattern) == 0) config.groups.push_back(pattern);
+    config.acls = config.acls || record.mirror.acls;
+    config.quotas = config.quotas || record.mirror.quotas;
+  }
+}
+
+struct PromotionOptions {
+  bool prepares = true;  // the reversible half
+  bool commits = true;
+  bool fences = true;
+};
+std::unique_ptr<Operation> make_promotion(Context& context, PromotionOptions options);
+std::unique_ptr<Operation> make_cancellation(Context& context);
+
+// `is_forced`: although an instance of an older release was last seen.
+std::unique_ptr<Operation> make_failover(Context& context, bool is_forced);
+
+// The context's source is the promoted cluster.
+struct ReversalOptions {
+  bool recopies = false;
+  std::string diverged_file;  // empty: none
+};
+std::unique_ptr<Operation> make_reversal(Context& context, ReversalOptions options);
+// Whether the context's destination, rather than its source, has the latest promotion of the selected topics.
+Async<bool> is_destination_promoted(Context& context);
+
+}  // namespace proxy::cutover

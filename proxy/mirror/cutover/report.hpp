@@ -1,0 +1,49 @@
+#pragma once
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace proxy::cutover {
+
+// The offsets [from, to) of a former source that the promoted topic does not share, and the committed records in them.
+struct DivergedRange {
+  std::int64_t from;
+  std::int64_t to;
+  std::int64_t records = 0;
+};
+
+struct PartitionReport {
+  std::int64_t end_offset = -1;  // of the copied records; -1: unknown
+  std::optional<std::int64_t> lag = {};
+  std::int64_t lag_age_ms = 0;
+  std::optional<DivergedRange> diverged = {};
+};
+
+struct TopicReport {
+  std::string state;  // of the topic record, or "intact", "diverged", "unrecorded" or "missing"
+  std::vector<PartitionReport> partitions = {};
+};
+
+// What a command has found and done.
+struct Report {
+  std::vector<std::string> plan;      // empty: there is nothing to do
+  std::vector<std::string> problems;  // with any, the plan is not carried out
+  std::vector<std::string> warnings;
+  std::map<std::string, TopicReport> topics;  // by the name at the destination
+  std::vector<std::string> active_groups;     // at the source
+  std::optional<std::int64_t> writes_blocked_ms;
+  std::string diverged_file;  // empty: none was written
+  std::string advice;         // what to do next
+
+  void warn(std::string text) {
+    if (std::ranges::find(warnings, text) == warnings.end()) warnings.push_back(std::move(text));
+  }
+  bool has_diverged() const {
+    return std::ranges::any_of(topics, [](const auto& entry) { return entry.second.state == "diverged"; });
+  }
+};
+
+}  // namespace proxy::cutover

@@ -1,0 +1,9 @@
+#pragma once
+#include "proxy/mirror/cutover/claim.hpp"
+
+namespace proxy::cutover {
+
+// Lifts the fence from those of the topics that the run owns and has not committed, and returns them to the mirrors.
+Async<> roll_back(Run& run, kafka::Client& source, TopicRecords& records, Claim& claim, const Topics& topics);
+
+}  // namespace proxy::cutover

@@ -1,0 +1,76 @@
+#pragma once
+#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/cutover/report.hpp"
+#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/sync/item_tasks.hpp"
+
+// The commands that move applications between a source and its copy. docs/failover.md describes their steps.
+namespace proxy::cutover {
+
+using Topics = std::vector<SelectedTopic>;
+using State = TopicRecord::State;
+
+// One run of a command: its report, and the limits of its steps.
+class Run {
+ public:
+  Run(Scheduler& scheduler, std::chrono::milliseconds timeout, std::function<bool()> is_interrupted);
+
+  // Logs the step and repeats `attempt` while it throws retriable errors, so it must be idempotent. Throws FatalError,
+  // with the last error, at the deadline or at a signal.
+  Async<> step(std::string name, std::string description, std::function<Async<>()> attempt);
+  // The same for a step that must not be left half done: it ignores signals, and has a deadline of its own.
+  Async<> final_step(std::string name, std::string description, std::function<Async<>()> attempt);
+  void restart_timeout() { deadline_ = scheduler_.now() + timeout_; }
+  // Steps also end when `check` throws.
+  void require(std::function<void()> check) { check_ = std::move(check); }
+  void check_signals() const;
+
+  const std::string id;  // random
+  Report report;
+
+ private:
+  Async<> repeat(std::string name, std::string description, std::function<Async<>()> attempt);
+
+  Scheduler& scheduler_;
+  std::chrono::milliseconds timeout_;
+  std::function<bool()> is_interrupted_;
+  std::function<void()> check_ = [] {};
+  Scheduler::Time deadline_;
+  std::string last_error_;
+  Signal finished_;
+};
+
+class Operation {
+ public:
+  virtual ~Operation() = default;
+
+  // Fills in the report and changes nothing.
+  virtual Async<> plan() = 0;
+  // Checks again what may have changed since plan(), because the user may have taken long to confirm.
+  virtual Async<> execute() = 0;
+};
+
+// Runs `work` for all items concurrently and to the end, and then throws the first error.
+template <typename Items, typename Work>
+Async<> for_each(const Items& items, Work work) {
+  std::list<Async<>> tasks;
+  for (const auto& item : items) tasks.push_back(work(item));
+  std::exception_ptr first;
+  for (auto& task : tasks) {
+    try {
+      co_await task;
+    } catch (const std::exception&) {
+      if (!first) first = std::current_exception();
+    }
+  }
+  if (first) std::rethrow_exception(first);
+}
+
+// Throws a sync task's problem as RetriableError or FatalError.
+void require_none(const Problem& problem);
+// By the names at the source.
+std::vector<TopicPartition> partitions_of(const Topics& topics);
+// "1 topic", "2 topics".
+std::string count_of(std::size_t count, std::string_view noun);
+
+}  // namespace proxy::cutover

@@ -1,0 +1,71 @@
+#include "proxy/mirror/cutover/seal.hpp"
+
+#include "codec/frame.hpp"
+#include "proxy/mirror/replication/own_id.hpp"
+#include "proxy/mirror/replication/read.hpp"
+
+namespace proxy::cutover {
+namespace {
+
+// Above the limit of OwnId, so that a mirror continues under the next id if the topic becomes a copy again.
+constexpr std::int16_t seal_epoch = INT16_MAX - 1;
+
+enum class Writer { mirror, seal, application };
+
+// Who wrote the first batch at or after the offset.
+Async<Writer> writer_at(LogView view, std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 16 << 10};
+  auto slice = co_await read_slice(view, request);
+  const auto batch = codec::take_batch(slice.fetched.records);
+  // Mirrors open no transactions, and a hole that compaction left at the end is older than any failover.
+  if (batch.empty()) co_return slice.to == slice.from ? Writer::application : Writer::mirror;
+  const auto header = codec::load<codec::RecordBatchHeader>(batch);
+  if (!OwnId::is_one(header.producer_id)) co_return Writer::application;
+  co_return header.producer_epoch == seal_epoch ? Writer::seal : Writer::mirror;
+}
+
+}  // namespace
+
+Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, const TopicRecord& record,
+                         kafka::SendGuard guard, Report& report) {
+  KafkaLog<> log(destination, partition);
+  const auto leader = co_await log.leader(kafka::Freshness::cached);
+  const LogView view{destination.scheduler(), log, leader, true, "destination"};
+  const auto start = co_await log.list_offset(leader, kafka::OffsetSpec::log_start);
+  auto low = std::max(start, offset_of(record.reversed_at.offsets, partition.partition));
+  auto high = co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
+  auto last = Writer::mirror;
+  if (high > low) last = co_await writer_at(view, high - 1);
+  if (last != Writer::seal) {
+    // A marker that timed out may be in the log. Repeating it at once would fill a log whose followers are down.
+    const auto end = co_await log_end_offset(view);
+    const auto producers = co_await destination.describe_producers(partition, leader);
+    high = co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
+    if (high < end) throw RetriableError("the followers of " + to_string(partition) + " lag");
+    OwnId id(region_of(record.source_cluster_id));
+    id.take_over(producers, end);
+    const kafka::Markers marker{id.producer_id(), seal_epoch, INT32_MAX, 0, 1};
+    try {
+      co_await destination.write_markers(partition, leader, marker, guard);
+    } catch (const kafka::Error& error) {
+      if (!error.is_authorization_failure()) throw;
+      report.warn(std::string("a mirror's write that is delayed in the network could still be appended: ") +
+                  error.what());
+    }
+    high = co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
+  }
+  // Applications may have moved before the command ran. The search gallops backwards, and then bisects.
+  for (std::int64_t stride = 1; low < high; stride = std::min(high, 2 * stride)) {
+    const auto middle = std::max(high - stride, low + (high - low) / 2);
+    const auto writer = co_await writer_at(view, middle);
+    const bool is_foreign = writer == Writer::application && !record.is_adopted;
+    if (is_foreign) report.warn("topic " + partition.topic + " already has records that no mirror wrote");
+    if (is_foreign || writer == Writer::seal)
+      high = middle;
+    else
+      low = middle + 1;
+  }
+  co_return high;
+}
+
+}  // namespace proxy::cutover

@@ -1,0 +1,11 @@
+#pragma once
+#include "proxy/mirror/cutover/run.hpp"
+
+namespace proxy::cutover {
+
+// Appends a marker with the highest epochs under the mirrors' producer id, after which the broker refuses their late
+// writes. Returns the offset at which the copied records end.
+Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, const TopicRecord& record,
+                         kafka::SendGuard guard, Report& report);
+
+}  // namespace proxy::cutover
