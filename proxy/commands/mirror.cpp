@@ -13,6 +13,7 @@
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
+#include "proxy/mirror/readiness/presentation.hpp"
 
 namespace proxy {
 namespace {
@@ -25,7 +26,9 @@ struct Progress {
   std::chrono::milliseconds behind{0};  // of the partition that is furthest behind
   bool is_lag_known = true;             // otherwise `lag` and `behind` are lower bounds
 
-  std::string lag_text() const { return is_lag_known || lag > 0 ? std::to_string(lag) : "?"; }
+  std::string lag_text(std::size_t width = SIZE_MAX) const {
+    return is_lag_known || lag > 0 ? count_text(lag, width) : "?";
+  }
   std::string behind_text() const {
     return is_lag_known || lag > 0 ? duration_text(std::chrono::duration<double>(behind).count()) : "?";
   }
@@ -87,6 +90,12 @@ class Display {
 
   void show(const MirrorStatus& status) {
     const auto at = Clock::now();
+    if (std::exchange(is_retired_, status.is_retired) != status.is_retired && is_retired_) {
+      if (is_terminal_) log::show_below("");
+      log::info("all topics are promoted: nothing is left to copy, and this mirror can be stopped",
+                {{"mirror", name_}});
+    }
+    if (is_retired_) return;
     const auto now = std::chrono::system_clock::now();
     std::map<std::string, Progress> topics;
     Progress all;
@@ -138,26 +147,35 @@ class Display {
     const std::size_t rows = is_known ? std::max<std::size_t>(window.ws_row / 2, 3) : 10;
     std::vector<std::pair<std::string, Progress>> sorted(topics.begin(), topics.end());
     std::ranges::stable_sort(sorted, std::greater(), [](const auto& entry) { return entry.second.lag; });
-    std::string lines = fmt::format("{:<32} {:>10} {:>12} {:>8} {:>11} {:>9} {:>8}\n", "topic", "partitions", "lag",
-                                    "behind", "records/s", "MiB/s", "left");
+    // A line that the terminal wraps would not be erased.
+    const std::size_t width = is_known && window.ws_col > 0 ? window.ws_col : terminal_width;
+    constexpr std::size_t cells_width = 55;
+    const auto name_width = std::clamp<std::size_t>(width, cells_width + 10, cells_width + 48) - cells_width;
+    const auto row = [&](std::string name, const auto&... cells) {
+      if (name.size() > name_width) name.replace(name_width / 2, name.size() - name_width + 1, "~");
+      return fmt::format("{:<{}} {:>5} {:>9} {:>9} {:>9} {:>6} {:>11}", name, name_width, cells...).substr(0, width) +
+             "\n";
+    };
+    auto lines = row("topic", "parts", "lag", "behind", "records/s", "MiB/s", "left");
     for (const auto& [topic, progress] : sorted) {
       auto& speed = speeds_.try_emplace(topic, over).first->second;
       speed.add(progress, at);
       if (static_cast<std::size_t>(std::ranges::count(lines, '\n')) > rows) continue;
-      lines += fmt::format("{:<32.32} {:>10} {:>12} {:>8} {:>11.0f} {:>9.1f} {:>8}{}\n", topic, progress.partitions,
-                           progress.lag_text(), progress.behind_text(), speed.records(), speed.bytes() / mib,
-                           left(progress, speed),
-                           progress.stopped > 0   ? fmt::format("  {} stopped", progress.stopped)
-                           : progress.seeding > 0 ? "  seeding"
-                                                  : "");
+      lines +=
+          row(log::printable(topic), count_text(progress.partitions, 5), progress.lag_text(9), progress.behind_text(),
+              count_text(static_cast<std::uint64_t>(speed.records()), 9), fmt::format("{:.1f}", speed.bytes() / mib),
+              progress.stopped > 0   ? count_text(progress.stopped, 3) + " stopped"
+              : progress.waiting > 0 ? count_text(progress.waiting, 3) + " blocked"
+              : progress.seeding > 0 ? "seeding"
+                                     : left(progress, speed));
     }
-    if (sorted.size() > rows) lines += fmt::format("and {} topics more\n", sorted.size() - rows);
-    if (!limit.empty()) lines += "limited by: " + limit + "\n";
-    if (!problem.empty()) lines += "retrying: " + log::printable(problem) + "\n";
+    if (sorted.size() > rows) lines += fmt::format("and {} more topics\n", sorted.size() - rows);
+    lines += wrap_text("limited by: ", limit, width) + wrap_text("retrying: ", problem, width);
     log::show_below(lines);
   }
 
   std::string name_;
+  bool is_retired_ = false;
   const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
   std::map<std::string, Speed> speeds_;
   Clock::time_point next_line_ = Clock::now() + interval;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/catch_up.hpp"
+#include "proxy/mirror/readiness/recorded_topics.hpp"
 
 namespace proxy {
 namespace {
@@ -31,6 +32,15 @@ Async<bool> sync_finally(MirrorClusters& clusters, Task& task, const CopiedParti
   co_return problem.empty();
 }
 
+TopicStatus::State state_of(const MirroredTopic& topic, const TopicRecord* record) {
+  using enum TopicStatus::State;
+  if (record != nullptr && record->state == TopicRecord::State::promoted) return promoted;
+  if (topic.state() == MirroredTopic::State::refused || topic.state() == MirroredTopic::State::frozen) return refused;
+  if (record != nullptr && !record->is_synced()) return promoting;
+  if (!topic.settings()) return starting;
+  return record != nullptr && record->state < TopicRecord::State::mirroring ? seeding : mirroring;
+}
+
 }  // namespace
 
 Engine::Engine(MirrorClusters& clusters, std::function<void(std::set<std::string>)> subscribe)
@@ -39,16 +49,21 @@ Engine::Engine(MirrorClusters& clusters, std::function<void(std::set<std::string
       assignment_(clusters, topics_),
       groups_(clusters),
       log_starts_(clusters),
+      access_(clusters),
+      reporter_(clusters, topics_, assignment_),
+      record_task_(clusters.records.watch()),
       topic_task_(topics_.run([this, subscribe = std::move(subscribe)](std::set<std::string> ready) {
         assignment_.update();
         subscribe(std::move(ready));
       })),
       group_task_(groups_.run([this] { return assignment_.copied(); })),
-      log_start_task_(log_starts_.run([this] { return assignment_.copied(); })) {}
+      log_start_task_(log_starts_.run([this] { return assignment_.copied(); })),
+      access_task_(access_.run()) {}
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
   membership_ = MembershipState::member;
   assignment_.add(partitions);
+  reporter_.note_rebalance();
 }
 
 Async<> Engine::revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) {
@@ -57,16 +72,29 @@ Async<> Engine::revoke(std::vector<TopicPartition> partitions, std::function<voi
   assignment_.remove(partitions);
 }
 
+bool Engine::is_retired() const {
+  const auto promoted = topics_.count(MirroredTopic::State::promoted);
+  return promoted > 0 && promoted + topics_.count(MirroredTopic::State::left_out) == topics_.topics().size();
+}
+
 Async<MirrorOutcome> Engine::copy_once() {
   CatchUp catch_up(clusters_, topics_, assignment_, [this] { return is_member(); });
   const auto result = co_await catch_up.run();
   group_task_ = {};
   log_start_task_ = {};
+  access_task_ = {};
+  auto access = access_.sync_now();
   auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
   const bool has_groups = co_await sync_finally(clusters_, groups_, result.copied, "group offsets", 120s);
   const bool has_log_starts = co_await pending;
+  co_await access;
+  if (!access_.problem().text.empty())
+    throw FatalError("not all ACLs and quotas are synced: " + access_.problem().text);
   if (topics_.selection() && !topics_.selection()->unmatched.empty())
     throw FatalError(topics_.selection()->unmatched_message());
+  if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
+    throw FatalError(
+        fmt::format("{} topics were promoted at the destination and are not copied: exclude them", promoted));
   if (!has_groups || !has_log_starts || result.failed > 0) co_return MirrorOutcome::failed;
   co_return result.open_transactions > 0 ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
 }
@@ -74,6 +102,7 @@ Async<MirrorOutcome> Engine::copy_once() {
 Async<> Engine::close() {
   group_task_ = {};
   log_start_task_ = {};
+  access_task_ = {};
   for (const auto& entry : topics_.topics())
     if (const auto settings = entry.second.settings(); settings && settings->seed_phase != SeedPhase::none)
       clusters_.warn("topic " + entry.first +
@@ -89,6 +118,7 @@ Async<> Engine::close() {
                                                              std::ranges::any_of(partitions, is_starting);)
     co_await clusters_.scheduler.sleep(50ms);
   co_await assignment_.close(partitions);
+  co_await reporter_.close();
   const auto padded = std::ranges::count_if(partitions, [this](const TopicPartition& partition) {
     const auto* status = assignment_.find(partition);
     return status != nullptr && status->position >= 0 && status->position < status->source_start;
@@ -101,7 +131,9 @@ Async<> Engine::close() {
 
 Async<bool> Engine::sync_final_offsets() {
   const auto copied = assignment_.copied();
-  const auto unknown = assignment_.partitions().size() - copied.size();
+  const auto unknown = std::ranges::count_if(assignment_.partitions(), [&](const TopicPartition& partition) {
+    return !copied.contains(partition) && clusters_.records.may_change(clusters_.at_destination(partition).topic);
+  });
   if (unknown > 0)
     log::error(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown),
                {{"mirror", clusters_.config.name}});
@@ -114,28 +146,46 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   status.name = clusters_.config.name;
   status.group = clusters_.group;
   status.refused_topics = topics_.refused_count();
-  status.has_begun = membership_ != MembershipState::joining;
+  status.has_begun = membership_ != MembershipState::joining || is_retired();
   status.idle = idle_reason(membership_error);
   assignment_.describe(status);
-  for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem()})
+  describe_topics(status);
+  status.is_retired = is_retired();
+  if (status.is_retired) return status;  // the source may be gone for good, which is no longer a problem
+  status.groups = groups_.statuses();
+  status.older_instances = reporter_.older_members();
+  for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})
     if (status.problem.empty()) status.problem = problem.text;
   if (status.problem.empty() && status.refused_topics > 0)
     status.problem = fmt::format("{} topics cannot be mirrored: the log has the reasons. Correct or exclude them",
                                  status.refused_topics);
-  std::size_t seeding = 0;
-  for (const auto& [name, topic] : topics_.topics()) {
-    const auto settings = topic.settings();
-    if (!settings && topic.state() == MirroredTopic::State::pending) ++status.starting_topics;
-    if (settings && settings->seed_phase != SeedPhase::none) ++seeding;
-  }
+  const auto seeding = std::ranges::count(status.topics, TopicStatus::State::seeding, &TopicStatus::state);
   // An outage of the source ends the assignment, and with it the partitions' states, just when a failover is decided.
   if (seeding > 0 && !status.problem.empty()) status.problem += fmt::format("; {} topics are still seeding", seeding);
   return status;
 }
 
+void Engine::describe_topics(MirrorStatus& status) const {
+  using State = TopicStatus::State;
+  status.topics.reserve(topics_.topics().size());
+  for (const auto& [name, topic] : topics_.topics()) {
+    if (topic.state() == MirroredTopic::State::left_out) continue;
+    const auto* record = record_of(clusters_.records.all(), topic.topic().destination_name);
+    if (record != nullptr && record->destination_topic_id != topic.topic().destination_id) record = nullptr;
+    const auto state = state_of(topic, record);
+    status.topics.push_back({name, state, record != nullptr || state != State::mirroring});
+    if (state == State::starting) ++status.starting_topics;
+    // Without the source, no rebalance revokes the partitions of a promoted topic.
+    if (record != nullptr && record->is_promoted())
+      status.partitions.erase(status.partitions.lower_bound({name, 0}),
+                              status.partitions.upper_bound({name, INT32_MAX}));
+  }
+}
+
 std::string Engine::idle_reason(const std::string& membership_error) const {
   using State = MirroredTopic::State;
   if (!topics_.selection()) return MirrorStatus().idle;
+  if (is_retired()) return "";
   if (topics_.count(State::refused) + topics_.count(State::left_out) == topics_.topics().size())
     return "has nothing to copy: the source has no topic that matches, or the log says why it is left out";
   if (is_member()) return "";

@@ -1,5 +1,7 @@
 #pragma once
+#include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/assignment.hpp"
+#include "proxy/mirror/readiness/reporter.hpp"
 #include "proxy/mirror/sync/group_sync.hpp"
 #include "proxy/mirror/sync/log_start_sync.hpp"
 
@@ -16,10 +18,12 @@ class Engine {
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed);
   void lose_membership() { membership_ = MembershipState::lost; }
   bool is_member() const { return membership_ == MembershipState::member; }
+  // Whether every selected topic has been promoted, so that nothing is left to do.
+  bool is_retired() const;
 
-  // `mirror --once`: copies what the source has now, then the group offsets and log start offsets.
+  // `mirror --once`: copies what the source has now, then the group offsets, log start offsets, ACLs and quotas.
   Async<MirrorOutcome> copy_once();
-  // Ends replication.
+  // Ends replication, and stores a last progress report.
   Async<> close();
   // Copies the latest commits of this instance's partitions. False: some are not synced, and the log says why.
   Async<bool> sync_final_offsets();
@@ -30,6 +34,7 @@ class Engine {
  private:
   enum class MembershipState { joining, member, lost };
 
+  void describe_topics(MirrorStatus& status) const;
   std::string idle_reason(const std::string& membership_error) const;
 
   MirrorClusters& clusters_;
@@ -38,7 +43,9 @@ class Engine {
   Assignment assignment_;
   GroupSync groups_;
   LogStartSync log_starts_;
-  Async<> topic_task_, group_task_, log_start_task_;
+  AccessSync access_;
+  Reporter reporter_;
+  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_;
 };
 
 }  // namespace proxy

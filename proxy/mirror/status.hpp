@@ -63,6 +63,24 @@ enum class MirrorOutcome {
   failed,            // the log says why
 };
 
+struct TopicStatus {
+  // `promoting` stands for every step of an unfinished promotion.
+  enum class State { starting, seeding, mirroring, promoting, promoted, refused };
+  static constexpr const char* state_names[] = {"starting", "seeding", "mirroring", "promoting", "promoted", "refused"};
+
+  std::string name;  // at the source
+  State state = State::starting;
+  bool has_record = true;
+};
+
+// A synced consumer group, on the partitions of one instance.
+struct GroupStatus {
+  std::string name;
+  std::int64_t lag = 0;            // the sum of the differences between the clusters' offsets
+  std::int64_t differs_since = 0;  // when a commit was seen that has not reached the destination; 0: none
+  std::string problem = {};
+};
+
 struct MirrorStatus {
   MirrorOutcome outcome = MirrorOutcome::running;
   Bottleneck bottleneck = Bottleneck::none;
@@ -76,6 +94,10 @@ struct MirrorStatus {
   std::string idle = "fetching the metadata of both clusters";
   std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
   Copied total;                                          // since the start, including revoked partitions
+  std::vector<TopicStatus> topics;
+  std::vector<GroupStatus> groups;
+  std::set<std::string> older_instances;  // members of the group that run an older release
+  bool is_retired = false;                // every topic has been promoted
 
   const std::string& trouble() const { return problem.empty() ? idle : problem; }
   // False: the sum of the partitions' lags is only a lower bound.

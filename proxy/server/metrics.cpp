@@ -10,6 +10,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
+#include "proxy/mirror/readiness/instance_view.hpp"
 #include "proxy/server/process_metrics.hpp"
 #include "proxy/server/traffic_metrics.hpp"
 
@@ -136,6 +137,23 @@ constexpr MirrorRow mirror_counters[] = {
     {"expired_offsets", "Offsets that the source had deleted before they were copied.", &Copied::expired},
 };
 
+struct MirrorGauge {
+  const char* name;
+  const char* help;
+  double (*value)(const MirrorStatus& status);
+};
+constexpr MirrorGauge mirror_gauges[] = {
+    {"groups", "Synced groups that have offsets for this instance's partitions.",
+     [](const auto& status) { return number(status.groups.size()); }},
+    {"group_lag_offsets", "The sum of the differences between these groups' offsets in the two clusters.",
+     [](const auto& status) { return GroupTotals(status).lag; }},
+    {"group_behind_seconds", "The longest time that a commit seen at the source has not reached the destination.",
+     [](const auto& status) { return GroupTotals(status).behind_seconds; }},
+    {"failover_ready", "1 while this instance knows of nothing against a failover.",
+     [](const auto& status) { return failover_obstacles(status).empty() ? 1.0 : 0.0; }},
+    {"promoted", "1 once every topic is promoted.", [](const auto& status) { return status.is_retired ? 1.0 : 0.0; }},
+};
+
 struct MirrorState {
   explicit MirrorState(const MirrorStatus& status) {
     const auto now = std::chrono::system_clock::now();
@@ -189,6 +207,17 @@ void add_mirrors(Families& families, const Mirrors& mirrors) {
     for (std::size_t i = 1; i < std::size(bottleneck_names); ++i)
       add(limited, i == static_cast<std::size_t>(status.bottleneck) ? 1 : 0,
           {{"mirror", status.name}, {"limit", bottleneck_names[i]}});
+  auto& topics = gauge("topics", "Selected topics, by state.");
+  for (const auto& status : all)
+    for (std::size_t i = 0; i < std::size(TopicStatus::state_names); ++i)
+      add(topics,
+          static_cast<double>(
+              std::ranges::count(status.topics, static_cast<TopicStatus::State>(i), &TopicStatus::state)),
+          {{"mirror", status.name}, {"state", TopicStatus::state_names[i]}});
+  for (const auto& row : mirror_gauges) {
+    auto& family = gauge(row.name, row.help);
+    for (const auto& status : all) add(family, row.value(status), {{"mirror", status.name}});
+  }
   for (const auto& row : mirror_counters) {
     auto& family =
         add_family(families, std::string("mirror_") + row.name + "_total", row.help, prometheus::MetricType::Counter);
@@ -197,7 +226,7 @@ void add_mirrors(Families& families, const Mirrors& mirrors) {
   }
 }
 
-boost::json::array mirrors_array(const Mirrors& mirrors) {
+boost::json::array mirrors_array(const Mirrors& mirrors, const std::vector<config::Mirror>& configs) {
   boost::json::array all;
   for (const auto& mirror : mirrors) {
     const auto status = mirror.status();
@@ -221,6 +250,10 @@ boost::json::array mirrors_array(const Mirrors& mirrors) {
                             {"reason", one.reason}});
     object["troubled"] = std::move(troubled);
     object["refused_topics"] = status.refused_topics;
+    auto& source = object["source"].emplace_array();
+    if (const auto config = std::ranges::find(configs, status.name, &config::Mirror::name); config != configs.end())
+      for (const auto& address : config->source.bootstrap_servers) source.emplace_back(to_string(address));
+    add_readiness(object, status);
     all.push_back(std::move(object));
   }
   return all;
@@ -340,7 +373,7 @@ std::string status_json(const Service& service) {
                              {"certificates", std::move(certificates)}};
   add_moment(status, server);
   if (server.store() != nullptr) status["state"] = state_object(*server.store());
-  if (!mirrors.empty()) status["mirrors"] = mirrors_array(mirrors);
+  if (!mirrors.empty()) status["mirrors"] = mirrors_array(mirrors, service.config().mirrors);
   return boost::json::serialize(status);
 }
 

@@ -15,6 +15,7 @@ from tests.end_to_end.replication_cases import (
     group_offsets,
     log_changes,
     padding,
+    readiness,
     reporting,
     request_counts,
     seeding,
@@ -40,6 +41,10 @@ class LogChanges(log_changes.Cases):
 
 
 class Padding(padding.Cases):
+    pass
+
+
+class Readiness(readiness.Cases):
     pass
 
 

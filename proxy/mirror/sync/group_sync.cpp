@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/base/finally.hpp"
 #include "proxy/mirror/selection.hpp"
 
 namespace proxy {
@@ -21,9 +22,34 @@ std::string journal_key(const std::string& group, const TopicPartition& partitio
 
 }  // namespace
 
+std::vector<kafka::Group> select_groups(const std::string& pattern, const std::vector<kafka::Group>& listed,
+                                        const std::string& mirror_group) {
+  const std::vector one{pattern};
+  std::vector<kafka::Group> selected;
+  for (const auto& group : listed)
+    if (matches(one, group.id)) selected.push_back(group);
+  auto name = pattern;
+  std::erase(name, '\\');
+  if (selected.empty() && name.find_first_of("^$*+?()[]{}|") == std::string::npos && matches(one, name))
+    selected.push_back({name});
+  std::erase_if(selected, [&](const auto& group) {
+    return group.id == mirror_group || group.id.starts_with(mirror_group_prefix);
+  });
+  return selected;
+}
+
+void require_complete(const kafka::GroupListing& listing, const kafka::Metadata& source) {
+  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
+  // No broker lists the groups of an offline partition of the offsets topic.
+  if (const auto offsets = source.topics.find("__consumer_offsets"); offsets != source.topics.end())
+    for (const auto& leader : offsets->second.leaders)
+      if (!source.brokers.contains(leader.node))
+        throw kafka::Error(Code::leader_not_available, "a group coordinator of the source is offline");
+}
+
 GroupSync::GroupSync(MirrorClusters& clusters)
     : clusters_(clusters),
-      journal_(clusters, "__mirrorpid_group_offsets",
+      journal_(clusters.destination, clusters.config.name, "__mirrorpid_group_offsets",
                {{"cleanup.policy", "compact,delete"}, {"retention.ms", std::to_string(journal_retention.count())}},
                "a group that is reset at the source while no mirror runs is not reset at the destination"),
       journal_table_(clusters.scheduler, [this] { return read_journal(); }),
@@ -51,49 +77,50 @@ Async<> GroupSync::sync_now(CopiedPartitions copied) {
 
 void GroupSync::note_listed(const std::vector<kafka::Group>& groups) {
   const auto now = clusters_.scheduler.now();
-  const auto remember = [&](const kafka::Group& group) {
-    if (group.id == clusters_.group || group.id.starts_with(mirror_group_prefix)) return;
-    auto& memory = memories_[group.id];
-    if (!memory) memory = std::make_shared<Memory>();
-    memory->group = group;
-    memory->listed_at = now;
-  };
   for (const auto& pattern : clusters_.config.groups) {
-    const std::vector one{pattern};
-    bool has_match = false;
-    for (const auto& group : groups) {
-      if (!matches(one, group.id)) continue;
-      remember(group);
-      has_match = true;
+    for (const auto& group : select_groups(pattern, groups, clusters_.group)) {
+      auto& memory = memories_[group.id];
+      if (!memory) memory = std::make_shared<Memory>();
+      memory->group = group;
+      memory->listed_at = now;
     }
-    if (checked_patterns_.insert(pattern).second && !has_match)
+    const auto is_match = [&](const kafka::Group& group) { return matches({pattern}, group.id); };
+    if (checked_patterns_.insert(pattern).second && std::ranges::none_of(groups, is_match))
       clusters_.warn("the source lists no group that matches " + pattern);
-    // Brokers list only the groups that may be described. Asking for a named one reveals the missing ACL.
-    auto name = pattern;
-    std::erase(name, '\\');
-    if (!has_match && name.find_first_of("^$*+?()[]{}|") == std::string::npos && matches(one, name)) remember({name});
   }
   // A group is missing from the listing while its coordinator moves, so it is still synced for a while.
   std::erase_if(memories_, [&](const auto& entry) { return entry.second->listed_at + 2min < now; });
 }
 
 Async<> GroupSync::start_round(Snapshot copied, kafka::Freshness metadata_age) {
-  if (copied->empty()) co_return tasks_.sweep();
+  if (copied->empty()) {
+    for (auto& entry : memories_) entry.second->lags.clear();
+    co_return tasks_.sweep();
+  }
   if (metadata_age == kafka::Freshness::refreshed) co_await clusters_.source.refresh_metadata();
   const auto listing = co_await clusters_.source.list_groups();
   note_listed(listing.groups);
   for (const auto& entry : memories_)
     tasks_.start("group " + entry.first, [&] { return sync(entry.second->group, copied, entry.second); });
   tasks_.sweep();
-  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
-  // No broker lists the groups of an offline partition of the offsets topic.
-  const auto& metadata = clusters_.source.metadata();
-  if (const auto offsets = metadata.topics.find("__consumer_offsets"); offsets != metadata.topics.end())
-    for (const auto& leader : offsets->second.leaders)
-      if (!metadata.brokers.contains(leader.node)) throw RetriableError("a group coordinator of the source is offline");
+  require_complete(listing, clusters_.source.metadata());
+}
+
+void GroupSync::Memory::update_status() {
+  status = {group.id};
+  for (const auto& entry : lags) entry.second.add_to(status);
+  if (status.differs_since != 0) status.problem = left.empty() ? warning : "it has committed at the destination";
+}
+
+std::vector<GroupStatus> GroupSync::statuses() const {
+  std::vector<GroupStatus> all;
+  for (const auto& [name, memory] : memories_)
+    if (!memory->lags.empty() && !memory->status.name.empty()) all.push_back(memory->status);
+  return all;
 }
 
 Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory) {
+  const Finally publish([&memory] { memory->update_status(); });
   try {
     co_await sync_offsets(group, *copied, *memory);
   } catch (const kafka::Error& error) {
@@ -110,24 +137,30 @@ Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Mem
 
 Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory) {
   const auto source = co_await clusters_.source.group_offsets(group);
+  const auto now = clusters_.scheduler.timestamp();
   States states;
   bool has_moved = false;
   for (const auto& entry : *source) {
     const auto copy = copied.find(entry.first);
     if (copy == copied.end()) continue;
     auto partition = clusters_.at_destination(entry.first);
+    if (!clusters_.records.may_change(partition.topic)) continue;
     OffsetState state{entry.second, copy->second.position};
     const auto synced = memory.synced.find(partition);
     if (synced != memory.synced.end()) state.synced = synced->second.offset;
     has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.source.metadata;
+    memory.lags[partition].saw_source(entry.second.offset, now);
     states.emplace(std::move(partition), std::move(state));
   }
   std::erase_if(memory.synced, [&](const auto& entry) { return !states.contains(entry.first); });
+  std::erase_if(memory.lags, [&](const auto& entry) { return !states.contains(entry.first); });
   if (states.empty() || (!has_moved && clusters_.scheduler.now() < memory.next_check)) co_return;
 
   const auto destination = co_await clusters_.destination.group_offsets(group);
   for (const auto& entry : *destination)
     if (const auto state = states.find(entry.first); state != states.end()) state->second.destination = entry.second;
+  for (const auto& [partition, state] : states)
+    memory.lags[partition].saw_destination(state.destination ? state.destination->offset : -1, now);
   co_await consult_journal(group.id, states, memory);
   co_await apply(group, states, memory);
   memory.next_check = clusters_.scheduler.now() + check_interval;
@@ -179,12 +212,16 @@ Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory
   }
   memory.left = std::move(left);
 
-  const auto refused = co_await clusters_.destination.commit_offsets(group, commits);
+  std::set<std::string> topics;
+  for (const auto& entry : commits) topics.insert(entry.first.topic);
+  const auto guard = clusters_.records.guard(std::move(topics));
+  const auto refused = co_await clusters_.destination.commit_offsets(group, commits, guard);
   if (!commits.empty()) memory.warning.clear();
   Async<bool> journaled;  // one flush takes all of them
   for (const auto& entry : synced) {
     if (refused.contains(entry.first)) continue;
     memory.synced[entry.first] = entry.second;
+    memory.lags[entry.first].saw_destination(entry.second.offset, clusters_.scheduler.timestamp());
     journaled = journal_.put(journal_key(group.id, entry.first), std::to_string(entry.second.offset));
   }
   if (!journaled.is_done()) co_await journaled;

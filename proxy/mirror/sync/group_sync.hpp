@@ -1,9 +1,17 @@
 #pragma once
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/readiness/group_lag.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 #include "proxy/mirror/sync/offset_decision.hpp"
 
 namespace proxy {
+
+// The groups that a pattern selects, without those of mirrors. Brokers list only the groups that may be described, so
+// a plain name is selected even if it is not listed: requesting its offsets reveals the missing ACL.
+std::vector<kafka::Group> select_groups(const std::string& pattern, const std::vector<kafka::Group>& listed,
+                                        const std::string& mirror_group);
+// Throws if the source may have groups that are missing from the listing.
+void require_complete(const kafka::GroupListing& listing, const kafka::Metadata& source);
 
 // The group task: copies the committed offsets of the selected groups, each group independently; see decide().
 //
@@ -19,6 +27,8 @@ class GroupSync {
   Async<> sync_now(CopiedPartitions copied);
 
   Problem problem() const { return tasks_.problem(); }
+  // The groups that have offsets for this instance's partitions.
+  std::vector<GroupStatus> statuses() const;
 
  private:
   using Snapshot = std::shared_ptr<const CopiedPartitions>;
@@ -30,6 +40,10 @@ class GroupSync {
     std::set<TopicPartition> left;  // where the group has committed at the destination
     std::string warning;            // the last one logged
     Scheduler::Time listed_at, next_check, next_renewal;
+    std::map<TopicPartition, OffsetLag> lags;
+    GroupStatus status;  // of `lags`, as of the end of the last sync
+
+    void update_status();
   };
 
   Async<> start_round(Snapshot copied, kafka::Freshness metadata_age);

@@ -70,8 +70,8 @@ Async<> check_topic_id(const Log& log, mapping::TopicId expected) {
 
 class PartitionComparer {
  public:
-  PartitionComparer(const Log& source, const Log& copy, CleanupRules rules, ReadBudget& budget)
-      : source_(source), copy_(copy), rules_(rules), share_{budget}, judge_(result_, rules) {}
+  PartitionComparer(const Log& source, const Log& copy, const ComparedTopic& topic, ReadBudget& budget)
+      : source_(source), copy_(copy), topic_(topic), rules_(topic.rules), share_{budget}, judge_(result_, rules_) {}
 
   Async<Comparison> run() {
     co_await compare_bounds();
@@ -97,16 +97,35 @@ class PartitionComparer {
     result_.from = std::max(source_bounds_.start, copy_bounds_.start);
     result_.to = std::max(result_.from, std::min(source_bounds_.stable_end, copy_bounds_.stable_end));
     report_open_transaction(source_, source_bounds_);
-    report_open_transaction(copy_, copy_bounds_);
-    if (copy_bounds_.end < source_bounds_.stable_end)
-      result_.add_difference(copy_bounds_.end,
-                             fmt::format("offsets up to {} are not copied (yet)", source_bounds_.stable_end - 1));
-    if (copy_bounds_.end <= source_bounds_.stable_end) co_return;
+    if (topic_.is_promoted()) {
+      const auto& cutover = topic_.record->cutover.offsets;
+      const bool is_sealed = !cutover.empty() || topic_.record->state == TopicRecord::State::promoted;
+      result_.promoted_at =
+          is_sealed ? proxy::offset_of(cutover, copy_.partition.partition) : source_bounds_.stable_end;
+    }
+    if (!result_.promoted_at || copy_bounds_.stable_end < source_bounds_.stable_end)
+      report_open_transaction(copy_, copy_bounds_);
+    if (copy_bounds_.end < source_bounds_.stable_end) co_await report_uncopied();
+    if (std::min(copy_bounds_.end, result_.promoted_at.value_or(INT64_MAX)) <= source_bounds_.stable_end) co_return;
     // Records may have been produced and copied between the two lookups.
     const auto source_end = co_await offset_of(source_, OffsetSpec::last_stable);
     if (copy_bounds_.end > source_end)
       result_.add_difference(source_end,
                              fmt::format("offsets up to {} are at the destination alone", copy_bounds_.end - 1));
+  }
+
+  // A cutover leaves markers on one side only: those of fenced transactions, and the one that `failover` appends.
+  Async<> report_uncopied() {
+    const bool has_cutover =
+        topic_.is_promoted() || (topic_.record != nullptr && topic_.record->reversed_at != Cutover());
+    if (has_cutover && copy_bounds_.end >= source_bounds_.start) {
+      LogScanner rest(source_, share_, copy_bounds_.end, source_bounds_.stable_end);
+      const auto record = co_await rest.find_record();
+      if (!record) co_return;
+    }
+    result_.add_difference(copy_bounds_.end, fmt::format("offsets up to {} {}", source_bounds_.stable_end - 1,
+                                                         topic_.is_promoted() ? "were not copied before the promotion"
+                                                                              : "are not copied (yet)"));
   }
 
   Async<> compare_records() {
@@ -161,6 +180,8 @@ class PartitionComparer {
       if (copied->offset < source.start()) {
         ++result_.retained;
         judge_.add_evidence(Side::copy, *copied);
+      } else if (copied->offset >= result_.promoted_at.value_or(INT64_MAX)) {
+        judge_.add_evidence(Side::copy, *copied);
       } else {
         judge_.only_on(Side::copy, *copied);
       }
@@ -213,6 +234,7 @@ class PartitionComparer {
 
   const Log& source_;
   const Log& copy_;
+  const ComparedTopic& topic_;
   CleanupRules rules_;
   ReadShare share_;
   Bounds source_bounds_, copy_bounds_;
@@ -255,10 +277,10 @@ Async<Comparison> compare_partition(kafka::Client& source, kafka::Client& destin
   Comparison result;
   if (partition >= selected.partitions) {
     // Even an empty one matters, because producers would map keys to other partitions after a failover.
-    result.add_difference(0, "the partition exists only at the destination");
+    if (!topic.is_promoted()) result.add_difference(0, "the partition exists only at the destination");
     co_return result;
   }
-  PartitionComparer comparer(original, copy, topic.rules, budget);
+  PartitionComparer comparer(original, copy, topic, budget);
   result = co_await comparer.run();
   co_await check_topic_id(original, selected.id);
   co_await check_topic_id(copy, selected.destination_id);

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/lifecycle/topic_record.hpp"
 #include "proxy/mirror/selection.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 #include "proxy/mirror/verify/judge.hpp"
@@ -12,6 +13,9 @@ struct ComparedTopic {
   SelectedTopic selected;
   CleanupRules rules = {};
   bool is_copy_compacted = false;
+  const TopicRecord* record = nullptr;  // of the copy, if it has one about this source
+
+  bool is_promoted() const { return record != nullptr && record->is_promoted(); }
 };
 Async<ComparedTopic> describe_topic(kafka::Client& source, kafka::Client& destination, SelectedTopic topic);
 

@@ -2,7 +2,6 @@
 
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
-#include "proxy/mirror/verify/existing_copy.hpp"
 #include "proxy/mirror/verify/sampling.hpp"
 
 namespace proxy::verification {
@@ -30,21 +29,6 @@ struct Planner {
   MirrorClusters& clusters;
   std::size_t partition_count;
   Semaphore sampling{clusters.scheduler, 512};  // partitions
-
-  Async<> validate(const SelectedTopic& topic, const kafka::TopicConfig& original, Warnings& warnings) {
-    auto configs = desired_config(original, {clusters.config.follow_log_start.value_or(true)});
-    std::optional shape = kafka::TopicShape{topic.partitions};
-    if (topic.destination_partitions > 0) {
-      const auto obstacle = co_await find_obstacle(clusters, topic, original);
-      if (!obstacle.empty()) warnings.push_back("the destination topic cannot be continued: " + obstacle);
-      const auto current = co_await clusters.destination.describe_config(topic.destination_name);
-      configs = config_changes(configs, current);
-      shape.reset();
-    }
-    const auto adjustments = co_await apply_config(clusters.destination, topic.destination_name, shape, configs,
-                                                   kafka::AdminMode::validate_only);
-    for (const auto& adjustment : adjustments) warnings.push_back(adjustment.describe());
-  }
 
   Async<PartitionWork> sample(SourceRange range, Warnings& warnings) {
     const auto permit = co_await sampling.acquire(1);
@@ -114,9 +98,8 @@ struct Planner {
     try {
       const auto original = co_await clusters.source.describe_config(topic.name);
       plan.is_compacted = is_compacted(original);
-      co_await validate(topic, original, plan.warnings);
     } catch (const kafka::Error& error) {
-      plan.warnings.push_back(std::string("the copy cannot be created or configured: ") + error.what());
+      plan.warnings.push_back(std::string("the estimate assumes no compaction: ") + error.what());
     }
     std::vector<Async<PartitionPlan>> pending;
     pending.reserve(static_cast<std::size_t>(topic.partitions));

@@ -22,8 +22,7 @@ struct Estimates {
   Estimate total;  // topics are copied concurrently, so their times do not add up
 };
 
-// Estimates each topic, with warnings about refused settings and about destination topics that cannot be continued.
-// Changes nothing in either cluster.
+// Estimates each topic. Changes nothing in either cluster.
 Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
                                  const std::vector<SelectedTopic>& topics);
 

@@ -1,7 +1,6 @@
 #include "proxy/mirror/verify/existing_copy.hpp"
 
-#include <fmt/format.h>
-
+#include "proxy/mirror/readiness/group_comparison.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 
@@ -13,45 +12,29 @@ struct SourceWithoutGroup final : KafkaLog<SourceLog> {
   Async<std::optional<Checkpoint>> checkpoint() override { co_return std::nullopt; }
 };
 
-Async<std::string> inspect(PartitionLink link) {
-  try {
-    co_await inspect_copy(link);
-  } catch (const DivergedError& error) {
-    co_return fmt::format("partition {} is not a copy: {}", link.name.partition, error.what());
-  } catch (const BlockedError& error) {
-    co_return fmt::format("partition {}: {}", link.name.partition, error.what());
-  } catch (const std::runtime_error&) {
-    co_return std::string();  // the mirror repeats the comparison before it writes
-  }
-  co_return std::string();
-}
-
 }  // namespace
 
-Async<std::string> find_obstacle(MirrorClusters& clusters, const SelectedTopic& topic,
-                                 const kafka::TopicConfig& source_config) {
-  if (topic.destination_partitions > topic.partitions)
-    co_return fmt::format(
-        "it has {} partitions at the destination and {} at the source: delete it at the destination, or use a prefix",
-        topic.destination_partitions, topic.partitions);
-  // Reading the topic record would create its topic, so the copy is judged by its records alone.
-  const auto settings = std::make_shared<TopicSettings>(TopicSettings{topic.id, topic.destination_id});
-  settings->is_adopted = true;
+std::shared_ptr<const TopicSettings> inspection_settings(const SelectedTopic& topic,
+                                                         const kafka::TopicConfig& source_config,
+                                                         const TopicRecord* record) {
+  auto settings = std::make_shared<TopicSettings>(TopicSettings{topic.id, topic.destination_id});
+  settings->is_adopted = record == nullptr || record->is_adopted;
   settings->is_source_compacted = is_compacted(source_config);
   settings->delete_retention_ms = number_of(source_config, "delete.retention.ms", 0);
-  // FindCoordinator creates the offsets topic in a cluster that lacks it.
-  const bool has_groups = clusters.source.metadata().topics.contains("__consumer_offsets");
-  std::vector<Async<std::string>> pending;
-  for (TopicPartition partition{topic.name, 0}; partition.partition < topic.destination_partitions;
-       ++partition.partition) {
-    auto link = clusters.link(partition, settings);
-    if (!has_groups) link.source = std::make_unique<SourceWithoutGroup>(clusters.source, partition);
-    pending.push_back(inspect(std::move(link)));
+  if (record != nullptr) {
+    settings->source_id = record->source_topic_id;
+    settings->initial_offsets = record->initial_offsets;
+    settings->reversed_at = record->reversed_at;
   }
-  const auto obstacles = co_await gather(std::move(pending));
-  for (const auto& obstacle : obstacles)
-    if (!obstacle.empty()) co_return obstacle;
-  co_return std::string();
+  return settings;
+}
+
+Async<std::int64_t> inspect_partition(MirrorClusters& clusters, TopicPartition partition,
+                                      std::shared_ptr<const TopicSettings> settings) {
+  auto link = clusters.link(partition, std::move(settings));
+  const bool has_groups = co_await may_have_groups(clusters.source);
+  if (!has_groups) link.source = std::make_unique<SourceWithoutGroup>(clusters.source, partition);
+  co_return co_await inspect_copy(link);
 }
 
 }  // namespace proxy::verification

@@ -4,9 +4,12 @@
 
 namespace proxy::verification {
 
-// Why the mirror could not continue the topic that the destination has. Empty if it could, or if the logs cannot be
-// compared now. Creates nothing in either cluster.
-Async<std::string> find_obstacle(MirrorClusters& clusters, const SelectedTopic& topic,
-                                 const kafka::TopicConfig& source_config);
+// What inspect_partition() needs to know about a topic. Without a record, the copy is judged by its log alone.
+std::shared_ptr<const TopicSettings> inspection_settings(const SelectedTopic& topic,
+                                                         const kafka::TopicConfig& source_config,
+                                                         const TopicRecord* record);
+// inspect_copy(), but it does not make the source create its offsets topic.
+Async<std::int64_t> inspect_partition(MirrorClusters& clusters, TopicPartition partition,
+                                      std::shared_ptr<const TopicSettings> settings);
 
 }  // namespace proxy::verification

@@ -19,10 +19,11 @@ struct Comparison {
   std::int64_t from = 0;  // the offsets that both logs cover
   std::int64_t to = 0;
   std::int64_t source_start = 0;
-  std::uint64_t records = 0;    // equal on both sides
-  std::uint64_t compacted = 0;  // on one side, and shown to be compacted on the other
-  std::uint64_t expired = 0;    // before the copy's log start, and past the topic's retention
-  std::uint64_t retained = 0;   // in the copy, before the source's log start
+  std::uint64_t records = 0;                // equal on both sides
+  std::uint64_t compacted = 0;              // on one side, and shown to be compacted on the other
+  std::uint64_t expired = 0;                // before the copy's log start, and past the topic's retention
+  std::uint64_t retained = 0;               // in the copy, before the source's log start
+  std::optional<std::int64_t> promoted_at;  // from this offset on, the destination may have records of its own
   std::uint64_t differences = 0;
   std::vector<Difference> examples;  // those with the lowest offsets, in order
 

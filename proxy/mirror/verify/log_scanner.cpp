@@ -87,6 +87,14 @@ const RecordDigest* LogScanner::record() {
   return record_ ? &*record_ : nullptr;
 }
 
+Async<std::optional<RecordDigest>> LogScanner::find_record() {
+  while (!is_at_end()) {
+    if (!advance()) co_await fetch();
+    if (const auto* found = record()) co_return *found;
+  }
+  co_return std::nullopt;
+}
+
 Async<> LogScanner::fetch() {
   auto& scheduler = log_.client.scheduler();
   fetched_ = {};

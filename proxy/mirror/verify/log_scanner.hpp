@@ -37,6 +37,8 @@ class LogScanner {
   // The current record. Null after the last one of the batch: advance() again.
   const RecordDigest* record();
   void skip_record() { record_.reset(); }
+  // Fetches until there is a current record. Empty at the end.
+  Async<std::optional<RecordDigest>> find_record();
 
   // The offset after the current batch.
   std::int64_t position() const { return std::min(position_, to_); }

@@ -1,0 +1,64 @@
+#include "proxy/mirror/readiness/recorded_topics.hpp"
+
+namespace proxy {
+
+Async<CurrentRecords> load_current_records(kafka::Client& client, std::string mirror) {
+  CurrentRecords current;
+  if (!client.metadata().topics.contains("__mirrorpid_topics")) co_return current;
+  TopicRecords records(client, std::move(mirror));
+  co_await records.refresh();
+  const auto& topics = client.metadata().topics;
+  for (const auto& [name, record] : records.all()) {
+    const auto topic = topics.find(name);
+    const bool is_current = topic != topics.end() && (!record || record->destination_topic_id == topic->second.id);
+    if (is_current || (record && record->state == TopicRecord::State::recopying)) current.emplace(name, record);
+  }
+  co_return current;
+}
+
+const TopicRecord* record_of(const CurrentRecords& records, const std::string& topic) {
+  const auto found = records.find(topic);
+  if (found == records.end()) return nullptr;
+  const auto& record = found->second;
+  return record ? &*record : nullptr;
+}
+
+std::vector<SelectedTopic> select_recorded(const config::Mirror& config, const CurrentRecords& records,
+                                           const kafka::Metadata& destination) {
+  std::vector<SelectedTopic> selected;
+  for (const auto& [destination_name, record] : records) {
+    if (!destination_name.starts_with(config.topic_prefix)) continue;
+    const auto name = destination_name.substr(config.topic_prefix.size());
+    if (record && record->source_topic != name) continue;  // of a mirror with another prefix
+    if (!matches(config.topics, name) || matches(config.exclude, name, true)) continue;
+    auto& topic = selected.emplace_back(SelectedTopic{name, destination_name});
+    if (const auto copy = destination.topics.find(destination_name); copy != destination.topics.end()) {
+      topic.partitions = topic.destination_partitions = copy->second.partitions();
+      topic.destination_id = copy->second.id;
+    }
+  }
+  return selected;
+}
+
+Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, kafka::Client& destination) {
+  CurrentRecords records;
+  try {
+    co_await destination.refresh_metadata();
+    records = co_await load_current_records(destination, config.name);
+  } catch (const std::runtime_error&) {
+    co_return std::nullopt;
+  }
+  MirrorStatus status;
+  for (const auto& topic : select_recorded(config, records, destination.metadata())) {
+    const auto* record = record_of(records, topic.destination_name);
+    if (record == nullptr || !record->is_promoted()) co_return std::nullopt;
+    const bool is_finished = record->state == TopicRecord::State::promoted;
+    status.topics.push_back({topic.name, is_finished ? TopicStatus::State::promoted : TopicStatus::State::promoting});
+  }
+  if (status.topics.empty()) co_return std::nullopt;
+  status.is_retired = status.has_begun = true;
+  status.idle.clear();
+  co_return status;
+}
+
+}  // namespace proxy

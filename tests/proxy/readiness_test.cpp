@@ -1,0 +1,76 @@
+#include "proxy/mirror/readiness/group_lag.hpp"
+#include "proxy/mirror/readiness/presentation.hpp"
+#include "proxy/mirror/readiness/reports.hpp"
+#include "tests/support/catch.hpp"
+
+namespace proxy {
+namespace {
+
+GroupStatus status_of(const OffsetLag& lag) {
+  GroupStatus status;
+  lag.add_to(status);
+  return status;
+}
+
+kafka::Metadata one_topic() {
+  kafka::Metadata metadata;
+  metadata.topics["t"].leaders.resize(2);
+  return metadata;
+}
+
+TEST_CASE("a group that keeps committing is behind only since its oldest unsynced commit") {
+  OffsetLag lag;
+  lag.saw_source(10, 1000);
+  lag.saw_destination(8, 1001);
+  lag.saw_source(20, 2000);
+  CHECK(status_of(lag).differs_since == 1000);
+  CHECK(status_of(lag).lag == 12);
+  lag.saw_destination(18, 2001);
+  CHECK(status_of(lag).differs_since == 2001);
+  lag.saw_destination(20, 3000);
+  CHECK(status_of(lag).differs_since == 0);
+}
+
+TEST_CASE("a missing offset and one ahead of the source have not arrived") {
+  CHECK_FALSE(has_arrived(0, 0, -1));
+  CHECK_FALSE(has_arrived(10, 20, 21));
+  CHECK_FALSE(has_arrived(10, 5, 10));
+  CHECK(has_arrived(10, 5, 5));
+}
+
+TEST_CASE("older instances are reported for every partition, also those without a report") {
+  const LastKnown known{1000, 50, {"old at host"}, 900, "denied"};
+  const auto all = parse_reports(
+      {{"t:0", partition_report({}, known)}, {"t", topic_report({}, 700, known.older_instances)}}, one_topic());
+  CHECK(all.at({"t", 0}) == known);
+  CHECK(all.at({"t", 1}) == LastKnown{700, -1, known.older_instances});
+}
+
+TEST_CASE("reports of another version or topic, and malformed ones, are skipped") {
+  const auto count = [](const char* text) { return parse_reports({{"t:0", text}}, one_topic()).size(); };
+  CHECK(count(R"({"version":1,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":5,"new":0})") == 1);
+  CHECK(count(R"({"version":2,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":5})") == 0);
+  CHECK(count(R"({"version":1,"topic_id":"BAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":5})") == 0);
+  CHECK(count(R"({"version":1,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":"5"})") == 0);
+  CHECK(count("[") == 0);
+}
+
+TEST_CASE("an older member counts for its own topics, and for all during a rebalance") {
+  using Topics = std::set<std::string>;
+  const std::vector<kafka::GroupMember> members{{std::string(kafka::mirror_member_id), "/a", Topics{"t"}},
+                                                {"old", "/b", Topics{"t"}},
+                                                {"old", "/c", Topics{"other"}},
+                                                {"old", "/d", std::nullopt}};
+  CHECK(older_instances(members, "t") == std::vector<std::string>{"old at b", "old at d"});
+}
+
+TEST_CASE("text is wrapped at spaces or between characters, and is printable") {
+  CHECK(wrap_text("- ", "one two three", 9) == "- one two\n  three\n");
+  CHECK(wrap_text("", "ääää", 5) == "ää\nää\n");
+  CHECK(wrap_text("", "\x1b[2J") == "\\x1b[2J\n");
+  CHECK(count_text(1'234'567, 7) == "1234567");
+  CHECK(count_text(1'234'567, 6) == "1234k");
+}
+
+}  // namespace
+}  // namespace proxy
