@@ -148,18 +148,18 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.setting }} ends in {{ $value | humanizeDuration }}."
+          summary: "The certificate of {{ $labels.setting }} expires in {{ $value | humanizeDuration }}."
           description: >-
-            Renew the file that this setting names: {{ $labels.instance }} takes it without a restart.
+            Renew the file that this setting names: {{ $labels.instance }} reloads it without a restart.
       - alert: MirrorpidCertificateEndsNow
         expr: mirrorpid_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.setting }} ends within two days, or has ended."
+          summary: "The certificate of {{ $labels.setting }} expires within two days, or has expired."
           description: >-
-            Then no TLS connection comes about there. Renew the file that this setting names: {{ $labels.instance }}
-            takes it without a restart.
+            TLS handshakes fail once it has expired. Renew the file that this setting names: {{ $labels.instance }}
+            reloads it without a restart.
 
   - name: mirrorpid-mirrors
     rules:
@@ -190,6 +190,24 @@ groups:
           description: >-
             So much would be lost with the source now. If mirrorpid_mirror_lag_offsets shrinks it is catching up. Else
             look at `rate_max`, at the brokers, and start another instance of the same group.
+      - alert: MirrorpidGroupsBehind
+        expr: max by (job, instance, mirror) (mirrorpid_mirror_group_behind_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group offsets of the mirror {{ $labels.mirror }} are {{ $value | humanizeDuration }} behind."
+          description: >-
+            After a failover, consumers would repeat or skip records. `mirrorpid status` names the groups. Usually the
+            copy lags, or the group is active at the destination.
+      - alert: MirrorpidPromotionUnfinished
+        expr: max by (job, mirror) (mirrorpid_mirror_topics{state="promoting"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The promotion of {{ $value }} topics of the mirror {{ $labels.mirror }} is unfinished."
+          description: >-
+            Producers may be blocked in both clusters. `mirrorpid status` names the topics and the command that
+            finishes or cancels the promotion.
       - alert: MirrorpidMirrorProblem
         expr: mirrorpid_mirror_problem == 1
         for: 5m

@@ -88,3 +88,31 @@ tests:
       - expr: count by (reason) (ALERTS{alertname="MirrorpidBatchesRefused", alertstate="firing"})
         eval_time: 10m
         exp_samples: [{labels: '{reason="control batch"}', value: 1}]
+
+  - name: lasting group lag, blocked partitions and unfinished promotions alert, and brief ones do not
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_mirror_group_behind_seconds{mirror="stuck"}', values: 0+60x20}
+      - {series: 'mirrorpid_mirror_group_behind_seconds{mirror="busy"}', values: 3x20}
+      - {series: 'mirrorpid_mirror_partitions{mirror="stuck", state="waiting"}', values: 2x20}
+      - {series: 'mirrorpid_mirror_partitions{mirror="busy", state="waiting"}', values: 0x9 2x3 0x6}
+      - {series: 'mirrorpid_mirror_topics{mirror="stuck", state="promoting"}', values: 1x20}
+      - {series: 'mirrorpid_mirror_topics{mirror="busy", state="promoting"}', values: 0x9 1x3 0x6}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing", mirror!=""}', eval_time: 4m}
+      - expr: count by (alertname, mirror) (ALERTS{alertstate="firing", mirror!=""})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="MirrorpidGroupsBehind", mirror="stuck"}', value: 1}
+          - {labels: '{alertname="MirrorpidPartitionsWaiting", mirror="stuck"}', value: 1}
+          - {labels: '{alertname="MirrorpidPromotionUnfinished", mirror="stuck"}', value: 1}
+
+  - name: a mirror whose topics are all promoted raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_mirror_topics{mirror="eu", state="promoted"}', values: 3x60}
+      - {series: 'mirrorpid_mirror_promoted{mirror="eu"}', values: 1x60}
+      - {series: 'mirrorpid_mirror_failover_ready{mirror="eu"}', values: 0x60}
+      - {series: 'mirrorpid_mirror_problem{mirror="eu"}', values: 0x60}
+    promql_expr_test:
+      - {expr: 'ALERTS{mirror="eu"}', eval_time: 59m}

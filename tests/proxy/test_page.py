@@ -107,7 +107,10 @@ MIRROR = {
     "name": "eu-west", "group": "g", "problem": "", "idle": False, "partitions_starting": 0, "partitions_copying": 2,
     "partitions_waiting": 0, "partitions_stopped": 0, "lag_offsets": 1234567, "behind_seconds": 200.5,
     "records": 5_000_000, "bytes": 60_000_000, "markers": 0, "expired_offsets": 0, "troubled": [], "refused_topics": 0,
+    "source": ["a:9092"], "topics": [], "groups": [], "promoted": False, "failover_obstacles": [],
 }
+TOPIC = {"name": "orders", "state": "mirroring", "partitions": 2, "partitions_blocked": 0, "lag_offsets": 7,
+         "lag_known": True, "behind_seconds": 1}
 STATUS = {
     "version": "1", "ready": True, "stopping": False, "log_lines_dropped": 0, "memory_held_bytes": 0,
     "memory_max_bytes": 100, "process_open_fds": 50, "process_max_fds": 1000, "sources": [],
@@ -163,44 +166,61 @@ class MadeUp(unittest.TestCase):
 
     def test_a_mirror_has_its_lag_in_records_and_in_time_and_its_speed(self):
         shown = self.show()
-        self.assertEqual(shown.headline, "✓ All is well.")
+        self.assertEqual(shown.headline, "✓ Healthy.")
         values = dict(shown.values)
         self.assertEqual(values["Lag in records"], "1,234,567")
         self.assertEqual(values["Lag in time"], "3 min 20 s")
         self.assertEqual(values["Copying 100,000 records/s"], "2.0 MB/s")
+        self.assertIn("✓ Ready for failover", shown.text)
+
+    def test_a_mirror_shows_its_source_topics_groups_and_readiness(self):
+        group = {"name": HOSTILE, "state": "behind", "lag_offsets": 40, "behind_seconds": 90, "problem": ""}
+        topics = [TOPIC] * 300 + [TOPIC | {"name": "last", "partitions_blocked": 1}]
+        shown = self.show(mirror={"topics": topics, "groups": [group], "failover_obstacles": ["1 topic is seeding"]})
+        self.assertEqual(shown.headline, "! Mirror eu-west has 1 consumer group out of sync.")
+        for text in ("from a:9092", "Not ready for failover: 1 topic is seeding", "last! 1 of 2 blocked",
+                     "ordersmirroring", "and 101 more", HOSTILE):
+            self.assertIn(text, shown.text)
+        self.assertNotIn("img", shown.names)
+
+    def test_a_mirror_whose_topics_are_all_promoted_is_healthy(self):
+        shown = self.show(mirror={"promoted": True, "topics": [TOPIC | {"state": "promoted"}]})
+        self.assertEqual(shown.headline, "✓ Healthy.")
+        self.assertIn("1 mirror with all topics promoted.", shown.text)
+        self.assertNotIn("failover", shown.text)
 
     def test_a_source_has_its_latency_where_that_is_known(self):
         latency = {"proxy_p99_seconds": 0.00023, "broker_p99_seconds": 0.014}
         known = {"name": "eu", "counters": COUNTERS, "latency": latency}
         unknown = {"name": "us", "counters": COUNTERS}
         shown = self.show(sources=[known, unknown])
-        self.assertIn("99 of 100 answers: 14 ms by the broker, 0.2 ms by mirrorpid", shown.text)
-        self.assertEqual(shown.text.count("99 of 100"), 1)
+        self.assertIn("p99 latency: 14 ms in the broker, 0.2 ms in mirrorpid", shown.text)
+        self.assertEqual(shown.text.count("p99 latency"), 1)
 
     def test_the_worst_stands_first_and_the_others_below(self):
         stopped = {"partition": "orders-3", "state": "stopped", "reason": "somebody else wrote to it"}
         down = {"reason": "b:9092: connection refused", "since": time.time()}
         shown = self.show(mirror={"troubled": [stopped], "partitions_stopped": 1}, destination_problem=down)
-        self.assertRegex(shown.headline, r"^✕ The destination has not answered since \d\d:\d\d:\d\d\.$")
+        self.assertRegex(shown.headline, r"^✕ The destination has not responded since \d\d:\d\d:\d\d\.$")
         self.assertIn("b:9092: connection refused", shown.text)
         self.assertIn("Mirror eu-west has stopped copying orders-3.", shown.text)
         self.assertTrue(shown.title.startswith("✕"))
 
     def test_a_node_without_a_port_is_told_until_it_has_one(self):
         source = {"name": "eu", "counters": COUNTERS}
-        for left_out, headline in (([0, 3], "✕ Source eu hides a node"), ([3, 3], "✓ All is well.")):
+        for left_out, headline in (([0, 3], "✕ Source eu hides a node"), ([3, 3], "✓ Healthy.")):
             history = [{**SERIES, "nodes_left_out": left_out}]
             self.assertTrue(self.show(sources=[source], source_history=history).headline.startswith(headline))
 
     def test_what_alerts_warn_of_is_told_with_its_remedy(self):
         day = 86400
         for seconds, words in ((-1, "✕ The certificate of sources.eu.tls has expired."),
-                               (1.5 * day, "✕ The certificate of sources.eu.tls ends in 1 d"),
-                               (10.5 * day, "! The certificate of sources.eu.tls ends in 10 d"),
-                               (15 * day, "✓ All is well.")):
+                               (1.5 * day, "✕ The certificate of sources.eu.tls expires in 1 d"),
+                               (10.5 * day, "! The certificate of sources.eu.tls expires in 10 d"),
+                               (15 * day, "✓ Healthy.")):
             certificate = {"setting": "sources.eu.tls", "valid_until": int(time.time() + seconds)}
             self.assertTrue(self.show(certificates=[certificate]).headline.startswith(words), words)
-        self.assertEqual(self.show(configuration_refused=True).headline, "✕ A changed configuration was not taken.")
+        self.assertEqual(self.show(configuration_refused=True).headline, "✕ The new configuration was rejected.")
 
     def test_what_is_slow_or_gets_short_is_told(self):
         def source(here, there, requests=100):
@@ -209,12 +229,12 @@ class MadeUp(unittest.TestCase):
                     "source_history": [{**SERIES, "requests": [0, requests]}]}
 
         for status, headline in (
-            (source(0.15, 0.2), "! Source eu: mirrorpid holds up 1 of 100 requests for 150 ms."),
-            (source(0.001, 2.5), "! Source eu: brokers take 2,500 ms for 1 of 100 requests."),
-            (source(0.05, 1), "✓ All is well."),
-            (source(0.15, 2.5, requests=50), "✓ All is well."),
-            ({"memory_held_bytes": 85}, "! Connections hold 85 % of the memory that they may."),
-            ({"process_open_fds": 900}, "! 90 % of the file descriptors are taken."),
+            (source(0.15, 0.2), "! Source eu: the p99 latency of mirrorpid is 150 ms."),
+            (source(0.001, 2.5), "! Source eu: the p99 latency of the brokers is 2,500 ms."),
+            (source(0.05, 1), "✓ Healthy."),
+            (source(0.15, 2.5, requests=50), "✓ Healthy."),
+            ({"memory_held_bytes": 85}, "! Connections hold 85 % of the memory limit."),
+            ({"process_open_fds": 900}, "! 90 % of the file descriptors are in use."),
         ):
             with self.subTest(headline=headline):
                 self.assertEqual(self.show(**status).headline, headline)
@@ -226,13 +246,13 @@ class MadeUp(unittest.TestCase):
     def test_what_keeps_two_hundred_topics_from_going_on_takes_a_few_lines(self):
         troubled = [{"partition": f"topic-{i}-0", "state": "waiting", "reason": "b:9092: gone"} for i in range(200)]
         shown = self.show(mirror={"troubled": troubled, "partitions_waiting": 200})
-        self.assertIn("Mirror eu-west waits with 200 partitions.", shown.text)
+        self.assertIn("Mirror eu-west is blocked on 200 partitions.", shown.text)
         self.assertIn("and 195 others", shown.text)
 
     def test_numbers_that_are_not_renewed_are_said_to_be_old(self):
         shown = self.show(answers_once=True, seconds=7)
-        self.assertRegex(shown.headline, r"^✕ mirrorpid has not answered since \d\d:\d\d:\d\d\.$")
-        self.assertIn("Everything below is from then.", shown.text)
+        self.assertRegex(shown.headline, r"^✕ mirrorpid has not responded since \d\d:\d\d:\d\d\.$")
+        self.assertIn("The data below is from that time.", shown.text)
         self.assertIn("1,234,567", shown.text)
 
     def test_what_strangers_sent_is_text(self):
