@@ -3,17 +3,44 @@
 #include <fmt/core.h>
 
 namespace config {
+namespace {
+
+// One address, or several with commas between them as in Kafka's bootstrap.servers.
+Parsed<std::vector<HostPort>> parse_server_list(std::string_view text) {
+  const bool is_list = text.find(',') != std::string_view::npos;
+  std::vector<HostPort> servers;
+  do {
+    auto part = text.substr(0, text.find(','));
+    text.remove_prefix(std::min(part.size() + 1, text.size()));
+    if (is_list) {
+      part.remove_prefix(std::min(part.find_first_not_of(" \t\n"), part.size()));
+      part = part.substr(0, part.find_last_not_of(" \t\n") + 1);
+    }
+    auto server = parse_host_port(part);
+    if (!server.value)
+      return {{}, is_list ? fmt::format("(server {}) {}", servers.size() + 1, server.problem) : server.problem};
+    servers.push_back(std::move(*server.value));
+  } while (!text.empty());
+  return {std::move(servers), {}};
+}
+
+}  // namespace
 
 void read_servers(Reader& reader, const Section& section, Cluster& cluster) {
   const Entry* servers = section.require("bootstrap_servers");
-  if (!servers || !reader.expect(*servers->value, YamlNode::Kind::list)) return;
+  if (!servers) return;
+  const auto add = [&](const YamlNode& node) {
+    if (const auto list = reader.read(node, parse_server_list))
+      cluster.bootstrap_servers.insert(cluster.bootstrap_servers.end(), list->value.begin(), list->value.end());
+  };
+  if (servers->value->kind == YamlNode::Kind::text) return add(*servers->value);
+  if (!reader.expect(*servers->value, YamlNode::Kind::list)) return;
   if (servers->value->items.empty()) reader.complain(servers->value->place, "expected at least one host:port");
-  for (const YamlNodePtr& item : servers->value->items)
-    if (auto server = reader.read(*item, parse_host_port))
-      cluster.bootstrap_servers.push_back(std::move(server->value));
+  for (const YamlNodePtr& item : servers->value->items) add(*item);
 }
 
 void read_client(Reader& reader, const Section& section, Cluster& cluster) {
+  section.read("client_file", cluster.client_file, parse_not_empty);
   const Entry* entry = section.find("client");
   if (!entry) return;
   const Section properties(reader, *entry->value);

@@ -56,6 +56,7 @@ struct Cluster {
   // librdkafka properties of the program's own connections, in the file's order. Secret: no value may be printed.
   std::vector<std::pair<std::string, std::string>> client = {};
   std::vector<Place> client_places = {};  // where client[i] stands
+  std::string client_file = {};           // client properties that `client` overrides; empty: none
 };
 
 struct Destination : Cluster {
@@ -161,6 +162,8 @@ struct Mirror {
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);  // 6 s to 5 min
   std::optional<bool> follow_log_start = {};                             // unset: on, except for adopted copies
   Seeding seeding = Seeding::automatic;
+  bool acls = false;    // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;  // whether client quotas are synced
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the mirror's first key

@@ -29,6 +29,8 @@ destination:
     sasl.mechanism: SCRAM-SHA-512
     sasl.username: ${MIRRORPID_USER}
     sasl.password: ${MIRRORPID_PASSWORD}
+  # A client properties file, as for Kafka's tools or kcat. Keys under `client` override it.
+  # client_file: /etc/mirrorpid/destination.properties
 
   # API keys that clients are not told of; without this key they hear of all that the brokers speak.
   # hidden_apis: [80, 81]
@@ -90,6 +92,7 @@ mirrors:
     source:
       bootstrap_servers: [kafka.asia.example:9092]
       # client: {security.protocol: SASL_SSL}  # as above
+      # client_file: /etc/mirrorpid/asia.properties
     topics: [orders, 'payments\..*']  # whole names, as regular expressions
     exclude: ['payments\.test']
     groups: ['.*']                    # consumer groups whose offsets go along; without it none do
@@ -100,6 +103,8 @@ mirrors:
     session_timeout: 10s              # until another instance takes over; 6s to 5m
     # follow_log_start: on            # delete from the copy what the source has deleted
     # seeding: auto                   # of compacted topics; or always, never
+    # acls: true                      # sync the ACLs of the selected topics and groups; false without it
+    # quotas: true                    # sync client quotas; false without it
 
 # /metrics /livez /readyz /api/v1/status; without this key there is no endpoint.
 admin:

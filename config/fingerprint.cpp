@@ -7,6 +7,8 @@
 #include <map>
 #include <string>
 
+#include "config/client_file.hpp"
+
 namespace config {
 namespace {
 
@@ -41,12 +43,27 @@ class Fingerprint {
       if (files_ == NamedFiles::counted) all = join(all, content_of(value));
     }
     for (const auto& item : node.items) all = join(all, of(*item));
-    for (const auto& [key, value] : node.entries)
+    for (const auto& [key, value] : node.entries) {
       all = join(join(all, std::hash<std::string>()(key->text)), of(*value));
+      if (files_ == NamedFiles::counted && key->text == "client_file") all = join(all, of_client_file(*value));
+    }
     return known_[&node] = all;
   }
 
  private:
+  // A client file names further files: keystores, and those of its config providers.
+  std::uint64_t of_client_file(const YamlNode& node) {
+    const auto path = reader_.text(node);
+    std::error_code error;
+    if (!path || !std::filesystem::is_regular_file(path->value, error)) return 0;
+    std::uint64_t all = 0;
+    for (const auto& property : read_client_file(path->value, reader_.environment()).properties) {
+      all = join(all, std::hash<std::string>()(property.value));
+      if (property.key.ends_with(".location")) all = join(all, content_of(property.value));
+    }
+    return all;
+  }
+
   Reader reader_;  // of its own: whoever reads the values complains about them
   const NamedFiles files_;
   std::map<const YamlNode*, std::uint64_t> known_;

@@ -55,7 +55,8 @@ void warn_of_half_tls(Reader& reader, const Destination& destination) {
 Destination read_destination(Reader& reader, const Entry& entry) {
   Destination destination;
   destination.fingerprint = fingerprint(reader, *entry.value, NamedFiles::left_out);
-  const Section section(reader, *entry.value, entry.key->place, {"bootstrap_servers", "tls", "client", "hidden_apis"});
+  const Section section(reader, *entry.value, entry.key->place,
+                        {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis"});
   read_servers(reader, section, destination);
   const Entry* hidden = section.find("hidden_apis");
   if (hidden && reader.expect(*hidden->value, YamlNode::Kind::list)) {

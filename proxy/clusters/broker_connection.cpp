@@ -10,6 +10,7 @@
 
 #include "codec/client_messages.hpp"
 #include "codec/frame.hpp"
+#include "proxy/clusters/auth/authenticate.hpp"
 #include "proxy/net/connect.hpp"
 
 namespace proxy {
@@ -19,8 +20,6 @@ using namespace asio::experimental::awaitable_operators;
 
 // Version 0, which every broker and every proxy answers.
 constexpr Call api_versions{"ApiVersions", {0, 0}, &codec::api_versions::response};
-constexpr Call sasl_handshake{"SaslHandshake", {1, 1}, &codec::sasl_handshake::response};
-constexpr Call sasl_authenticate{"SaslAuthenticate", {0, 2}, &codec::sasl_authenticate::response};
 constexpr std::int32_t response_size_min = sizeof(codec::ResponseHead) - codec::frame_prefix_size;
 
 }  // namespace
@@ -35,7 +34,7 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
                                                                                   ClientOptions options) {
   const auto deadline = Clock::now() + options.timeout;
   auto stream = co_await connect(address, options.tls, options.server_name, options.timeout);
-  if (!stream) co_return stream.error();
+  if (!stream) co_return explain_tls_failure(stream.error());
   std::unique_ptr<BrokerConnection> opened(
       new BrokerConnection(std::move(*stream), std::move(address), std::move(options)));
   const WriteBody no_body = [](codec::Writer&, codec::Version) {};
@@ -56,35 +55,11 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
 }
 
 asio::awaitable<Result<>> BrokerConnection::log_in() {
-  const auto& login = *options_.login;
-  const WriteBody write_mechanism = [&](codec::Writer& body, codec::Version) { body.string(login.mechanism); };
-  const auto offered = co_await ask(sasl_handshake, write_mechanism);
-  if (!offered) co_return offered.error();
-  if (offered->fields["ErrorCode"].number != 0) {
-    std::string mechanisms;
-    for (const auto& one : offered->fields["Mechanisms"].elements)
-      mechanisms += (mechanisms.empty() ? "" : ", ") + std::string(one.elements[0].text());
-    co_return fail(fmt::format("the broker does not log in by {}, but by {}", login.mechanism, mechanisms));
-  }
-  SaslDialog dialog(login, random_nonce());
-  std::string answer;
-  for (;;) {
-    const auto message = dialog.next(answer);
-    if (!message) co_return fail("login failed: " + message.error().reason);
-    const WriteBody write_message = [&](codec::Writer& body, codec::Version) {
-      body.bytes(std::as_bytes(std::span(message->text))).no_tags();
-    };
-    const auto said = co_await ask(sasl_authenticate, write_message);
-    if (!said) co_return said.error();
-    if (said->fields["ErrorCode"].number != 0)
-      co_return fail(fmt::format("login refused: {}", said->fields["ErrorMessage"].text()));
-    answer = said->fields["AuthBytes"].text();
-    if (!dialog.is_last()) continue;
-    if (const auto checked = dialog.check_last(answer); !checked) co_return fail("login: " + checked.error().reason);
-    const std::chrono::milliseconds lifetime(said->fields["SessionLifetimeMs"].number);
-    if (lifetime.count() > 0) expires_ = Clock::now() + lifetime * 8 / 10;
-    co_return Result<>{};
-  }
+  const auto lifetime = co_await auth::authenticate(*this, *options_.login, options_.timeout);
+  if (!lifetime) co_return lifetime.error();
+  constexpr std::chrono::milliseconds lifetime_max = std::chrono::years(1);
+  if (lifetime->count() > 0) expires_ = Clock::now() + std::min(*lifetime, lifetime_max) * 8 / 10;
+  co_return Result<>{};
 }
 
 Result<codec::Version> BrokerConnection::version_of(const Call& call) const {
@@ -193,7 +168,7 @@ void BrokerConnection::extend(Deadline& deadline, std::size_t& transferred) cons
 
 Failure BrokerConnection::fail(std::string reason) {
   stream_->close();
-  return {std::move(reason)};
+  return explain_tls_failure({std::move(reason)});
 }
 
 }  // namespace proxy

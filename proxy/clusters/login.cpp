@@ -3,14 +3,15 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
+#include <openssl/x509.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <charconv>
-#include <chrono>
-#include <fstream>
-#include <iterator>
 #include <map>
+
+#include "config/client_file.hpp"
+#include "proxy/clusters/auth/credential_cache.hpp"
 
 namespace proxy {
 namespace {
@@ -91,23 +92,56 @@ boost::json::object claims_of(std::string token) {
   return !error && claims.is_object() ? claims.as_object() : boost::json::object();
 }
 
-constexpr std::string_view file_scheme = "file://";
+constexpr std::string_view file_scheme = "file:";
+constexpr std::string_view failed_prefix = "authentication failed: ";
+constexpr std::string_view untrusted_prefix = "the broker's certificate is not trusted: ";
 
 }  // namespace
 
+Failure authentication_failure(std::string_view reason) {
+  return failure("{}{}", failed_prefix, reason);
+}
+
+bool is_authentication_failure(const Failure& failure) {
+  return failure.reason.starts_with(failed_prefix) || failure.reason.starts_with(untrusted_prefix);
+}
+
+Failure explain_tls_failure(Failure failure) {
+  constexpr std::string_view prefix = "TLS: ";
+  if (!failure.reason.starts_with(prefix)) return failure;
+  const auto reason = failure.reason.substr(prefix.size());
+  for (int code = X509_V_ERR_UNSPECIFIED; code <= X509_V_ERR_EC_KEY_EXPLICIT_PARAMS; ++code) {
+    if (reason != X509_verify_cert_error_string(code)) continue;
+    const char* remedy = "check ssl.truststore.location or ssl.ca.location";
+    if (code == X509_V_ERR_HOSTNAME_MISMATCH || code == X509_V_ERR_IP_ADDRESS_MISMATCH)
+      remedy = "connect by a name that the certificate lists";
+    if (code == X509_V_ERR_CERT_HAS_EXPIRED || code == X509_V_ERR_CERT_NOT_YET_VALID)
+      remedy = "check its dates and this host's clock";
+    return {fmt::format("{}{} ({})", untrusted_prefix, reason, remedy)};
+  }
+  for (const auto* alert : {"alert certificate", "alert bad certificate", "alert unknown ca"})
+    if (reason.find(alert) != std::string::npos)
+      return authentication_failure("the broker requires a client certificate that it trusts: " + reason +
+                                    " (check ssl.keystore.location or ssl.certificate.location)");
+  return failure;
+}
+
 Result<Token> read_token(const std::string& file) {
-  std::ifstream in(file);
-  std::string text((std::istreambuf_iterator<char>(in)), {});
-  while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back())) != 0) text.pop_back();
-  if (text.empty()) return failure("the token file '{}' cannot be read, or is empty", file);
+  const auto content = config::read_small_file(file);
+  auto text = config::trim_value(content.value.value_or(""));
+  if (text.empty()) return failure("the token file '{}' {}", file, content.value ? "is empty" : content.problem);
+  return parse_token(std::move(text));
+}
+
+Token parse_token(std::string text, std::int64_t lifetime_ms) {
   const auto claims = claims_of(text);
   const auto* subject = claims.if_contains("sub");
   const auto* expires = claims.if_contains("exp");
-  constexpr std::chrono::minutes unknown_lifetime{5};
-  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-      (std::chrono::system_clock::now() + unknown_lifetime).time_since_epoch());
-  return Token{std::move(text),
-               expires != nullptr && expires->is_number() ? 1000 * expires->to_number<std::int64_t>() : now.count(),
+  constexpr double seconds_max = 1e11;  // keeps arithmetic in microseconds from overflowing
+  auto expires_ms = epoch_milliseconds() + lifetime_ms;
+  if (expires != nullptr && expires->is_number())
+    expires_ms = static_cast<std::int64_t>(1000 * std::clamp(expires->to_number<double>(), 0.0, seconds_max));
+  return Token{std::move(text), expires_ms,
                subject != nullptr && subject->is_string() ? std::string(subject->as_string()) : "mirrorpid"};
 }
 
@@ -116,7 +150,8 @@ bool is_token_file(std::string_view property, std::string_view value) {
 }
 
 std::string token_file_of(std::string_view value) {
-  return std::string(value.substr(file_scheme.size()));
+  value.remove_prefix(file_scheme.size());
+  return std::string(value.substr(value.starts_with("//") ? 2 : 0));
 }
 
 std::string random_nonce() {
@@ -125,7 +160,8 @@ std::string random_nonce() {
   return to_base64(bytes);
 }
 
-SaslDialog::SaslDialog(const Login& login, std::string nonce) : login_(login), nonce_(std::move(nonce)) {}
+SaslDialog::SaslDialog(const Login& login, std::string nonce, std::string token)
+    : login_(login), nonce_(std::move(nonce)), token_(std::move(token)) {}
 
 Result<SaslDialog::Message> SaslDialog::next(std::string_view answer) {
   if (std::exchange(has_begun_, true)) return answer_scram(answer);
@@ -135,12 +171,9 @@ Result<SaslDialog::Message> SaslDialog::next(std::string_view answer) {
   }
   is_last_ = true;
   if (login_.mechanism == "PLAIN") return Message{std::string(1, '\0') + login_.username + '\0' + login_.password};
-  const auto token = read_token(login_.token_file);
-  if (!token) return token.error();
-  return Message{
-      "n,,\x01"
-      "auth=Bearer " +
-      token->text + "\x01\x01"};
+  auto message = "n,,\1auth=Bearer " + token_ + '\1';
+  for (const auto& [name, value] : login_.extensions) message += fmt::format("{}={}\1", name, value);
+  return Message{message + '\1'};
 }
 
 Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge) {

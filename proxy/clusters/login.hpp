@@ -1,5 +1,7 @@
 #pragma once
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -7,12 +9,22 @@
 
 namespace proxy {
 
+class CredentialCache;
+
+// A failure that lasts until somebody changes credentials or certificates.
+Failure authentication_failure(std::string_view reason);
+bool is_authentication_failure(const Failure& failure);
+// Turns a connection's failure into an authentication failure if either side rejected the other's certificate.
+Failure explain_tls_failure(Failure failure);
+
 // A token of OAUTHBEARER, read anew for each login, since tokens expire.
 struct Token {
   std::string text;
   std::int64_t expires_ms;  // since 1970
   std::string subject;      // whom it names
 };
+// `lifetime_ms` applies unless the token is a JWT with an expiry.
+Token parse_token(std::string text, std::int64_t lifetime_ms = 300'000);
 Result<Token> read_token(const std::string& file);
 
 // The property by which Java's clients name the token's file: a URL that begins with file://.
@@ -21,17 +33,21 @@ std::string token_file_of(std::string_view value);
 
 // Who logs in at a cluster's brokers by SASL, and how.
 struct Login {
-  std::string mechanism;  // as Kafka calls it: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER
+  std::string mechanism;  // as Kafka calls it: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI
   std::string username;
   std::string password;
-  std::string token_file;  // of OAUTHBEARER
+  std::string token_file;                              // of OAUTHBEARER
+  std::map<std::string, std::string> extensions = {};  // of OAUTHBEARER
+  std::string service_name = {};                       // of GSSAPI
+  std::shared_ptr<CredentialCache> credentials = {};   // tokens from an endpoint, or Kerberos tickets
 };
 
 // A client's side of one login, without I/O: what it says first, and to each answer.
 class SaslDialog {
  public:
   // `nonce`: 24 random characters without a comma, of SCRAM (RFC 5802).
-  SaslDialog(const Login& login, std::string nonce);
+  // `token`: of OAUTHBEARER.
+  SaslDialog(const Login& login, std::string nonce, std::string token = {});
 
   struct Message {
     std::string text;
@@ -48,6 +64,7 @@ class SaslDialog {
 
   const Login& login_;
   std::string nonce_;
+  std::string token_;
   std::string first_bare_;  // of SCRAM: the first message without its head
   std::string server_signature_;
   bool has_begun_ = false;

@@ -2,11 +2,12 @@
 
 #include <netdb.h>
 
-#include <algorithm>
 #include <cassert>
 
 #include "proxy/base/log.hpp"
-#include "proxy/clusters/login.hpp"
+#include "proxy/clusters/auth/kerberos.hpp"
+#include "proxy/clusters/auth/rdkafka_login.hpp"
+#include "proxy/clusters/auth/settings.hpp"
 #include "proxy/net/resolver.hpp"
 
 namespace proxy {
@@ -40,30 +41,16 @@ int resolve(const char* name, const char* service, const addrinfo* hints, addrin
   return *found != nullptr ? 0 : EAI_NONAME;
 }
 
-void refresh_token(rd_kafka_t* client, const char* file, void*) {
-  const auto token = read_token(file);
-  char why[256] = "";
-  if (!token)
-    rd_kafka_oauthbearer_set_token_failure(client, token.error().reason.c_str());
-  else if (rd_kafka_oauthbearer_set_token(client, token->text.c_str(), token->expires_ms, token->subject.c_str(),
-                                          nullptr, 0, why, sizeof why) != RD_KAFKA_RESP_ERR_NO_ERROR)
-    rd_kafka_oauthbearer_set_token_failure(client, why);
-}
-
-bool has(const config::Cluster& cluster, std::string_view property) {
-  return std::ranges::any_of(cluster.client, [&](const auto& pair) { return pair.first == property; });
+// Implements ClientTls::trusts_intermediates.
+int accept_trusted_intermediate(rd_kafka_t*, const char*, std::int32_t, int* error, int, const char*, std::size_t,
+                                char*, std::size_t, void*) {
+  if (*error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) *error = X509_V_OK;
+  return *error == X509_V_OK ? 1 : 0;
 }
 
 // librdkafka repeats the value in some of its own messages, and the value may be a secret.
 Result<> try_property(const config::Cluster& cluster, rd_kafka_conf_t* conf, const std::string& name,
                       const std::string& value) {
-  if (is_token_file(name, value)) {
-    // Its callback gets what this property says.
-    rd_kafka_conf_set(conf, "sasl.oauthbearer.config", token_file_of(value).c_str(), nullptr, 0);
-    rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refresh_token);
-    rd_kafka_conf_enable_sasl_queue(conf, 1);
-    return {};
-  }
   if (rd_kafka_conf_set(conf, name.c_str(), value.c_str(), nullptr, 0) == RD_KAFKA_CONF_OK) return {};
   const bool is_unknown = rd_kafka_conf_set(conf, name.c_str(), "", nullptr, 0) == RD_KAFKA_CONF_UNKNOWN;
   return failure("{}: {} {} {}", cluster.client_key, name,
@@ -78,6 +65,7 @@ std::vector<std::pair<std::size_t, std::string>> refused_properties(const config
   std::vector<std::pair<std::size_t, std::string>> refused;
   for (std::size_t i = 0; i < cluster.client.size(); ++i) {
     const auto& [name, value] = cluster.client[i];
+    if (auth::is_translated_property(name)) continue;
     if (const auto tried = try_property(cluster, conf.get(), name, value); !tried)
       refused.emplace_back(i, tried.error().reason);
   }
@@ -85,6 +73,9 @@ std::vector<std::pair<std::size_t, std::string>> refused_properties(const config
 }
 
 Result<KafkaConf> make_conf(const config::Cluster& cluster) {
+  auth::initialize_cyrus_sasl();
+  const auto security = auth::read_security(cluster);
+  if (!security) return security.error();
   Result<> result;
   KafkaConf conf(rd_kafka_conf_new());
   const auto set = [&](const std::string& name, const std::string& value) {
@@ -98,20 +89,20 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   set("client.id", std::string(own_client_id));
   set("socket.connection.setup.timeout.ms", "5000");
   set("allow.auto.create.topics", "false");
-  if (cluster.tls) {
-    if (!has(cluster, "security.protocol")) set("security.protocol", "ssl");
-    const auto& tls = *cluster.tls;
-    if (!tls.ca_file.empty() && !has(cluster, "ssl.ca.location")) set("ssl.ca.location", tls.ca_file);
-    const auto& [cert_file, key_file, key_password] = tls.certificate;
-    if (!cert_file.empty() && !has(cluster, "ssl.certificate.location")) {
-      set("ssl.certificate.location", cert_file);
-      set("ssl.key.location", key_file);
-      if (!key_password.empty()) set("ssl.key.password", key_password);
-    }
-  }
-  for (const auto& [name, value] : cluster.client) set(name, value);
+  for (const auto& [name, value] : cluster.client)
+    if (!auth::is_translated_property(name)) set(name, value);
+  for (const auto& [name, value] : security->librdkafka) set(name, value);
+  if (const auto& tls = security->tls; tls && tls->checks_certificate && tls->trusts_intermediates)
+    rd_kafka_conf_set_ssl_cert_verify_cb(conf.get(), accept_trusted_intermediate);
+  if (const auto& login = security->login; login && (login->credentials || !login->token_file.empty()))
+    conf.login = std::make_shared<const Login>(*login);
   if (!result) return result.error();
   return conf;
+}
+
+void destroy_client(rd_kafka_t* client) {
+  auth::detach_login(client);
+  rd_kafka_destroy(client);
 }
 
 void set(KafkaConf& conf, const char* name, const std::string& value) {
@@ -121,7 +112,8 @@ void set(KafkaConf& conf, const char* name, const std::string& value) {
 
 Result<KafkaClient> make_client(rd_kafka_type_t type, KafkaConf conf) {
   char why[512] = "";
-  KafkaClient client(rd_kafka_new(type, conf.get(), why, sizeof why));
+  KafkaClient client(conf.login ? auth::new_client_with_login(type, conf.get(), conf.login, why)
+                                : rd_kafka_new(type, conf.get(), why, sizeof why));
   if (!client) return Failure{std::string("librdkafka does not take these properties together: ") + why};
   static_cast<void>(conf.release());                                                // the client's now
   rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(client.get()));  // fails where there are none
@@ -132,17 +124,6 @@ Result<KafkaClient> make_client(rd_kafka_type_t type, const config::Cluster& clu
   auto conf = make_conf(cluster);
   if (!conf) return conf.error();
   return make_client(type, std::move(*conf));
-}
-
-bool has_broken_scram(const config::Cluster& cluster) {
-  constexpr int first_good = 0x020601ff;
-  return rd_kafka_version() < first_good &&
-         std::ranges::any_of(
-             cluster.client,
-             [](const auto& property) {
-               return (property.first == "sasl.mechanism" || property.first == "sasl.mechanisms") &&
-                      property.second.starts_with("SCRAM");
-             });
 }
 
 }  // namespace proxy

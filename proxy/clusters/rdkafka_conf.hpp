@@ -23,8 +23,14 @@ struct KafkaDestroy {
 template <typename Thing, auto destroy>
 using KafkaOwned = std::unique_ptr<Thing, KafkaDestroy<destroy>>;
 
-using KafkaConf = KafkaOwned<rd_kafka_conf_t, rd_kafka_conf_destroy>;
-using KafkaClient = KafkaOwned<rd_kafka_t, rd_kafka_destroy>;
+struct Login;
+struct KafkaConf : KafkaOwned<rd_kafka_conf_t, rd_kafka_conf_destroy> {
+  using unique_ptr::unique_ptr;
+  std::shared_ptr<const Login> login;  // set if this program supplies the client's tokens or tickets
+};
+// Also ends the client's wait for a token or ticket.
+void destroy_client(rd_kafka_t* client);
+using KafkaClient = KafkaOwned<rd_kafka_t, destroy_client>;
 using KafkaTopic = KafkaOwned<rd_kafka_topic_t, rd_kafka_topic_destroy>;
 using KafkaQueue = KafkaOwned<rd_kafka_queue_t, rd_kafka_queue_destroy>;
 using KafkaEvent = KafkaOwned<rd_kafka_event_t, rd_kafka_event_destroy>;
@@ -49,9 +55,5 @@ void set(KafkaConf& conf, const char* name, const std::string& value);
 Result<KafkaClient> make_client(rd_kafka_type_t type, KafkaConf conf);
 // ... with the properties of make_conf() alone.
 Result<KafkaClient> make_client(rd_kafka_type_t type, const config::Cluster& cluster);
-
-// The login is by SCRAM, and this librdkafka sends the client's nonce twice, which brokers from 4.0 on refuse as bad
-// credentials. Mended in 2.6.1.
-bool has_broken_scram(const config::Cluster& cluster);
 
 }  // namespace proxy

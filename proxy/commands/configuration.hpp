@@ -27,8 +27,7 @@ extern const char* const first_configuration;
 inline constexpr const char* where_to_begin =
     "`mirrorpid check --config /dev/null > mirrorpid.yaml` makes an example to begin with";
 
-// A file of client properties as Kafka's own tools take it, `name=value` a line, as librdkafka's properties: Java's
-// names for logins and PEM files are translated. A Failure names the line.
-Result<std::vector<std::pair<std::string, std::string>>> read_properties(const std::string& path);
+// Adds the properties of a client file to `cluster.client`, and prints the notes about it to standard error.
+Result<> use_client_file(const std::string& path, config::Cluster& cluster);
 
 }  // namespace proxy

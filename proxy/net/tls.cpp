@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/predicate.hpp>
+#include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string_view>
@@ -42,9 +44,47 @@ int give_password(char* buffer, int size, int /*is_writing*/, void* password) {
   return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
 }
 
-Result<> use_certificate(SSL_CTX* context, const config::Certificate& certificate) {
+using Bio = std::unique_ptr<BIO, int (*)(BIO*)>;
+
+Bio open_text(const std::string& text) {
+  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
+}
+
+// False if the text has no certificate or a broken one, or if `use` fails.
+bool for_each_certificate(const std::string& pem, const auto& use) {
+  const auto in = open_text(pem);
+  std::string no_password;
+  int count = 0;
+  while (X509* certificate = PEM_read_bio_X509(in.get(), nullptr, give_password, &no_password)) {
+    const bool is_used = use(certificate, count++) == 1;
+    X509_free(certificate);
+    if (!is_used) return false;
+  }
+  if (count == 0 || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return false;
+  ERR_clear_error();
+  return true;
+}
+
+Result<> use_key_text(SSL_CTX* context, const std::string& pem, std::string password) {
+  EVP_PKEY* key = PEM_read_bio_PrivateKey(open_text(pem).get(), nullptr, give_password, &password);
+  ERR_clear_error();
+  if (key == nullptr) return Failure{"the client key is not valid PEM, or ssl.key.password is wrong"};
+  const bool is_used = SSL_CTX_use_PrivateKey(context, key) == 1 && SSL_CTX_check_private_key(context) == 1;
+  EVP_PKEY_free(key);
+  if (!is_used) return cannot_use("the client key", "does not match its certificate");
+  return {};
+}
+
+Result<> use_certificate(SSL_CTX* context, const config::Certificate& certificate, const std::string& chain_pem = {},
+                         const std::string& key_pem = {}) {
   const auto& [cert_file, key_file, password] = certificate;
-  if (SSL_CTX_use_certificate_chain_file(context, cert_file.c_str()) != 1) return cannot_use("certificate", cert_file);
+  const auto add = [&](X509* link, int index) {
+    return index == 0 ? SSL_CTX_use_certificate(context, link) : SSL_CTX_add1_chain_cert(context, link);
+  };
+  if (chain_pem.empty() && SSL_CTX_use_certificate_chain_file(context, cert_file.c_str()) != 1)
+    return cannot_use("certificate", cert_file);
+  if (!chain_pem.empty() && !for_each_certificate(chain_pem, add)) return cannot_use("the client certificate", "chain");
+  if (!key_pem.empty()) return use_key_text(context, key_pem, password);
   SSL_CTX_set_default_passwd_cb(context, give_password);
   SSL_CTX_set_default_passwd_cb_userdata(context, const_cast<std::string*>(&password));
   const bool is_used = SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM) == 1;
@@ -107,6 +147,46 @@ int accept_any_host(int is_valid, X509_STORE_CTX* context) {
   return error == X509_V_ERR_HOSTNAME_MISMATCH || error == X509_V_ERR_IP_ADDRESS_MISMATCH ? 1 : is_valid;
 }
 
+// OpenSSL reports this error only for a chain that reaches a trusted certificate whose own issuer is unknown.
+template <bool checks_host>
+int accept_trusted_intermediate(int is_valid, X509_STORE_CTX* context) {
+  if (X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
+    return checks_host ? is_valid : accept_any_host(is_valid, context);
+  X509_STORE_CTX_set_error(context, X509_V_OK);
+  return 1;
+}
+
+Result<> verify_peers(SSL_CTX* context, const ClientTls& tls) {
+  SSL_verify_cb callback = tls.checks_host ? nullptr : accept_any_host;
+  if (tls.trusts_intermediates)
+    callback = tls.checks_host ? accept_trusted_intermediate<true> : accept_trusted_intermediate<false>;
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, callback);
+
+  auto* store = SSL_CTX_get_cert_store(context);
+  const auto trust = [&](X509* certificate, int) { return X509_STORE_add_cert(store, certificate); };
+  if (!tls.ca_pem.empty() && !for_each_certificate(tls.ca_pem, trust)) return cannot_use("CA", "certificates");
+  const auto location = tls.ca_file.empty() && tls.ca_pem.empty() ? relocated_ca_bundle() : tls.ca_file;
+  if (location.empty() && tls.ca_pem.empty() && SSL_CTX_set_default_verify_paths(context) != 1)
+    return cannot_use("CA", "certificates of the system");
+  std::error_code ignored;
+  const auto load = std::filesystem::is_directory(location, ignored) ? X509_STORE_load_path : X509_STORE_load_file;
+  if (!location.empty() && load(store, location.c_str()) != 1) return cannot_use("CA", location);
+  if (tls.crl_file.empty()) return {};
+  if (X509_STORE_load_file(store, tls.crl_file.c_str()) != 1) return cannot_use("CRL", tls.crl_file);
+  X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
+  return {};
+}
+
+Result<> restrict_algorithms(SSL_CTX* context, const ClientTls& tls) {
+  if (!tls.cipher_list.empty() && SSL_CTX_set_cipher_list(context, tls.cipher_list.c_str()) != 1)
+    return cannot_use("invalid", "ssl.cipher.suites");
+  if (!tls.curves.empty() && SSL_CTX_set1_curves_list(context, tls.curves.c_str()) != 1)
+    return cannot_use("invalid", "ssl.curves.list");
+  if (!tls.signature_algorithms.empty() && SSL_CTX_set1_sigalgs_list(context, tls.signature_algorithms.c_str()) != 1)
+    return cannot_use("invalid", "ssl.sigalgs.list");
+  return {};
+}
+
 int judge_server_name(SSL* ssl, int* alert, void*) {
   if (!server_name_refusal(ssl)) return SSL_TLSEXT_ERR_OK;
   *alert = SSL_AD_UNRECOGNIZED_NAME;
@@ -153,15 +233,24 @@ Result<TlsContext> make_destination_tls(const config::DestinationTls& tls, const
 Result<TlsContext> make_client_tls(const ClientTls& tls) {
   auto context = make(TLS_client_method());
   if (auto agreed = agree_to(context.get(), tls.terms); !agreed) return agreed.error();
+  if (auto restricted = restrict_algorithms(context.get(), tls); !restricted) return restricted.error();
   if (tls.checks_certificate) {
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, tls.checks_host ? nullptr : accept_any_host);
-    const int loaded = tls.ca_file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
-                                           : SSL_CTX_load_verify_locations(context.get(), tls.ca_file.c_str(), nullptr);
-    if (loaded != 1) return cannot_use("CA", tls.ca_file);
+    if (auto verifying = verify_peers(context.get(), tls); !verifying) return verifying.error();
   }
-  if (tls.certificate.cert_file.empty()) return context;
-  if (auto used = use_certificate(context.get(), tls.certificate); !used) return used.error();
+  if (tls.certificate.cert_file.empty() && tls.chain_pem.empty()) return context;
+  if (auto used = use_certificate(context.get(), tls.certificate, tls.chain_pem, tls.key_pem); !used)
+    return used.error();
   return context;
+}
+
+std::string relocated_ca_bundle() {
+  if (std::getenv(X509_get_default_cert_file_env()) || std::getenv(X509_get_default_cert_dir_env())) return {};
+  std::error_code ignored;
+  if (std::filesystem::exists(X509_get_default_cert_dir(), ignored)) return {};
+  for (const auto* bundle : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+                             "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"})
+    if (std::filesystem::exists(bundle, ignored)) return bundle;
+  return {};
 }
 
 TlsContext make_unverified_tls() {

@@ -20,8 +20,16 @@ struct ClientTls {
   config::Certificate certificate = {};
   config::TlsTerms terms = {};
   bool checks_certificate = true;
-  bool checks_host = true;  // that the certificate names the host
+  bool checks_host = true;                   // that the certificate names the host
+  bool trusts_intermediates = false;         // a trusted CA need not be a root, as in Java's truststores
+  std::string ca_pem = {};                   // trusted in addition to ca_file
+  std::string chain_pem = {}, key_pem = {};  // instead of the files of `certificate`
+  std::string crl_file = {};
+  std::string cipher_list = {}, curves = {}, signature_algorithms = {};  // in OpenSSL's syntax
 };
+
+// The distribution's CA bundle if it is not where OpenSSL expects it, as with a bundled OpenSSL. Otherwise empty.
+std::string relocated_ca_bundle();
 
 // A failure names the file. `tls` must outlive the context.
 Result<TlsContext> make_listener_tls(const config::ListenerTls& tls);

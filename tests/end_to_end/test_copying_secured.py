@@ -40,7 +40,6 @@ class Secured(unittest.TestCase):
             raise unittest.SkipTest("the openssl command, which makes the certificates, is not installed")
         cls.authority = Authority()
         cls.authority.issue("broker")
-        # Debian 12's librdkafka cannot log in by SCRAM at brokers from 4.0 on.
         cls.source, cls.destination = (
             secured.SecuredCluster("3.9.2", cls.authority, 5000, extra=AUTHORIZER) for _ in range(2)
         )
@@ -118,10 +117,10 @@ class Secured(unittest.TestCase):
         self.addCleanup(mirror.kill)
         wait_until(lambda: "login refused" in mirror.log(), TIMEOUT, "the login to be refused")
         mirror.terminate()
-        file.write_text("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nssl.cipher.suites=ECDHE\n")
+        file.write_text("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nssl.engine.id=pkcs11\n")
         code, out = copying.run("mirror", *self.addresses, "whole", "--source-config", file)
         self.assertEqual(code, 2)
-        self.assertIn("ssl.cipher.suites", out)
+        self.assertIn("ssl.engine.id", out)
 
 
 if __name__ == "__main__":

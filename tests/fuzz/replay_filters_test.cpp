@@ -19,3 +19,19 @@ TEST_CASE("the corpus of the configuration's fuzz target has problems that stand
 TEST_CASE("the corpus of the fuzz target of the state topic's records is written as it was read") {
   fuzz::replay("state_records", fuzz::state_records);
 }
+
+TEST_CASE("the corpus of the client_file fuzz target passes its checks") {
+  fuzz::replay("client_file", fuzz::client_file);
+}
+
+TEST_CASE("the corpus of the jaas fuzz target passes its checks") {
+  fuzz::replay("jaas", fuzz::jaas);
+}
+
+TEST_CASE("the corpus of the key_store fuzz target passes its checks") {
+  fuzz::replay("key_store", fuzz::key_store);
+}
+
+TEST_CASE("the corpus of the token_response fuzz target passes its checks") {
+  fuzz::replay("token_response", fuzz::token_response);
+}

@@ -32,7 +32,9 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   template <typename T>
   void check(const Result<T>& result) const {
     if (error) std::rethrow_exception(error);
-    if (!result) throw Error(Code::no_response, name + ": " + result.error().reason);
+    if (result) return;
+    const auto code = is_authentication_failure(result.error()) ? Code::authentication_failed : Code::no_response;
+    throw Error(code, name + ": " + result.error().reason);
   }
 
   asio::awaitable<void> open(config::HostPort address, ClientOptions options) {

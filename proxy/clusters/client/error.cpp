@@ -24,6 +24,8 @@ bool Error::is_retriable() const {
     case Code::invalid_config:
     case Code::invalid_request:
     case Code::policy_violation:
+    case Code::security_disabled:
+    case Code::topic_deletion_disabled:
     case Code::non_empty_group:
     case Code::group_id_not_found:
     case Code::invalid_record: return false;

@@ -8,6 +8,7 @@ namespace proxy::kafka {
 
 // The error codes that the mirror tells apart. Brokers may send any other.
 enum class Code : std::int16_t {
+  authentication_failed = -4,  // raised by the client: the broker refused the credentials, or TLS verification failed
   unsupported_api = -3,  // raised by the client: the broker lacks the API or the version
   no_response = -2,      // raised by the client: the request may or may not have taken effect
   none = 0,
@@ -31,9 +32,14 @@ enum class Code : std::int16_t {
   invalid_config = 40,
   invalid_request = 42,
   policy_violation = 44,
+  security_disabled = 54,
   non_empty_group = 68,
   group_id_not_found = 69,
+  topic_deletion_disabled = 73,
   invalid_record = 87,
+  unstable_offset_commit = 88,
+  unknown_topic_id = 100,
+  transactional_id_not_found = 105,
 };
 
 // A failed request. Once it leaves the Client, its message names the API, the cluster and any missing ACL.

@@ -1,0 +1,90 @@
+#include "config/client_file.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <memory>
+#include <set>
+#include <system_error>
+
+#include "config/config_providers.hpp"
+
+namespace config {
+namespace {
+
+// Keys that only librdkafka knows. Its tools give a backslash no special meaning.
+bool is_librdkafka_text(std::string_view key) {
+  constexpr std::string_view keys[] = {"sasl.username",
+                                       "sasl.password",
+                                       "sasl.kerberos.keytab",
+                                       "sasl.kerberos.principal",
+                                       "sasl.oauthbearer.client.id",
+                                       "sasl.oauthbearer.client.secret",
+                                       "sasl.oauthbearer.extensions",
+                                       "ssl.ca.location",
+                                       "ssl.certificate.location",
+                                       "ssl.key.location"};
+  return std::ranges::find(keys, key) != std::end(keys);
+}
+
+// Both clients know the two passwords, so the other keys decide how those are read.
+IsVerbatim verbatim_keys(const ClientFile& file) {
+  const bool is_kcat =
+      std::ranges::any_of(file.properties, [](const Property& property) { return is_librdkafka_text(property.key); });
+  const bool has_java_key = !is_kcat && (file.find("ssl.keystore.password") || file.find("ssl.keystore.key"));
+  return [=](std::string_view key) {
+    if (key == "ssl.keystore.password") return is_kcat;
+    if (key == "ssl.key.password") return !has_java_key;
+    return is_librdkafka_text(key);
+  };
+}
+
+ClientFile unreadable(const std::string& path, const std::string& problem) {
+  return {{}, {Problem{{path, 0, 0}, problem}}, {}};
+}
+
+}  // namespace
+
+Parsed<std::string> read_small_file(const std::string& path) {
+  const auto problem = [] { return "cannot be read: " + std::generic_category().message(errno); };
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
+  if (!file) return {{}, problem()};
+  std::string text(properties_size_max + 1, '\0');
+  const auto size = std::fread(text.data(), 1, text.size(), file.get());
+  if (std::ferror(file.get()) != 0) return {{}, problem()};
+  if (size > properties_size_max) return {{}, "is larger than 1 MiB"};
+  return {text.substr(0, size), {}};
+}
+
+const Property* ClientFile::find(std::string_view key) const {
+  const auto property = std::ranges::find(properties, key, &Property::key);
+  return property == properties.end() ? nullptr : &*property;
+}
+
+std::string ClientFile::value(std::string_view key) const {
+  const auto* property = find(key);
+  return property ? property->value : "";
+}
+
+ClientFile parse_client_file(std::string_view text, const std::string& path, const Environment& environment,
+                             const ReadFile& read_file) {
+  auto parsed = parse_properties(text, is_librdkafka_text);
+  if (parsed.value) parsed = parse_properties(text, verbatim_keys({*parsed.value, {}, {}}));
+  if (!parsed.value) return unreadable(path, parsed.problem);
+
+  ClientFile file;
+  std::set<std::string> keys;
+  for (auto property = parsed.value->rbegin(); property != parsed.value->rend(); ++property)
+    if (keys.insert(property->key).second) file.properties.push_back(std::move(*property));
+  std::ranges::reverse(file.properties);
+  resolve_config_providers(file, path, environment, read_file);
+  for (auto& property : file.properties) property.value = trim_value(property.value);
+  return file;
+}
+
+ClientFile read_client_file(const std::string& path, const Environment& environment) {
+  const auto text = read_small_file(path);
+  if (!text.value) return unreadable(path, text.problem);
+  return parse_client_file(*text.value, path, environment, read_small_file);
+}
+
+}  // namespace config

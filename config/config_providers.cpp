@@ -1,0 +1,130 @@
+#include "config/config_providers.hpp"
+
+#include <boost/regex.hpp>
+#include <filesystem>
+#include <set>
+#include <sstream>
+
+namespace config {
+namespace {
+
+constexpr int variables_max = 100;
+
+std::set<std::string> split_list(const std::string& text) {
+  std::set<std::string> items;
+  std::istringstream stream(text);
+  for (std::string item; std::getline(stream, item, ',');) items.insert(trim_value(item));
+  items.erase("");
+  return items;
+}
+
+bool is_allowed(const std::filesystem::path& path, const std::set<std::string>& allowed) {
+  return allowed.empty() || std::ranges::any_of(allowed, [&](const std::string& base) {
+           const auto relative =
+               path.lexically_normal().lexically_relative(std::filesystem::path(base).lexically_normal());
+           return !relative.empty() && *relative.begin() != "..";
+         });
+}
+
+Parsed<std::string> value_in(const std::string& text, const std::string& key) {
+  const auto properties = parse_properties(text);
+  if (!properties.value) return {{}, "its file " + properties.problem};
+  const auto found = std::ranges::find(properties.value->rbegin(), properties.value->rend(), key, &Property::key);
+  if (found == properties.value->rend()) return {{}, "its file does not have this key"};
+  if (found->has_malformed_escape) return {{}, "its value has a malformed \\uXXXX escape"};
+  return {found->value, {}};
+}
+
+class Providers {
+ public:
+  Providers(ClientFile& file, const Environment& environment, const ReadFile& read_file)
+      : file_(file),
+        environment_(environment),
+        read_file_(read_file),
+        names_(split_list(file.value("config.providers"))) {}
+
+  Parsed<std::string> expand(std::string_view text, const Place& place) {
+    std::string value;
+    bool has_undeclared = false;
+    for (;;) {
+      const auto begin = text.find("${"), end = text.find('}', begin);
+      if (end == std::string_view::npos) break;
+      const std::string variable(text.substr(begin + 2, end - begin - 2));
+      const auto name = variable.substr(0, variable.find(':'));
+      if (name != variable && names_.contains(name)) {
+        if (++variables_ > variables_max) return {{}, "the file has more than 100 variables"};
+        const auto found = look_up(name, variable.substr(name.size() + 1));
+        if (!found.value) return {{}, "cannot resolve ${" + variable + "}: " + found.problem};
+        size_ += found.value->size();
+        if (size_ > properties_size_max) return {{}, "the file's variables expand to more than 1 MiB"};
+        value.append(text.substr(0, begin)).append(*found.value);
+      } else {
+        if (name == "file" || name == "env") has_undeclared = true;
+        value += text.substr(0, end + 1);
+      }
+      text.remove_prefix(end + 1);
+    }
+    if (has_undeclared)
+      file_.warnings.push_back(
+          {place, "a variable is not replaced, because config.providers does not list its provider"});
+    return {value.append(text), {}};
+  }
+
+ private:
+  Parsed<std::string> look_up(const std::string& name, const std::string& reference) const {
+    const auto prefix = "config.providers." + name + ".";
+    const auto setting = [&](const char* key) { return trim_value(file_.value(prefix + key)); };
+    const auto type = setting("class");
+    const auto colon = reference.find(':');
+    const auto key = reference.substr(colon + 1);
+    if (type.ends_with(".EnvVarConfigProvider")) return from_environment(key, setting("param.allowlist.pattern"));
+    const bool is_directory = type.ends_with(".DirectoryConfigProvider");
+    if (!is_directory && !type.ends_with(".FileConfigProvider"))
+      return {{},
+              prefix +
+                  "class must be FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of "
+                  "org.apache.kafka.common.config.provider"};
+    if (colon == std::string::npos) return {{}, "write ${" + name + ":PATH:KEY}"};
+    const auto path = reference.substr(0, colon) + (is_directory ? "/" + key : "");
+    if (!is_allowed(path, split_list(setting("param.allowed.paths")))) return {{}, "allowed.paths excludes it"};
+    const auto text = read_file_(path);
+    if (!text.value) return {{}, "its file " + text.problem};
+    return is_directory ? text : value_in(*text.value, key);
+  }
+
+  Parsed<std::string> from_environment(const std::string& name, const std::string& pattern) const {
+    auto value = environment_(name);
+    if (!value) return {{}, "the environment variable is not set"};
+    try {
+      if (!pattern.empty() && !boost::regex_match(name, boost::regex(pattern)))
+        return {{}, "allowlist.pattern excludes it"};
+    } catch (const std::runtime_error&) {
+      return {{}, "allowlist.pattern is not a usable regular expression"};
+    }
+    return {std::move(value), {}};
+  }
+
+  ClientFile& file_;
+  const Environment& environment_;
+  const ReadFile& read_file_;
+  std::set<std::string> names_;
+  int variables_ = 0;
+  std::size_t size_ = 0;
+};
+
+}  // namespace
+
+void resolve_config_providers(ClientFile& file, const std::string& path, const Environment& environment,
+                              const ReadFile& read_file) {
+  Providers providers(file, environment, read_file);
+  for (auto& property : file.properties) {
+    const Place place{path, property.line, 1};
+    auto expanded = providers.expand(property.value, place);
+    if (expanded.value)
+      property.value = std::move(*expanded.value);
+    else
+      file.problems.push_back({place, expanded.problem});
+  }
+}
+
+}  // namespace config

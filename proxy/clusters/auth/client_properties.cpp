@@ -1,0 +1,280 @@
+#include "proxy/clusters/auth/client_properties.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
+#include <filesystem>
+#include <span>
+
+#include "proxy/base/log.hpp"
+#include "proxy/clusters/auth/jaas_settings.hpp"
+#include "proxy/clusters/auth/settings.hpp"
+#include "proxy/clusters/rdkafka_conf.hpp"
+
+namespace proxy::auth {
+namespace {
+
+using config::Property;
+constexpr auto npos = std::string::npos;
+
+// An application's producer and consumer settings, which would disturb group membership or the state topic.
+constexpr std::string_view application_prefixes[] = {"acks",
+                                                     "allow.auto.",
+                                                     "auto.",
+                                                     "batch.",
+                                                     "compression.",
+                                                     "delivery.",
+                                                     "enable.auto.",
+                                                     "enable.idempotence",
+                                                     "fetch.",
+                                                     "group.id",
+                                                     "group.protocol",
+                                                     "group.remote.",
+                                                     "isolation.",
+                                                     "linger.",
+                                                     "max.in.flight",
+                                                     "max.partition.",
+                                                     "max.poll.",
+                                                     "partition",
+                                                     "request.required.",
+                                                     "retries",
+                                                     "transaction"};
+
+// Tuning of the JVM's login threads, and settings of brokers. Neither changes who is trusted or authenticated.
+constexpr std::string_view harmless_security_prefixes[] = {"sasl.enabled.mechanisms",
+                                                           "sasl.kerberos.ticket.renew.",
+                                                           "sasl.login.connect.",
+                                                           "sasl.login.read.",
+                                                           "sasl.login.refresh.",
+                                                           "sasl.login.retry.",
+                                                           "sasl.mechanism.",
+                                                           "sasl.oauthbearer.clock.",
+                                                           "sasl.oauthbearer.expected.",
+                                                           "sasl.oauthbearer.jwks.",
+                                                           "sasl.oauthbearer.scope.claim.",
+                                                           "sasl.oauthbearer.sub.claim.",
+                                                           "security.inter.broker.",
+                                                           "ssl.client.auth",
+                                                           "ssl.keymanager.algorithm",
+                                                           "ssl.secure.random.",
+                                                           "ssl.trustmanager.algorithm"};
+
+// Java classes whose behaviour is built in.
+constexpr std::string_view known_classes[] = {"ClientCredentialsJwtRetriever",
+                                              "ClientJwtValidator",
+                                              "DefaultJwtRetriever",
+                                              "DefaultJwtValidator",
+                                              "DefaultSslEngineFactory",
+                                              "FileJwtRetriever",
+                                              "JaasClientOauthLoginCallbackHandler",
+                                              "OAuthBearerLoginCallbackHandler"};
+
+bool has_prefix(std::string_view key, std::span<const std::string_view> prefixes) {
+  return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return key.starts_with(prefix); });
+}
+
+// A password on a line of its own, or behind a key without a separator, is parsed as a key.
+bool has_printable_key(const Property& property) {
+  constexpr std::size_t size_max = 64;
+  const auto& key = property.key;
+  if (property.value.empty() || property.value.starts_with('=') || key.size() > size_max) return false;
+  for (const std::string_view word : {"password", "secret"})
+    if (key.find(word) != npos && key.find(word) + word.size() != key.size()) return false;
+  return key.find_first_not_of("abcdefghijklmnopqrstuvwxyz.") == npos &&
+         (key.find('.') != npos || key == "acks" || key == "retries");
+}
+
+std::string verbatim_option(const std::string& jaas, const std::string& name) {
+  const auto option = jaas.find(name + "=\"");
+  if (option == npos) return "";
+  const auto begin = option + name.size() + 2;
+  return jaas.substr(begin, jaas.find('"', begin) - begin);
+}
+
+// Whether each backslash is one that Java needs in a JAAS value: for a backslash, a quote or a Unicode character.
+bool has_only_needed_escapes(std::string_view written) {
+  for (auto at = written.find('\\'); at != npos; at = written.find('\\')) {
+    written.remove_prefix(at);
+    if (written.starts_with(R"(\\\\)"))
+      written.remove_prefix(4);
+    else if (written.starts_with(R"(\\")") || written.starts_with("\\u"))
+      written.remove_prefix(2);
+    else
+      return false;
+  }
+  return true;
+}
+
+class Translation {
+ public:
+  Translation(const config::ClientFile& file, config::Cluster& cluster)
+      : file_(file), cluster_(cluster), overrides_(cluster) {}
+
+  ClientFileReport run() {
+    for (const auto& problem : file_.problems) report_.problems.push_back(log::printable(to_string(problem)));
+    for (const auto& warning : file_.warnings) report_.notes.push_back(log::printable(to_string(warning)));
+    if (uses_msk_iam()) fail(0, msk_iam_advice);
+    if (!report_.problems.empty()) return report_;
+    for (const auto& property : file_.properties) translate(property);
+    check_protocol();
+    note_ignored();
+    return report_;
+  }
+
+ private:
+  std::string setting(const std::string& key) const { return overrides_.get(key, file_.value(key)); }
+  std::string mechanism() const {
+    const auto name = setting("sasl.mechanism");
+    return name.empty() ? file_.value("sasl.mechanisms") : name;
+  }
+  bool uses_sasl() const { return boost::istarts_with(setting("security.protocol"), "sasl"); }
+  bool uses_token_file() const { return setting("sasl.oauthbearer.token.endpoint.url").starts_with("file:"); }
+  bool uses_msk_iam() const {
+    return mechanism() == "AWS_MSK_IAM" ||
+           (mechanism() == "OAUTHBEARER" && !uses_token_file() &&
+            file_.value("sasl.login.callback.handler.class").starts_with("software.amazon.msk."));
+  }
+
+  std::string at_line(int line, const std::string& message) const {
+    return log::printable(to_string(config::Problem{{cluster_.client_file, line, 1}, message}));
+  }
+  void fail(int line, const std::string& message) { report_.problems.push_back(at_line(line, message)); }
+
+  void add(const std::string& key, const std::string& value, int line) {
+    if (overrides_.has(key)) return;
+    // In front of the overrides, which may use another of librdkafka's names for the same property.
+    cluster_.client.emplace(cluster_.client.begin() + added_, key, value);
+    cluster_.client_places.insert(cluster_.client_places.begin() + added_, {cluster_.client_file, line, 1});
+    ++added_;
+  }
+
+  rd_kafka_conf_res_t ask_librdkafka(const Property& property) const {
+    if (property.key == "plugin.library.paths") return RD_KAFKA_CONF_OK;  // setting it would load the plugin
+    return rd_kafka_conf_set(probe_.get(), property.key.c_str(), property.value.c_str(), nullptr, 0);
+  }
+
+  void translate(const Property& property) {
+    const auto& key = property.key;
+    if (key == "bootstrap.servers" || key == "metadata.broker.list" || key.starts_with("config.providers")) return;
+    if (key == "sasl.jaas.config" && uses_sasl() && !property.value.empty()) return translate_login(property);
+    if (is_supported_property(key)) return translate_security(property);
+    if (is_security_property(key) && !is_harmless(property))
+      return fail(property.line, (has_printable_key(property) ? key : "this security setting") +
+                                     " is not supported: correct or remove it");
+    if (!is_security_property(key) && !has_prefix(key, application_prefixes) &&
+        ask_librdkafka(property) == RD_KAFKA_CONF_OK)
+      return add(key, property.value, property.line);
+    ignored_.push_back(&property);
+  }
+
+  bool is_harmless(const Property& property) const {
+    const auto& key = property.key;
+    const auto& value = property.value;
+    if ((value.empty() && property.is_simple) || key == "sasl.jaas.config") return true;
+    if (key == "sasl.kerberos.kinit.cmd") return value.ends_with("kinit");  // Java's setting is only a path
+    if (key == "enable.sasl.oauthbearer.unsecure.jwt") return value == "false";
+    if (key == "sasl.login.callback.handler.class" && (mechanism() != "OAUTHBEARER" || uses_token_file())) return true;
+    if (key.ends_with(".class")) return std::ranges::count(known_classes, value.substr(value.rfind('.') + 1)) > 0;
+    return has_prefix(key, harmless_security_prefixes);
+  }
+
+  void translate_security(const Property& property) {
+    const auto& key = property.key;
+    const auto written = config::trim_value(property.written);
+    std::error_code ignored;
+    if (key.ends_with(".location") && written != property.value && std::filesystem::exists(written, ignored))
+      return add(key, written, property.line);
+    if (property.has_malformed_escape) return fail(property.line, key + " has a malformed \\uXXXX escape");
+    // Only in librdkafka does 0 mean that the keytab is not used.
+    if (key == "sasl.kerberos.min.time.before.relogin" && file_.find("sasl.jaas.config"))
+      return ignored_.push_back(&property);
+    const bool skips_host_check = key == "ssl.endpoint.identification.algorithm" && property.value.empty();
+    add(key, skips_host_check ? "none" : property.value, property.line);
+  }
+
+  // Earlier versions read only such files, and took the text between the quotes of a JAAS option verbatim.
+  bool is_basic_file() const {
+    return std::ranges::all_of(file_.properties, [&](const Property& property) {
+      constexpr std::string_view java_keys[] = {"sasl.jaas.config", "sasl.login.callback.handler.class",
+                                                "sasl.oauthbearer.token.endpoint.url", "ssl.truststore.location"};
+      if (!property.is_simple || property.key == "ssl.keystore.password") return false;
+      if (property.key.ends_with("store.type")) return property.value == "PEM";
+      return has_prefix(property.key, java_keys) || ask_librdkafka(property) != RD_KAFKA_CONF_UNKNOWN;
+    });
+  }
+
+  // Keeps the meaning of a basic file whose JAAS entry was not written by Java's rules.
+  bool take_verbatim_login(const Property& jaas, bool is_valid) {
+    if (!is_basic_file()) return false;
+    if (mechanism() == "OAUTHBEARER") return !is_valid && uses_token_file();
+    const auto username = verbatim_option(jaas.written, "username"),
+               password = verbatim_option(jaas.written, "password");
+    if ((username.empty() && !file_.find("sasl.username")) || (password.empty() && !file_.find("sasl.password")))
+      return false;
+    const bool has_backslash = (username + password).find('\\') != npos;
+    const bool is_verbatim = !is_valid || (has_backslash && !has_only_needed_escapes(jaas.written));
+    if (has_backslash)
+      report_.notes.push_back(at_line(
+          jaas.line,
+          fmt::format("backslashes in sasl.jaas.config are read {}; sasl.username and sasl.password need no escapes",
+                      is_verbatim ? "literally, unlike in Java" : "as Java's escapes")));
+    if (!is_verbatim) return false;
+    if (!username.empty()) add("sasl.username", username, jaas.line);
+    if (!password.empty()) add("sasl.password", password, jaas.line);
+    return true;
+  }
+
+  void translate_login(const Property& jaas) {
+    auto entry = config::parse_jaas(jaas.value);
+    if (jaas.has_malformed_escape) entry = {{}, "has a malformed \\uXXXX escape"};
+    if (take_verbatim_login(jaas, entry.value.has_value())) return;
+    if (!entry.value) return fail(jaas.line, "sasl.jaas.config " + entry.problem);
+    const auto properties = translate_jaas(*entry.value, mechanism());
+    if (!properties) return fail(jaas.line, properties.error().reason);
+    for (const auto& [key, value] : *properties) {
+      // Kafka prefers the OAuth properties to the JAAS options of the same meaning.
+      if (file_.find(key) && (value.empty() || key.starts_with("sasl.oauthbearer."))) continue;
+      add(key, value, jaas.line);
+    }
+  }
+
+  // Ignoring unknown keys must not turn a file in another format into a plaintext connection.
+  void check_protocol() {
+    if (!setting("security.protocol").empty()) return;
+    for (const auto* property : ignored_) {
+      const auto line = property->key + property->value;
+      if (boost::icontains(line, "security") && boost::icontains(line, "protocol"))
+        return fail(property->line, "write security.protocol in lower case, with no prefix or quotes");
+      if (!property->is_simple && !has_printable_key(*property)) return fail(property->line, "expected name=value");
+    }
+    if (!cluster_.tls && std::ranges::any_of(file_.properties, is_security_property, &Property::key))
+      report_.notes.push_back(at_line(0, "security.protocol is not set, so connections use neither TLS nor SASL"));
+  }
+
+  void note_ignored() {
+    constexpr std::size_t names_max = 20;
+    if (ignored_.empty() || !report_.problems.empty()) return;
+    std::vector<std::string> names;
+    for (const auto* property : std::span(ignored_).first(std::min(ignored_.size(), names_max)))
+      names.push_back(has_printable_key(*property) ? property->key : fmt::format("line {}", property->line));
+    if (ignored_.size() > names_max) names.push_back(fmt::format("and {} more", ignored_.size() - names_max));
+    report_.notes.push_back(at_line(0, fmt::format("ignoring settings that do not apply: {}", fmt::join(names, ", "))));
+  }
+
+  const config::ClientFile& file_;
+  config::Cluster& cluster_;
+  const Settings overrides_;
+  const KafkaConf probe_{rd_kafka_conf_new()};
+  std::ptrdiff_t added_ = 0;
+  std::vector<const Property*> ignored_;
+  ClientFileReport report_;
+};
+
+}  // namespace
+
+ClientFileReport apply_client_file(const config::ClientFile& file, config::Cluster& cluster) {
+  return Translation(file, cluster).run();
+}
+
+}  // namespace proxy::auth

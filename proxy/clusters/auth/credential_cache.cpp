@@ -1,0 +1,63 @@
+#include "proxy/clusters/auth/credential_cache.hpp"
+
+#include "proxy/base/log.hpp"
+
+namespace proxy {
+
+std::int64_t epoch_milliseconds() {
+  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+std::shared_ptr<CredentialCache> CredentialCache::shared(const std::vector<std::string>& settings, Fetch fetch) {
+  static std::mutex mutex;
+  static std::map<std::vector<std::string>, std::weak_ptr<CredentialCache>> caches;
+  const std::lock_guard lock(mutex);
+  std::erase_if(caches, [](const auto& entry) { return entry.second.expired(); });
+  auto cache = caches[settings].lock();
+  if (!cache) caches[settings] = cache = std::make_shared<CredentialCache>(std::move(fetch), epoch_milliseconds);
+  return cache;
+}
+
+std::shared_future<Result<Token>> CredentialCache::get() {
+  const std::lock_guard lock(mutex_);
+  const auto now = now_();
+  if (!request_.valid() || (auth::is_ready(request_) && now >= refresh_at_ && now >= backoff_until_))
+    request_ = auth::in_background<Token>([self = shared_from_this()] { return self->refresh(); });
+  if (!token_ || now >= usable_until_) return request_;
+  std::promise<Result<Token>> cached;
+  cached.set_value(*token_);
+  return cached.get_future();
+}
+
+void CredentialCache::refresh_early() {
+  constexpr std::int64_t interval_min_ms = 30'000;  // identity providers limit or charge for tokens
+  const std::lock_guard lock(mutex_);
+  refresh_at_ = std::min(refresh_at_, backoff_until_ + interval_min_ms);
+}
+
+std::string CredentialCache::subject() const {
+  const std::lock_guard lock(mutex_);
+  return token_ ? token_->subject : "";
+}
+
+Result<Token> CredentialCache::refresh() {
+  constexpr std::int64_t backoff_ms = 1000;
+  auto token = fetch_();
+  const std::lock_guard lock(mutex_);
+  const auto now = now_();
+  backoff_until_ = now + backoff_ms;
+  if (token && token->expires_ms <= now)
+    token = authentication_failure("the new token or ticket has already expired: check this host's clock");
+  if (token) {
+    const auto lifetime = token->expires_ms - now;
+    token_ = *token;
+    // Connections reauthenticate at 80% of the lifetime, which must trigger the refresh.
+    refresh_at_ = now + lifetime * 7 / 10;
+    usable_until_ = now + lifetime * 9 / 10;
+  } else if (now < usable_until_) {
+    log::warn("cannot refresh credentials; the current ones are still valid", {{"reason", token.error().reason}});
+  }
+  return token;
+}
+
+}  // namespace proxy
