@@ -1,9 +1,14 @@
 cmake_minimum_required(VERSION 3.25)
 project(mirrorpid VERSION 0.1.0 LANGUAGES CXX)
 
+if(NOT CMAKE_BUILD_TYPE)
+  set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
+endif()
+
 include(cmake/dev.cmake)           # warnings and sanitizers: the `dev` target that every target of ours links
 include(cmake/dependencies.cmake)  # what comes from the system, under one name on Debian 12 and 13
 
+option(BUILD_TESTING "Build the tests; needs Catch2" OFF)
 include(CTest)
 
 add_subdirectory(codec)

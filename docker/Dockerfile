@@ -1,30 +1,29 @@
 # The image of mirrorpid: the program and the shared libraries that it loads; no shell, no package manager. README.md
 # says how to build and run it.
-# Debian 13 on purpose: its librdkafka can log in by SCRAM to Kafka 4, that of Debian 12 cannot.
 
 FROM debian:trixie-slim AS build
 WORKDIR /src
 COPY scripts/install.sh scripts/jobs.sh scripts/packages-build.txt scripts/
-# ca-certificates: what `tls` without a `ca_file` trusts
-# hadolint ignore=DL3008
 RUN scripts/install.sh build \
- && apt-get install -y --no-install-recommends ca-certificates \
  && rm -rf /var/lib/apt/lists/*
 COPY . .
 RUN CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh) cmake --workflow --preset demo
 SHELL ["/bin/bash", "-o", "pipefail", "-c"]
-# The loader finds each library at the path that ldd prints, in the image as here; the last line proves it.
+# The loader finds each library at the path that ldd prints, in the image as here; the last line proves it. ldd also
+# prints the paths of the two plugins, which are for Kerberos and for old PKCS12 stores.
 RUN mkdir -p /image/usr/local/bin /image/usr/lib/ssl /image/etc/mirrorpid \
  && strip -o /image/usr/local/bin/mirrorpid build/release/mirrorpid \
- && ldd build/release/mirrorpid | grep -o '/[^ ]*' | xargs -d '\n' cp -L --parents -t /image \
- && cp -L /etc/ssl/certs/ca-certificates.crt /image/usr/lib/ssl/cert.pem \
+ && ldd build/release/mirrorpid /usr/lib/*/sasl2/libgssapiv2.so /usr/lib/*/ossl-modules/legacy.so \
+    | grep -oP '(^|\s)\K/[^ :]+' | sort -u | xargs -d '\n' cp -L --parents -t /image \
+ && cp -L --parents /etc/ssl/certs/ca-certificates.crt /image \
+ && ln -s /etc/ssl/certs/ca-certificates.crt /image/usr/lib/ssl/cert.pem \
  && chroot /image /usr/local/bin/mirrorpid version
 
 FROM scratch
 ARG VERSION=0.1.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="mirrorpid" \
-      org.opencontainers.image.description="Copies Kafka clusters without mixing anybody up" \
+      org.opencontainers.image.description="Offset-preserving replication and a producer ID proxy for Apache Kafka" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.base.name="scratch"

@@ -2,17 +2,23 @@
 """What a program is linked with, as an SBOM (SPDX 2.3, JSON): each shared library that the loader finds for it, and the
 Debian package and version that it comes from.
 
-    scripts/package/sbom.py PROGRAM VERSION FILE
+    scripts/package/sbom.py PROGRAM VERSION FILE [--bundled LIBRARY...]
+
+With --bundled it lists these libraries of the system, of which the program ships copies.
 """
 
+import argparse
 import datetime
 import hashlib
 import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
-import sys
+
+LIBRDKAFKA_PIN = pathlib.Path(__file__).resolve().parents[2] / "cmake" / "librdkafka.cmake"
+HEADER_ONLY = ("/usr/include/CLI/CLI.hpp", "/usr/include/boost/asio.hpp")
 
 
 def run(*command):
@@ -24,15 +30,18 @@ def libraries(program):
     return sorted({os.path.realpath(path) for path in found})
 
 
-def owner(path):
-    """(package, source package, version, architecture) of a file. dpkg may know it by its name from before /usr was one."""
-    for name in (path, path.removeprefix("/usr")):
-        done = subprocess.run(["dpkg-query", "--search", name], capture_output=True, text=True)
-        if done.returncode == 0:
-            package = done.stdout.partition(": ")[0]
-            fields = "${Package}\t${source:Package}\t${Version}\t${Architecture}"
-            return tuple(run("dpkg-query", "--show", f"--showformat={fields}", package).split("\t"))
-    sys.exit(f"{path}: no package has it, so nobody can say which version it is")
+def owners(paths: list[str]) -> dict[str, list[str]]:
+    """[package, source package, version, architecture] of each file that dpkg installed."""
+    if not shutil.which("dpkg-query"):
+        return {}
+    # dpkg knows some files by their path from before /lib was merged into /usr.
+    aliases = {alias: path for path in paths for alias in (path, path.removeprefix("/usr"))}
+    found = subprocess.run(["dpkg-query", "--search", *aliases], capture_output=True, text=True).stdout
+    packages = {aliases[alias]: package for package, alias in re.findall(r"^(\S+): (/.*)$", found, re.MULTILINE)}
+    fields = "${binary:Package} ${Package} ${source:Package} ${Version} ${Architecture}\n"
+    rows = run("dpkg-query", "--show", f"--showformat={fields}", *packages.values()).splitlines()
+    details = {package: rest for package, *rest in map(str.split, rows)}
+    return {path: details[package] for path, package in packages.items()}
 
 
 def sha256(path):
@@ -42,10 +51,28 @@ def sha256(path):
 def release():
     """("debian", "12")"""
     values = dict(re.findall(r'^(\w+)="?([^"\n]*)', pathlib.Path("/etc/os-release").read_text(), re.MULTILINE))
-    return values["ID"], values["VERSION_ID"]
+    return values["ID"], values.get("VERSION_ID", "unstable")
 
 
-def bill(program, version):
+def pinned_librdkafka() -> dict[str, object]:
+    pin = dict(re.findall(r"^set\(librdkafka_(\w+) (\S+)\)$", LIBRDKAFKA_PIN.read_text(), re.MULTILINE))
+    return {
+        "SPDXID": "SPDXRef-librdkafka", "name": "librdkafka", "versionInfo": pin["version"],
+        "licenseConcluded": "NOASSERTION", "licenseDeclared": "BSD-2-Clause",
+        "downloadLocation": pin["url"].replace("${librdkafka_version}", pin["version"]),
+        "checksums": [{"algorithm": "SHA256", "checksumValue": pin["sha256"]}],
+        "externalRefs": [{
+            "referenceCategory": "PACKAGE-MANAGER", "referenceType": "purl",
+            "referenceLocator": f"pkg:github/confluentinc/librdkafka@v{pin['version']}",
+        }],
+    }  # fmt: skip
+
+
+def spdx_id(name: str) -> str:
+    return f"SPDXRef-{re.sub('[^A-Za-z0-9.-]', '-', name)}"
+
+
+def bill(program, version, bundled):
     distribution, number = release()
     moment = datetime.datetime.fromtimestamp(
         int(os.environ.get("SOURCE_DATE_EPOCH") or pathlib.Path(program).stat().st_mtime), datetime.timezone.utc
@@ -57,10 +84,17 @@ def bill(program, version):
         "licenseDeclared": "Apache-2.0", "checksums": [{"algorithm": "SHA256", "checksumValue": digest}], **unknown,
     }  # fmt: skip
     packages = {}
-    for path in libraries(program):
-        name, source, installed, architecture = owner(path)
+    shared = sorted(map(os.path.realpath, bundled)) or libraries(program)
+    owned = owners([*shared, *HEADER_ONLY])
+    static = {owned[path][0] for path in HEADER_ONLY if path in owned}
+    if not any(os.path.basename(path).startswith("librdkafka.") for path in shared):
+        packages["librdkafka"] = unknown | pinned_librdkafka()
+        static.add("librdkafka")
+    for name in (os.path.basename(path) for path in shared if path not in owned):
+        packages[name] = {"SPDXID": spdx_id(name), "name": name, "sourceInfo": f"not from dpkg: {name}", **unknown}
+    for path, (name, source, installed, architecture) in owned.items():
         package = packages.setdefault(name, {
-            "SPDXID": f"SPDXRef-{re.sub('[^A-Za-z0-9.-]', '-', name)}", "name": name, "versionInfo": installed,
+            "SPDXID": spdx_id(name), "name": name, "versionInfo": installed,
             "sourceInfo": f"source package {source}; libraries:", "licenseConcluded": "NOASSERTION",
             "licenseDeclared": "NOASSERTION", **unknown,
             "externalRefs": [{
@@ -71,7 +105,7 @@ def bill(program, version):
         })  # fmt: skip
         package["sourceInfo"] += f" {pathlib.Path(path).name}"
     links = [("DESCRIBES", "SPDXRef-DOCUMENT", own["SPDXID"])]
-    links += [("DYNAMIC_LINK", own["SPDXID"], package["SPDXID"]) for package in packages.values()]
+    links += [("STATIC_LINK" if name in static else "DYNAMIC_LINK", own["SPDXID"], spdx_id(name)) for name in packages]
     return {
         "spdxVersion": "SPDX-2.3", "dataLicense": "CC0-1.0", "SPDXID": "SPDXRef-DOCUMENT",
         "name": f"mirrorpid-{version}", "documentNamespace": f"urn:sha256:{digest}",
@@ -84,6 +118,10 @@ def bill(program, version):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 4:
-        sys.exit(__doc__)
-    pathlib.Path(sys.argv[3]).write_text(json.dumps(bill(sys.argv[1], sys.argv[2]), indent=1) + "\n")
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("program")
+    parser.add_argument("version")
+    parser.add_argument("file", type=pathlib.Path)
+    parser.add_argument("--bundled", nargs="+", default=[])
+    options = parser.parse_args()
+    options.file.write_text(json.dumps(bill(options.program, options.version, options.bundled), indent=1) + "\n")

@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""Packs a built mirrorpid with every library that it loads except glibc, and prints the archive's path.
+
+The archive runs from any directory on systems whose glibc is at least as new as this system's.
+"""
+
+import argparse
+import os
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+# Only the systemd unit depends on where the archive is unpacked.
+PREFIX = Path("/opt/mirrorpid")
+# Loaded with dlopen, so ldd does not list them. mirrorpid looks for each beside the library that loads it.
+PLUGINS = {"libsasl2": "sasl2/libgssapiv2.so", "libcrypto": "ossl-modules/legacy.so"}
+HEADER_ONLY_LIBRARIES = (Path("/usr/include/CLI/CLI.hpp"), Path("/usr/include/boost/asio.hpp"))
+REMEDY = "run scripts/install.sh build package"
+
+
+def run(*command: str | Path) -> str:
+    try:
+        result = subprocess.run(command, capture_output=True, text=True, check=False)
+    except FileNotFoundError:
+        sys.exit(f"{command[0]} is missing: {REMEDY}")
+    if result.returncode != 0:
+        sys.exit(f"{command[0]} failed:\n{result.stdout}{result.stderr}")
+    return result.stdout
+
+
+def linked_libraries(*files: Path) -> set[Path]:
+    listing = run("ldd", *files)
+    if missing := re.findall(r"(\S+) => not found", listing):
+        sys.exit(f"cannot find {', '.join(missing)}: {REMEDY}")
+    return {Path(path) for path in re.findall(r"=> (/.+) \(0x", listing)}
+
+
+def files_to_bundle(program: Path) -> dict[str, Path]:
+    """The system's libraries and plugins, by their path below the archive's library directory."""
+    directories = {path.name.partition(".")[0]: path.parent for path in linked_libraries(program)}
+    plugins = {name: directories[library] / name for library, name in PLUGINS.items()}
+    for path in plugins.values():
+        if not path.exists():
+            sys.exit(f"{path} is missing: {REMEDY}")
+    architecture = run("dpkg", "--print-architecture").strip()
+    glibc = {Path(path).name for path in run("dpkg-query", "--listfiles", f"libc6:{architecture}").splitlines()}
+    libraries = linked_libraries(program, *plugins.values())
+    return plugins | {path.name: path for path in libraries if path.name not in glibc}
+
+
+def copy_licenses(files: list[Path], target: Path) -> None:
+    # dpkg knows some files by their path from before /lib was merged into /usr.
+    patterns = ["*" + str(path.resolve()).removeprefix("/usr") for path in files]
+    packages = {line.partition(":")[0] for line in run("dpkg-query", "--search", *patterns).splitlines()}
+    # Debian's copyright files refer to these for the full texts.
+    shutil.copytree("/usr/share/common-licenses", target / "common-licenses")
+    for package in packages:
+        shutil.copyfile(f"/usr/share/doc/{package}/copyright", target / f"{package}.txt")
+
+
+def bundle(root: Path) -> None:
+    program, libraries, documents = root / "bin/mirrorpid", root / "lib/mirrorpid", root / "share/doc/mirrorpid"
+    files = files_to_bundle(program)
+    for name, path in files.items():
+        (libraries / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(path, libraries / name)
+    for path in (program, *(libraries / name for name in files)):
+        # RPATH, unlike RUNPATH, takes precedence over a user's LD_LIBRARY_PATH.
+        run("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/{os.path.relpath(libraries, path.parent)}", path)
+    copy_licenses([*files.values(), *HEADER_ONLY_LIBRARIES], documents / "licenses")
+    sbom = Path(__file__).with_name("sbom.py")
+    output = documents / "mirrorpid.spdx.json"
+    run(sys.executable, sbom, program, version_of(root), output, "--bundled", *files.values())
+
+
+def version_of(root: Path) -> str:
+    return run(root / "bin/mirrorpid", "version").split()[-1]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path, help="the build directory, such as build/release")
+    parser.add_argument("output", type=Path, help="the directory for the archive")
+    options = parser.parse_args()
+    options.output.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=options.output.resolve()) as staging:
+        run("env", f"DESTDIR={staging}", "cmake", "--install", options.build, "--prefix", PREFIX, "--strip")
+        root = Path(staging, PREFIX.relative_to("/"))
+        bundle(root)
+        name = f"mirrorpid-{version_of(root)}-linux-{platform.machine()}-glibc{platform.libc_ver()[1]}.tar.gz"
+        archive = Path(staging, name)
+        normalized = ("--sort=name", "--owner=0", "--group=0", "--mode=u+rwX,go=rX")
+        run("tar", *normalized, "-czf", archive, "-C", root.parent, root.name)
+        print(archive.replace(options.output / name))
+
+
+if __name__ == "__main__":
+    main()
