@@ -1,8 +1,19 @@
 #!/bin/bash
 # What mirrorpid is for, shown in a minute, with no cluster and no network: ./demo.sh
 # Installs what is missing, builds the program and runs `mirrorpid demo` with the arguments given.
+# ./demo.sh --kafka downloads Kafka instead, and mirrors, promotes and reverses a topic between two local brokers.
+# It builds nothing if MIRRORPID is the path of the program.
 set -euo pipefail
+[ -z "${MIRRORPID:-}" ] || MIRRORPID=$(realpath -m "$MIRRORPID")
 cd "$(dirname "$0")"
+
+demo=(build/release/mirrorpid demo "$@")
+if [ "${1:-}" = --kafka ]; then
+  [ $# = 1 ] || { echo "demo.sh: --kafka takes no other arguments" >&2; exit 2; }
+  scripts/install.sh demo
+  demo=(python3 -B -m scripts.demo_kafka)
+  [ -z "${MIRRORPID:-}" ] || exec "${demo[@]}"
+fi
 
 scripts/install.sh build
 
@@ -28,4 +39,4 @@ if ! cmake --workflow --preset demo </dev/null 2>&1 | tee "$log" | show_progress
   exit 1
 fi
 
-exec build/release/mirrorpid demo "$@"
+exec "${demo[@]}"

@@ -1,0 +1,97 @@
+"""Moves a topic and its consumer group between two real Kafka brokers on loopback. ./demo.sh --kafka runs it."""
+
+import contextlib
+import re
+import shlex
+import subprocess
+import sys
+import time
+import unittest
+
+from tests.end_to_end import kafka
+from tests.support import kafka_batch, mirrorpid
+
+VERSION = "4.4.0"
+TOPIC = "orders"
+GROUP = "billing"
+MESSAGE_TOO_LARGE = 10
+TIMEOUT_SECONDS = 300
+
+
+def say(text: str) -> None:
+    print(text, flush=True)
+
+
+def run(command: str, source: kafka.Cluster, destination: kafka.Cluster, *options: str) -> None:
+    arguments = [command, "--from", source.bootstrap[0], "--to", destination.bootstrap[0], TOPIC, *options]
+    say(f"$ mirrorpid {shlex.join(arguments)}")
+    subprocess.run([mirrorpid.program(), *arguments], stdin=subprocess.DEVNULL, timeout=TIMEOUT_SECONDS, check=True)
+
+
+def produce(cluster: kafka.Cluster, orders: range, expected_error: int = 0) -> None:
+    batch = kafka_batch.build(
+        [(None, f"order-{number}".encode()) for number in orders], timestamp=int(time.time() * 1000)
+    )
+    request = {"topic_data": [{"name": TOPIC, "partition_data": [{"index": 0, "records": batch}]}]}
+    with cluster.connect() as connection:
+        error = connection.call("Produce", 9, request)["responses"][0]["partition_responses"][0]["error_code"]
+    if error != expected_error:
+        raise RuntimeError(f"Produce returned error code {error} instead of {expected_error}")
+    say(f"producer: orders {orders[0]} to {orders[-1]} {'refused' if error else 'written'} at {cluster.bootstrap[0]}")
+
+
+def consume(cluster: kafka.Cluster, orders: range) -> None:
+    """Reads with Kafka's console consumer, which starts at the beginning unless the group has an offset."""
+    arguments = ["--bootstrap-server", cluster.bootstrap[0], "--topic", TOPIC, "--group", GROUP]
+    arguments += ["--from-beginning", "--max-messages", str(len(orders))]
+    say(f"$ kafka-console-consumer.sh {shlex.join(arguments)}")
+    received = re.findall(r"(?m)^order-\d+$", cluster.tool("ConsoleConsumer", *arguments))
+    say("\n".join(received))
+    if received != [f"order-{number}" for number in orders]:
+        raise RuntimeError(f"the consumer should have received orders {orders[0]} to {orders[-1]}")
+
+
+def demonstrate(a: kafka.Cluster, b: kafka.Cluster) -> None:
+    say(f"A is {a.bootstrap[0]}, and B is {b.bootstrap[0]}.")
+    say("\n== 1. The applications use A")
+    a.create_topic(TOPIC)
+    produce(a, range(5))
+    consume(a, range(3))
+
+    say("\n== 2. Mirror the topic and the group to B, and compare")
+    run("mirror", a, b, "--groups", GROUP, "--once")
+    run("verify", a, b, "--groups", GROUP)
+
+    say("\n== 3. Promote B: it gets the latest orders, and A refuses any more")
+    produce(a, range(5, 7))
+    run("promote", a, b, "--yes")
+    produce(a, range(7, 10), MESSAGE_TOO_LARGE)
+
+    say("\n== 4. The applications move to B, where the consumer resumes")
+    produce(b, range(7, 10))
+    consume(b, range(3, 10))
+
+    say("\n== 5. Reverse: A becomes the standby, and only the new orders are copied")
+    run("reverse", b, a, "--yes")
+    run("mirror", b, a, "--groups", GROUP, "--once")
+    run("verify", b, a, "--groups", GROUP)
+    say("\nEvery order was consumed once, and has the same offset in both clusters. See docs/failover.md for more.")
+
+
+def main() -> int:
+    say(f"Starting two Kafka {VERSION} brokers. The first run downloads them with Maven.")
+    a, b = kafka.Cluster(VERSION), kafka.Cluster(VERSION)
+    try:
+        kafka.start_all([a, b])
+        with contextlib.closing(a), contextlib.closing(b):
+            demonstrate(a, b)
+    except (unittest.SkipTest, RuntimeError, OSError, subprocess.SubprocessError) as error:  # SkipTest: no download
+        print(f"demo.sh: {error}", file=sys.stderr)
+        return 1
+    except KeyboardInterrupt:
+        return 130
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
