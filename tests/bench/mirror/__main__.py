@@ -7,7 +7,7 @@ import sys
 import time
 from functools import partial
 
-from tests.bench.mirror import partition_loads, record_loads
+from tests.bench.mirror import cutover_load, partition_loads, record_loads
 from tests.bench.mirror.cluster import VERSION, DistantCluster
 from tests.bench.mirror.harness import HEADER, Copy, Harness
 from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
@@ -27,6 +27,7 @@ LOADS = {
     "transactions": record_loads.transactions,
     "partitions-500": partial(partition_loads.scaling, partitions=500),
     "cluster": partition_loads.whole_cluster,
+    "promote": cutover_load.promote,
     "partitions-5000": partial(partition_loads.scaling, partitions=5000),
 }
 
