@@ -30,6 +30,7 @@ Result<> Membership::start(std::chrono::milliseconds metadata_interval) {
   auto conf = make_conf(config_.source);
   if (!conf) return conf.error();
   set(*conf, "group.id", group_);
+  set(*conf, "client.id", std::string(kafka::mirror_member_id));
   set(*conf, "enable.auto.commit", "false");
   set(*conf, "auto.offset.reset", "earliest");
   set(*conf, "partition.assignment.strategy", "cooperative-sticky");
@@ -97,9 +98,6 @@ void Membership::leave() {
   lease_.give_up();
   last_calls.reset();
   commits_.reset();
-  // Before 2.3.0 librdkafka aborts the program where the group has answered and not yet assigned anything.
-  constexpr int first_good = 0x020300ff;
-  const bool can_end = was_assigned_ || subscribed_.empty() || rd_kafka_version() >= first_good;
   // rd_kafka_destroy() can hang after a subscribed topic was deleted, so it is waited for only briefly.
   const bool has_left = error || is_closed(consumer_.get());
   const auto destroyed = std::make_shared<std::promise<void>>();
@@ -108,12 +106,11 @@ void Membership::leave() {
   try {
     std::thread([=, consumer = consumer_.release()] {
       while (!has_left && !is_closed(consumer)) std::this_thread::sleep_for(std::chrono::seconds(1));
-      if (!can_end) return;
       rd_kafka_destroy(consumer);
       --still_leaving;
       destroyed->set_value();
     }).detach();
-    if (can_end && has_left) future.wait_for(std::chrono::seconds(3));
+    if (has_left) future.wait_for(std::chrono::seconds(3));
   } catch (const std::system_error&) {  // no thread can be had for that: it is left as it is
   }
 }
@@ -149,7 +146,6 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
   KafkaError error;
   committed_.clear();
   if (what == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
-    was_assigned_ = true;
     {
       const std::lock_guard lock(mutex_);
       problem_.clear();

@@ -65,7 +65,6 @@ class Membership {
   Calls calls_;
   KafkaClient consumer_;
   KafkaQueue commits_;
-  bool was_assigned_ = false;       // perhaps no partition
   Lease::Duration committed_at_{};  // when the commit under way was sent; 0: none is
   Positions committed_;             // as last sent, unless that failed
   log::Limit failures_;
