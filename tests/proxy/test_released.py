@@ -40,6 +40,8 @@ def metrics_shape(text):
     for name, labels, _ in Samples(text).all:
         if "le" in labels:  # versions of prometheus-cpp print the same bound differently
             labels["le"] = f"{float(labels['le']):g}"
+        if name == "mirrorpid_build_info":  # the versions depend on the build
+            labels = dict.fromkeys(labels, "*")
         lines.add(name + "{" + ",".join(f'{key}="{value}"' for key, value in sorted(labels.items())) + "}")
     return lines
 
