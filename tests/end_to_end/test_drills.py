@@ -1,4 +1,4 @@
-"""docker/DRILLS.md as a reader runs it: every command in one shell, and what it prints."""
+"""docs/drills.md as a reader runs it: every command in one shell, and what it prints."""
 
 import doctest
 import os
@@ -14,7 +14,7 @@ from tests.support.process import Process, temporary_directory
 
 VERSION = "4.4.0"
 TIMEOUT = 1800  # seconds
-DRILLS = pathlib.Path(__file__).parents[2] / "docker/DRILLS.md"
+DRILLS = pathlib.Path(__file__).parents[2] / "docs/drills.md"
 # A block of commands, and the block of output behind it, if there is one.
 BLOCK = re.compile(r"^```bash\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?", re.MULTILINE | re.DOTALL)
 TOOLS = {

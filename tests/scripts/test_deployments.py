@@ -43,10 +43,11 @@ class Configurations(unittest.TestCase):
 
 
 class Alerts(unittest.TestCase):
-    def test_each_has_its_place_in_the_operations(self):
+    def test_each_has_a_row_in_the_runbook(self):
         alerts = re.findall(r"- alert: (\w+)", (DOCKER / "monitoring" / "alerts.yaml").read_text())
         self.assertIn("MirrorpidDown", alerts)
-        self.assertEqual(re.findall(r"^### (Mirrorpid\w+)$", (DOCKER / "OPERATIONS.md").read_text(), re.MULTILINE), alerts)
+        runbook = (DOCKER.parent / "docs/runbook.md").read_text()
+        self.assertEqual(re.findall(r"^\| (Mirrorpid\w+) \|", runbook, re.MULTILINE), alerts)
 
 
 class Compose(unittest.TestCase):

@@ -50,8 +50,12 @@ class Documents(unittest.TestCase):
                     if anchor:
                         self.assertIn(anchor, anchors(target))
 
+    def test_the_readme_links_to_every_page_of_the_manual(self):
+        pages = {f"docs/{page.name}" for page in (REPOSITORY / "docs").glob("*.md")}
+        self.assertEqual(pages - set(LINK.findall(prose(REPOSITORY / "README.md"))), set())
+
     def test_every_file_that_is_named_is_there(self):
-        self.assertIn("demo.sh", named_paths(REPOSITORY / "README.md"))
+        self.assertIn("demo.sh", named_paths(REPOSITORY / "docs/install.md"))
         for document in DOCUMENTS:
             for name in sorted(named_paths(document)):
                 with self.subTest(document=str(document.relative_to(REPOSITORY)), name=name):
@@ -62,7 +66,7 @@ class ConfigurationKeys(unittest.TestCase):
     def setUp(self):
         """Of each documented section, "sources.nodes" for one, the keys; and of each section that the loader reads."""
         self.documented = {}
-        for row in re.findall(r"^\| (`.*?) \|", (REPOSITORY / "config/README.md").read_text(), re.MULTILINE):
+        for row in re.findall(r"^\| (`.*?) \|", (REPOSITORY / "docs/configuration.md").read_text(), re.MULTILINE):
             for key in CODE.findall(row):
                 parts = key.replace("[]", "").split(".")
                 for depth, part in enumerate(parts):
