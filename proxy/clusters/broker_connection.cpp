@@ -35,6 +35,7 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
   const auto deadline = Clock::now() + options.timeout;
   auto stream = co_await connect(address, options.tls, options.server_name, options.timeout);
   if (!stream) co_return explain_tls_failure(stream.error());
+  if (options.user_timeout.count() > 0) (*stream)->set_user_timeout(options.user_timeout);
   std::unique_ptr<BrokerConnection> opened(
       new BrokerConnection(std::move(*stream), std::move(address), std::move(options)));
   const WriteBody no_body = [](codec::Writer&, codec::Version) {};

@@ -31,6 +31,7 @@ struct ClientOptions {
   const Login* login = nullptr;                // nothing: the brokers ask for none
   // Transferring this many bytes restarts the timeout, so that large messages cross a slow link. 0: never.
   std::size_t progress_min = 0;
+  std::chrono::milliseconds user_timeout{0};  // TCP_USER_TIMEOUT; 0: the system's
 };
 
 // An API as a client here speaks it.

@@ -96,6 +96,7 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
       destination(destination_client),
       group(group_of(mirror, destination.metadata().cluster_id)),
       records(destination, mirror.name, std::move(owner)),
+      source_records_(source, mirror.name),
       comparisons_(scheduler, mirror.memory_max),
       context_{scheduler,     mirror.name, region_of(source.metadata().cluster_id), comparisons_, std::move(lease),
                random_number, write_log},
@@ -104,6 +105,11 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
 PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {
   return {context_, partition, std::move(settings), std::make_unique<KafkaSource>(*this, partition),
           std::make_unique<KafkaDestination>(*this, partition)};
+}
+
+Async<std::optional<TopicRecord>> MirrorClusters::source_record(std::string topic) {
+  if (source.metadata().topics.contains(TopicRecords::topic_name)) co_await source_records_.refresh();
+  co_return source_records_.find(topic);
 }
 
 Async<Subscribers> MirrorClusters::subscribers_of(std::string destination_topic) {

@@ -52,6 +52,9 @@ class MirrorClusters {
   }
   PartitionLink link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings);
   Async<Subscribers> subscribers_of(std::string destination_topic);
+  TopicRecord::MirrorOptions options() const { return {group, config.groups, config.acls, config.quotas}; }
+  // The record of a source topic that is or was a copy itself, if it may be read.
+  Async<std::optional<TopicRecord>> source_record(std::string topic);
   void warn(const std::string& message) const { log::warn(message, {{"mirror", config.name}}); }
 
   const config::Mirror& config;
@@ -60,10 +63,12 @@ class MirrorClusters {
   kafka::Client& destination;
   const std::string group;  // the instances' consumer group at the source
   TopicRecords records;     // of the destination
+  bool is_service = false;  // false: a run that ends by itself
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();
 
+  TopicRecords source_records_;
   Semaphore comparisons_;
   ReplicationContext context_;
   Coalesced<std::shared_ptr<const kafka::Subscription>> subscriptions_;  // of all groups at the destination

@@ -110,6 +110,7 @@ class Mirror::Runner {
       throw FatalError("the source and the destination are the same cluster: topics need a prefix there");
     clusters_.emplace(config_, source_, destination_,
                       [this] { return lease_.holds() ? std::optional(lease_.era()) : std::nullopt; });
+    clusters_->is_service = !mirror_.is_once_;
     membership_.emplace(
         config_, clusters_->group, lease_,
         Membership::Calls{[this](const auto& partitions) { post([=, this] { engine_->assign(partitions); }); },

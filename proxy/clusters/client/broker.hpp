@@ -20,7 +20,10 @@ class Broker {
 
   Channel& channel(Lane lane) {
     auto& slot = channels_[lane];
-    if (!slot) slot = std::make_unique<Channel>(loop_, address_, access_.options(timeout_of(lane)));
+    if (slot) return *slot;
+    auto options = access_.options(timeout_of(lane));
+    if (lane == Lane::groups || lane == Lane::admin || lane == Lane::deletes) options.user_timeout = transit_max;
+    slot = std::make_unique<Channel>(loop_, address_, std::move(options));
     return *slot;
   }
 

@@ -99,6 +99,8 @@ struct Fetched {
 
 // Evaluated just before a queued write is sent. False fails the write without sending it.
 using SendGuard = std::function<bool()>;
+// Brokers cannot fence commits, deletions and changes of settings, so the kernel retransmits those only this long.
+inline constexpr std::chrono::seconds transit_max{2};
 
 struct Produced {
   std::int64_t base_offset = -1;

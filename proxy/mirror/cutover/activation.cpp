@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
@@ -39,13 +41,13 @@ class Activation {
     const auto record = claim_.owned(topic);
     const auto guard = records_.guard(topic);
     const auto metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
-    if (record.cutover.offsets.empty()) {
-      std::vector<Async<std::int64_t>> pending;
-      for (TopicPartition partition{topic, 0}; partition.partition < metadata.partitions(); ++partition.partition)
-        pending.push_back(seal(destination_, partition, record, guard, run_.report));
-      const auto offsets = co_await gather(std::move(pending));
-      auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = offsets; });
-      co_await storing;
+    // An offline partition keeps its topic `committed`, but not the applications from the others.
+    std::exception_ptr unsealed;
+    try {
+      co_await seal_topic(topic, metadata.partitions(), record);
+    } catch (const kafka::Error& error) {
+      if (error.code() != kafka::Code::leader_not_available) throw;
+      unsealed = std::current_exception();
     }
     auto configs = record.original_configs;
     const auto adjustments =
@@ -55,10 +57,28 @@ class Activation {
       adjustment.apply(configs);
     }
     std::set<std::int32_t> leaders;
-    for (const auto& leader : metadata.leaders) leaders.insert(leader.node);
+    for (const auto& leader : metadata.leaders)
+      if (leader.node >= 0) leaders.insert(leader.node);
     auto confirming = for_each(leaders, [&](std::int32_t node) { return confirm(topic, node, configs); });
     co_await confirming;
     restored_.insert(topic);
+    if (unsealed) std::rethrow_exception(unsealed);
+  }
+
+  Async<> seal_topic(const std::string& topic, std::int32_t partitions, const TopicRecord& record) {
+    if (!record.cutover.offsets.empty()) co_return;
+    std::vector<std::int64_t> offsets(static_cast<std::size_t>(partitions));
+    auto sealing = for_each(std::views::iota(0, partitions),
+                            [&](std::int32_t index) { return seal_partition({topic, index}, record, offsets); });
+    co_await sealing;
+    auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = offsets; });
+    co_await storing;
+  }
+
+  Async<> seal_partition(TopicPartition partition, const TopicRecord& record, std::vector<std::int64_t>& offsets) {
+    auto pending = seal(destination_, partition, record, records_.guard(partition.topic), run_.report);
+    const auto end = co_await pending;
+    offsets[static_cast<std::size_t>(partition.partition)] = end;
   }
 
   // The first record of an application must already get the real timestamp type and compression.
@@ -72,6 +92,7 @@ class Activation {
   }
 
   Async<> release(std::string topic) {
+    if (claim_.owned(topic).cutover.offsets.empty()) co_return;
     auto storing = claim_.update(topic, [](TopicRecord& record) {
       record.state = State::promoted;
       record.owner.clear();

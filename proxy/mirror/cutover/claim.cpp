@@ -15,11 +15,10 @@ Async<> Claim::take(const Changes& changes) {
 }
 
 Async<> Claim::take(std::string topic, Change change) {
-  constexpr std::chrono::seconds transit{1};  // for requests that were sent just before their lease lapsed
   change.desired.owner = records_.owner();
   co_await store(topic, change.expected, change.desired);
   if (change.expected && (change.expected->is_synced() || !change.expected->owner.empty()))
-    exclusive_at_ = scheduler_.now() + TopicRecords::lease + transit;
+    exclusive_at_ = scheduler_.now() + TopicRecords::lease + kafka::transit_max;
 }
 
 Async<> Claim::await_exclusive() {
@@ -33,18 +32,13 @@ Async<> Claim::update(std::string topic, std::function<void(TopicRecord&)> chang
   co_await store(topic, current, changed);
 }
 
-Async<> Claim::erase(std::string topic) {
-  const auto current = owned(topic);
-  co_await store(topic, current, std::nullopt);
-}
-
 TopicRecord Claim::owned(const std::string& topic) const {
   if (!records_.may_change(topic)) throw taken_over(topic);
   return *records_.find(topic);
 }
 
 // Retries here, because after a lost response only the same change can tell whether it took effect.
-Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, std::optional<TopicRecord> desired) {
+Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, TopicRecord desired) {
   for (;;) {
     try {
       const auto stored = co_await records_.replace(topic, expected, desired);
@@ -52,7 +46,9 @@ Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, std
       if (stored == TopicRecords::Stored::yes) co_return;
       // A mirror may change a released record before it is read back.
       const auto current = records_.find(topic);
-      if ((!desired || desired->is_synced()) && current && current->is_synced()) co_return;
+      if (desired.owner.empty() && (desired.is_synced() || desired.state == State::reversing) && current &&
+          current->is_synced())
+        co_return;
       throw taken_over(topic);
     } catch (const kafka::Error& error) {
       log::debug(std::string("cannot store the topic record: ") + error.what(), {{"topic", topic}});

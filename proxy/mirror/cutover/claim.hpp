@@ -21,13 +21,12 @@ class Claim {
   Async<> await_exclusive();
   // Changes an owned record. Clearing its owner releases the topic.
   Async<> update(std::string topic, std::function<void(TopicRecord&)> change);
-  Async<> erase(std::string topic);
   // Throws FatalError if another command has taken the topic over.
   TopicRecord owned(const std::string& topic) const;
 
  private:
   Async<> take(std::string topic, Change change);
-  Async<> store(std::string topic, std::optional<TopicRecord> expected, std::optional<TopicRecord> desired);
+  Async<> store(std::string topic, std::optional<TopicRecord> expected, TopicRecord desired);
 
   Scheduler& scheduler_;
   TopicRecords& records_;

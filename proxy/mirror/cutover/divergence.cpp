@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "codec/frame.hpp"
 #include "proxy/mirror/replication/log_cursor.hpp"
+#include "proxy/mirror/replication/own_id.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -55,7 +57,7 @@ Async<std::int64_t> common_end(LogView former, LogView promoted, std::int64_t st
 }  // namespace
 
 Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t end, std::optional<LogView> promoted,
-                                                    std::int64_t cutover) {
+                                                    std::int64_t cutover, std::optional<mapping::Region> copier) {
   const auto start = co_await former.log.list_offset(former.leader, OffsetSpec::log_start);
   DivergedRange range{0, end};
   bool has_room = false;  // the promoted log has no record in the range either
@@ -73,12 +75,13 @@ Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t
     }
   }
   range.from = std::max(range.from, start);
-  range.records = co_await read_committed(former, range, nullptr);
+  range.records = co_await read_committed(former, range, copier, nullptr);
   if (range.records == 0 && has_room) co_return std::nullopt;
   co_return range;
 }
 
-Async<std::int64_t> read_committed(LogView log, DivergedRange range, VisitRecord visit) {
+Async<std::int64_t> read_committed(LogView log, DivergedRange range, std::optional<mapping::Region> copier,
+                                   VisitRecord visit) {
   std::int64_t count = 0;
   for (auto offset = range.from; offset < range.to;) {
     const kafka::FetchRequest request{offset};
@@ -89,6 +92,8 @@ Async<std::int64_t> read_committed(LogView log, DivergedRange range, VisitRecord
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
       const auto kind = filter.classify(batch);
       if (kind != CommittedFilter::Kind::committed && kind != CommittedFilter::Kind::corrupt) continue;
+      const std::int64_t producer = codec::load<codec::RecordBatchHeader>(batch).producer_id;
+      if (OwnId::is_one(producer) && OwnId::region_of(producer) == copier) continue;
       codec::RecordReader reader(batch);
       for (auto record = reader.next(); record && record->offset < range.to; record = reader.next()) {
         if (record->offset < offset) continue;

@@ -5,7 +5,8 @@
 #include "proxy/mirror/cutover/claim.hpp"
 #include "proxy/mirror/readiness/group_comparison.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
+#include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/sync/log_start_sync.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -25,22 +26,10 @@ Async<> require_settable(kafka::Client& destination, const GroupComparison& comp
 
 }  // namespace
 
-Async<std::int64_t> Drain::inspect(const SelectedTopic& topic, std::int32_t partition,
-                                   const kafka::TopicConfig& source) {
-  auto& shared = settings_[topic.name];
-  if (!shared) {
-    TopicSettings settings{topic.id, topic.destination_id, true};
-    if (const auto record = current_record(clusters_.records, topic)) {
-      settings.source_id = record->source_topic_id;
-      settings.is_adopted = record->is_adopted;
-      settings.initial_offsets = record->initial_offsets;
-      settings.reversed_at = record->reversed_at;
-    }
-    settings.is_source_compacted = is_compacted(source);
-    settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
-    shared = std::make_shared<const TopicSettings>(std::move(settings));
-  }
-  return inspect({topic.name, partition});
+void Drain::add(const SelectedTopic& topic, const kafka::TopicConfig& source, const kafka::TopicConfig& copy) {
+  const TopicRecord adopted{"", topic.name, topic.id, topic.destination_id, State::mirroring, true};
+  const auto record = current_record(clusters_.records, topic).value_or(adopted);
+  settings_[topic.name] = std::make_shared<const TopicSettings>(topic_settings(record, source, copy));
 }
 
 Async<std::int64_t> Drain::inspect(const TopicPartition& partition) {
@@ -104,12 +93,24 @@ std::set<std::string> Drain::names() const {
   return all;
 }
 
-Async<> Drain::sync_groups() {
+Async<CopiedPartitions> Drain::positions() {
   const auto partitions = partitions_of(topics_);
   const auto ends = co_await copy_ends();
   CopiedPartitions copied;
   for (std::size_t i = 0; i < partitions.size(); ++i)
     copied[partitions[i]] = {ends[i], settings_.at(partitions[i].topic)};
+  co_return copied;
+}
+
+Async<> Drain::sync_log_starts() {
+  const auto copied = co_await positions();
+  LogStartSync task(clusters_);
+  co_await task.sync_now(copied);
+  require_none(task.problem());
+}
+
+Async<> Drain::sync_groups() {
+  auto copied = co_await positions();
   co_await groups_.sync_now(std::move(copied));
   require_none(groups_.problem());
 }
@@ -177,6 +178,11 @@ Async<std::size_t> Drain::survey_groups() {
   co_await note_active(listing.groups);
   const auto topics = names();
   const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
+  try {
+    co_await require_settable(clusters_.destination, compared);
+  } catch (const RetriableError& error) {
+    report_.warn(std::string(error.what()) + ". The promotion waits for that");
+  }
   co_return compared.groups.size();
 }
 

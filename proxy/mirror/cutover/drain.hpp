@@ -13,8 +13,12 @@ class Drain {
   Drain(MirrorClusters& clusters, StandIn& stand_in, const Topics& topics, Report& report)
       : clusters_(clusters), stand_in_(stand_in), topics_(topics), report_(report), groups_(clusters) {}
 
+  // Must be called for each topic first.
+  void add(const SelectedTopic& topic, const kafka::TopicConfig& source, const kafka::TopicConfig& copy);
   // Compares the ends of the logs record by record, and returns the copy's end. Throws FatalError if they differ.
-  Async<std::int64_t> inspect(const SelectedTopic& topic, std::int32_t partition, const kafka::TopicConfig& source);
+  Async<std::int64_t> inspect(const TopicPartition& partition);
+  // Throws FatalError if a copy has lost its first records.
+  Async<> sync_log_starts();
   // Requires that the copies reach the source's last stable offsets within two seconds.
   Async<> catch_up();
   // Requires that the copies end at these offsets, and inspects those that have grown since their last inspection.
@@ -30,7 +34,7 @@ class Drain {
   Async<> sync_groups();
   Async<> note_active(const std::vector<kafka::Group>& groups);
   Async<Offsets> copy_ends();
-  Async<std::int64_t> inspect(const TopicPartition& partition);
+  Async<CopiedPartitions> positions();
   Async<> require_no_pending_offsets(const kafka::Group& group);
   Async<> note_if_active(const kafka::Group& group);
   std::set<std::string> names() const;

@@ -24,7 +24,9 @@ class Failover final : public Operation {
     co_await destination_.connect(kafka::Client::Use::write);
     co_await destination_.refresh_metadata();
     co_await read_records(records_);
-    select();
+    const auto unrecorded = select();
+    auto explaining = for_each(unrecorded, [this](const SelectedTopic& topic) { return explain_unrecorded(topic); });
+    co_await explaining;
     report_records(report_, records_, selected_);
     auto examining = for_each(selected_, [this](const SelectedTopic& topic) { return examine(topic); });
     co_await examining;
@@ -68,7 +70,9 @@ class Failover final : public Operation {
 
  private:
   // The copies stand in for the source's topics, so that the patterns select what they select for a mirror.
-  void select() {
+  // Returns the matching topics that have no record.
+  Topics select() {
+    Topics unrecorded;
     const auto& config = context_.config;
     kafka::Metadata all;
     for (const auto& [name, topic] : destination_.metadata().topics)
@@ -76,24 +80,35 @@ class Failover final : public Operation {
     for (const auto& topic : select_topics(config, all, destination_.metadata()).topics) {
       if (current_record(records_, topic)) continue;
       all.topics.erase(topic.name);
-      report_.warn("topic " + topic.destination_name +
-                   " is left out, because it has no topic record. If an older release mirrors it, stop that, and the "
-                   "topic is ready for use");
+      unrecorded.push_back(topic);
     }
     auto selection = select_topics(config, all, destination_.metadata());
     for (const auto& pattern : selection.unmatched)
       report_.problems.push_back("the destination has no mirrored topic that matches " + pattern);
     selected_ = std::move(selection.topics);
+    return unrecorded;
+  }
+
+  Async<> explain_unrecorded(const SelectedTopic& topic) {
+    const auto& name = topic.destination_name;
+    const auto config = co_await destination_.describe_config(name);
+    report_.warn(is_fenced(config) ? former_source(name)
+                                   : "topic " + name +
+                                         " is left out, because it has no topic record. If an older release mirrors "
+                                         "it, stop that, and the topic is ready for use");
+  }
+
+  static std::string former_source(const std::string& topic) {
+    return "topic " + topic +
+           " is a former source that `reverse` has not made a copy, so it lacks all that was written since its "
+           "promotion. To use it all the same, lift its fence by raising or deleting its max.message.bytes";
   }
 
   Async<> examine(const SelectedTopic& topic) {
     const auto& name = topic.destination_name;
     const auto record = *current_record(records_, topic);
     const auto config = co_await destination_.describe_config(name);
-    if (is_fenced(config) || record.state > State::promoted)
-      report_.problems.push_back("topic " + name +
-                                 " is a former source that `reverse` has not made a copy, so it lacks all that was "
-                                 "written since its promotion");
+    if (is_fenced(config) || record.state > State::promoted) report_.problems.push_back(former_source(name));
     if (record.state >= State::promoted) co_return;
     if (record.state < State::mirroring)
       report_.warn("the first copy of topic " + name +

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "proxy/clusters/client/security_requests.hpp"
 #include "proxy/clusters/client/transaction_requests.hpp"
 
 namespace proxy::cutover {
@@ -38,6 +39,29 @@ bool involves(const kafka::Transaction& transaction, const Topics& topics) {
 
 TopicRecord::Unfenced unfenced_value(const kafka::TopicConfig& config) {
   return {config.value(fence_key), config.overrides.contains(fence_key)};
+}
+
+Async<> Fence::check(const SelectedTopic& topic) {
+  auto validating = client_.alter_config(topic.name, {{fence_key, "0"}}, kafka::AdminMode::validate_only);
+  co_await validating;
+  const auto metadata = co_await client_.topic(topic.name, Freshness::cached);
+  if (std::ranges::all_of(metadata.replicas, [](const auto& replicas) { return replicas.size() <= 1; })) co_return;
+  const bool is_old = co_await is_old_();
+  if (is_old)
+    throw FatalError(
+        "before Kafka 2.6 followers apply max.message.bytes too, so the fence would stop replication. Stop the "
+        "producers, and use --no-fence");
+}
+
+// DescribeClientQuotas came with that release.
+Async<bool> Fence::is_before_2_6() {
+  try {
+    co_await kafka::describe_quotas(client_, client_.metadata().controller);
+    co_return false;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    co_return error.code() == kafka::Code::unsupported_api;
+  }
 }
 
 Async<> Fence::refuse_records(const Topics& topics) {
@@ -143,8 +167,15 @@ Async<std::vector<std::int64_t>> Fence::require_no_transactions(const Topics& to
   auto ends = stable_ends(topics);
   const auto transactions = co_await kafka::unfinished_transactions(client_);
   std::vector<std::string> ids;
-  for (const auto& transaction : transactions)
-    if (transaction.is_ongoing && involves(transaction, topics)) ids.push_back(transaction.id);
+  const auto now = client_.scheduler().now();
+  auto earlier = std::exchange(ending_since_, {});
+  for (const auto& transaction : transactions) {
+    if (!involves(transaction, topics)) continue;
+    // Markers that take this long were refused by an earlier fence, and will not come.
+    const auto since = earlier.try_emplace(transaction.id, now).first->second;
+    if (!transaction.is_ongoing) ending_since_[transaction.id] = since;
+    if (transaction.is_ongoing || now < since + 3s) ids.push_back(transaction.id);
+  }
   if (!ids.empty())
     throw RetriableError(
         fmt::format("these transactional ids have an open transaction: {}. Stop their producers, or wait for their "

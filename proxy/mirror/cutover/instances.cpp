@@ -52,7 +52,10 @@ Async<> StandIn::copy_once(const Run& run, const Topics& topics) {
 
 void StandIn::start(const Topics& topics, bool is_once) {
   auto config = clusters_.config;
-  if (!is_once) config.groups.clear();  // the command syncs them
+  auto options = clusters_.options();
+  for (const auto& topic : topics)  // a mirror that starts replaces the recorded options
+    if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
+  config.groups = options.groups;
   config.topics.clear();
   for (const auto& topic : topics) config.topics.push_back(boost::replace_all_copy(topic.name, ".", "\\."));
   if (const auto started = mirror_.emplace(std::move(config), destination_, is_once).start(); !started)

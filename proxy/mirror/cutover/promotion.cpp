@@ -25,7 +25,7 @@ class Promotion final : public Operation {
         report_(run_.report),
         source_(context.source),
         destination_(context.destination),
-        source_records_(source_, context.config.name),
+
         fence_(source_, [this](const SelectedTopic& topic) { return records().guard(topic.destination_name); }) {}
 
   Async<> plan() override {
@@ -54,8 +54,9 @@ class Promotion final : public Operation {
       const auto is_back = [this](const SelectedTopic& topic) {
         return records().find(topic.destination_name).value_or(TopicRecord()).is_synced();
       };
-      report_.advice =
-          std::ranges::all_of(moving_, is_back) ? "Nothing was promoted, and the source accepts writes." : "";
+      report_.advice = "Repeat the command to finish it.";
+      if (moving_.size() == selected_.size() && std::ranges::all_of(moving_, is_back))
+        report_.advice = "Nothing was promoted, and the source accepts writes.";
       std::rethrow_exception(error);
     }
     co_await commit();
@@ -137,6 +138,11 @@ class Promotion final : public Operation {
       if (record && record->is_promoted()) co_return co_await examine_promoted(topic, *record);
       const auto config = co_await source_.describe_config(topic.name);
       check_record(topic, record, config);
+      const auto other = co_await clusters_->source_record(topic.name);
+      if (!record && other && other->destination_topic_id == topic.id && other->source_topic_id == topic.destination_id)
+        throw FatalError(
+            "the --to cluster has the original, not the copy. Swap --from and --to, or run `reverse` first");
+      if (record) warn_of_other_groups(*record);
       moving_.push_back(topic);
       co_await examine_copy(topic, config);
     } catch (const kafka::Error& error) {
@@ -147,6 +153,13 @@ class Promotion final : public Operation {
     } catch (const std::runtime_error& error) {
       report_.problems.push_back("topic " + topic.name + ": " + error.what());
     }
+  }
+
+  void warn_of_other_groups(const TopicRecord& record) {
+    const auto& given = context_.config.groups;
+    for (const auto& pattern : record.mirror.groups)
+      if (std::ranges::count(given, pattern) + std::ranges::count(given, ".*") == 0)
+        report_.warn("the mirror syncs the groups " + pattern + ", but only those of --groups get their final offsets");
   }
 
   void check_record(const SelectedTopic& topic, const std::optional<TopicRecord>& record,
@@ -170,26 +183,31 @@ class Promotion final : public Operation {
 
   Async<> examine_promoted(const SelectedTopic& topic, const TopicRecord& record) {
     const auto config = co_await destination_.describe_config(topic.destination_name);
-    if (source_.metadata().topics.contains("__mirrorpid_topics")) co_await source_records_.refresh();
-    const auto other = source_records_.find(topic.name);
+    const auto other = co_await clusters_->source_record(topic.name);
     if (is_fenced(config) || is_superseded(record, other))
       throw FatalError("it was promoted to the destination, but has moved on from there. Run `reverse` first");
     if (record.state == State::committed && options_.commits) committed_.push_back(topic);
-    if (other && other->source_topic_id == topic.destination_id && !other->is_promoted()) co_return;  // reversed
+    const bool is_reversed = other && other->source_topic_id == topic.destination_id && !other->is_promoted();
+    if (is_reversed || record.cutover.offsets.empty()) co_return;
     const auto at_source = co_await source_.describe_config(topic.name);
-    if (options_.fences && options_.prepares && !is_fenced(at_source))
+    const Topics one(1, topic);
+    const auto ends = co_await fence_.stable_ends(one);
+    if (ends != record.cutover.offsets)
       throw FatalError(
-          "it was failed over without a fence, so the source may have records that were not copied. `reverse` lists "
-          "them");
+          "it was promoted or failed over, but the source does not end at the cutover. `reverse` lists the records "
+          "that were not copied");
+    if (options_.fences && options_.prepares && at_source.value(fence_key) != "0")
+      throw FatalError("it was promoted or failed over, but the source is not fenced. Run `reverse`");
   }
 
   Async<> examine_copy(const SelectedTopic& topic, const kafka::TopicConfig& config) {
     const auto copy = co_await destination_.describe_config(topic.destination_name);
     if (is_fenced(copy)) throw FatalError("it is fenced at the destination. Run `reverse` first");
+    drain_->add(topic, config, copy);
     std::vector<Async<std::int64_t>> inspections, source_ends;
     for (TopicPartition partition{topic.name, 0}; partition.partition < topic.destination_partitions;
          ++partition.partition) {
-      inspections.push_back(drain_->inspect(topic, partition.partition, config));
+      inspections.push_back(drain_->inspect(partition));
       source_ends.push_back(source_.offset(partition, kafka::OffsetSpec::high_watermark));
     }
     const auto copied = co_await gather(std::move(inspections));
@@ -201,8 +219,7 @@ class Promotion final : public Operation {
     co_await apply_config(destination_, topic.destination_name, std::nullopt, originals, AdminMode::validate_only);
     if (!options_.fences || !options_.prepares) co_return;
     try {
-      auto validating = source_.alter_config(topic.name, {{fence_key, "0"}}, AdminMode::validate_only);
-      co_await validating;
+      co_await fence_.check(topic);
     } catch (const kafka::Error& error) {
       throw kafka::Error(error.code(), std::string("it cannot be fenced (--no-fence does without): ") + error.what());
     }
@@ -240,7 +257,7 @@ class Promotion final : public Operation {
       desired.state = State::promoting;
     }
     desired.original_configs = original_configs(config, desired);
-    desired.mirror = {clusters_->group, context_.config.groups, context_.config.acls, context_.config.quotas};
+    desired.mirror.add(clusters_->options());
     source_configs_[topic.name] = config;
     changes_[topic.destination_name] = {record, desired};
   }
@@ -279,6 +296,9 @@ class Promotion final : public Operation {
           run_.step("close", "closing the fence to transaction markers", [&] { return fence_.refuse_markers(fenced); });
       co_await task;
     }
+    const bool has_taken_over =
+        std::ranges::any_of(changes_, [](const auto& entry) { return !entry.second.expected->owner.empty(); });
+    if (has_taken_over) co_await source_.scheduler().sleep(undecided_lease + kafka::transit_max);
     co_await step("compare", "copying the final group offsets and comparing the log ends", &Promotion::compare);
   }
 
@@ -287,6 +307,7 @@ class Promotion final : public Operation {
     AccessSync access(*clusters_);
     co_await access.sync_now();
     require_none(access.problem());
+    co_await drain_->sync_log_starts();
     co_await drain_->presync_groups();
   }
 
@@ -365,7 +386,6 @@ class Promotion final : public Operation {
   Report& report_;
   kafka::Client& source_;
   kafka::Client& destination_;
-  TopicRecords source_records_;
   Fence fence_;
 
   Topics selected_;

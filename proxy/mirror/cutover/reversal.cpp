@@ -9,6 +9,7 @@
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/cutover/record_file.hpp"
 #include "proxy/mirror/verify/discovery.hpp"
+#include "proxy/mirror/verify/existing_copy.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -74,6 +75,12 @@ class Reversal final : public Operation {
   static constexpr const char* prefix_problem =
       "a copy with a prefix cannot be reversed, because a mirror cannot remove one. Mirror it back under its own name";
 
+  // The region of the mirror that may have written to the topic since an earlier run reversed it.
+  std::optional<mapping::Region> copier(const std::string& topic) {
+    const auto record = records().find(topic);
+    if (!record || record->is_promoted()) return std::nullopt;
+    return region_of(source_.metadata().cluster_id);
+  }
   TopicRecords& records() { return clusters_->records; }
 
   Async<> step(const char* name, const char* description, Async<> (Reversal::*attempt)()) {
@@ -152,9 +159,13 @@ class Reversal final : public Operation {
     }
     if (record && record->state == State::recopying) {
       changes_[topic.name] = {stored, *record};
+      if (!options_.diverged_file.empty())
+        report_.warn("topic " + topic.name + " is not saved now, because an earlier run has begun to delete it");
       co_return condemned_.push_back(topic);
     }
-    if ((record && record->is_copied()) || topic.destination_partitions == 0) {
+    bool is_copy = record && record->is_copied();
+    if (is_copy && record->state == State::mirroring) is_copy = co_await is_still_copy(topic, *record);
+    if (is_copy || topic.destination_partitions == 0) {
       if (is_recreated(topic)) recreated_.push_back(topic);
       co_return;
     }
@@ -167,7 +178,7 @@ class Reversal final : public Operation {
 
     TopicRecord desired{source_.metadata().cluster_id, topic.name, topic.id, topic.destination_id, State::reversing};
     desired.follow_log_start = promoted->follow_log_start.value_or(!promoted->is_adopted);
-    desired.mirror = {clusters_->group, context_.config.groups, context_.config.acls, context_.config.quotas};
+    desired.mirror = clusters_->options();
     desired.reversed_at = {ends, promoted->cutover.timestamp};
     desired.generation = promoted->generation + 1;
     desired.unfenced = unfenced_value(config);
@@ -177,6 +188,22 @@ class Reversal final : public Operation {
       report_.problems.push_back("topic " + topic.name +
                                  ": it is fenced at the destination by a promotion to another cluster");
     changes_[topic.name] = {stored, desired};
+  }
+
+  // A producer that was left behind can write to a topic after its reversal.
+  Async<bool> is_still_copy(const SelectedTopic& topic, const TopicRecord& record) {
+    const auto config = co_await source_.describe_config(topic.name);
+    const auto settings = verification::inspection_settings(topic, config, &record);
+    std::vector<Async<std::int64_t>> pending;
+    for (TopicPartition partition{topic.name, 0};
+         partition.partition < std::min(topic.partitions, topic.destination_partitions); ++partition.partition)
+      pending.push_back(verification::inspect_partition(*clusters_, partition, settings));
+    try {
+      co_await gather(std::move(pending));
+      co_return true;
+    } catch (const DivergedError&) {
+      co_return false;
+    }
   }
 
   bool is_recreated(const SelectedTopic& topic) const {
@@ -218,7 +245,7 @@ class Reversal final : public Operation {
     }
     const auto cutover =
         is_recreated(topic) ? 0 : offset_of(promotions_.find(topic.name)->cutover.offsets, partition.partition);
-    co_return co_await find_divergence(former_view, end, promoted_view, cutover);
+    co_return co_await find_divergence(former_view, end, promoted_view, cutover, copier(topic.name));
   }
 
   // ---- Topics that end at the cutover
@@ -237,6 +264,10 @@ class Reversal final : public Operation {
     if (state == to_string(State::mirroring)) co_return;
     const auto record = claim_->owned(topic.name);
     co_await fence_.lift(topic, *record.unfenced);
+    const auto former = at_destination({topic});
+    const auto ends = co_await fence_.stable_ends(former);
+    if (ends != record.reversed_at.offsets)
+      throw FatalError("a producer still writes to topic " + topic.name + " at the old source: stop it");
     auto storing = claim_->update(topic.name, [](TopicRecord& reversed) {
       reversed.state = State::mirroring;
       reversed.owner.clear();
@@ -274,9 +305,9 @@ class Reversal final : public Operation {
       KafkaLog<> log(destination_, partition);
       const auto leader = co_await log.leader(Freshness::refreshed);
       const LogView view{source_.scheduler(), log, leader, is_compacted(config), "destination"};
-      auto reading = read_committed(view, *range, [&](const codec::RecordHead& head, codec::RecordReader& reader) {
-        file.append(partition, head, reader);
-      });
+      auto reading = read_committed(
+          view, *range, copier(partition.topic),
+          [&](const codec::RecordHead& head, codec::RecordReader& reader) { file.append(partition, head, reader); });
       range->records = co_await reading;
     }
     report_.diverged_file = file.finish();
@@ -291,7 +322,11 @@ class Reversal final : public Operation {
     log::info("copying the topics again; if this is interrupted, any mirror continues it", {{"step", "recopy"}});
     StandIn stand_in(*clusters_, context_.destination_config);
     co_await stand_in.copy_once(run_, recreated_);
-    for (const auto& topic : recreated_) report_.topics[topic.name].state = to_string(State::mirroring);
+    for (const auto& topic : recreated_) {
+      auto& entry = report_.topics[topic.name];
+      entry.state = to_string(State::mirroring);
+      for (auto& partition : entry.partitions) partition.end_offset = -1;  // it was the deleted topic's
+    }
   }
 
   Async<> recreate_all() { return each(condemned_, &Reversal::recreate); }
@@ -308,7 +343,12 @@ class Reversal final : public Operation {
     co_await apply_config(destination_, topic.name, shape, record.original_configs, kafka::AdminMode::apply);
     const auto created = co_await destination_.topic(topic.name, Freshness::refreshed);
     if (created.id == record.destination_topic_id) throw RetriableError("topic " + topic.name + " is not deleted yet");
-    co_await claim_->erase(topic.name);
+    // This record is about the deleted topic. A mirror replaces it and keeps its generation.
+    auto storing = claim_->update(topic.name, [](TopicRecord& released) {
+      released.state = State::reversing;
+      released.owner.clear();
+    });
+    co_await storing;
     recreated_.push_back(topic);
   }
 

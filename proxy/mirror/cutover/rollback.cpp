@@ -6,6 +6,7 @@
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/mirror/lease.hpp"
 #include "proxy/mirror/verify/discovery.hpp"
 
 namespace proxy::cutover {
@@ -64,9 +65,11 @@ class Rollback {
   // first can be lifted without the records. After that, a command that does reach the destination may have committed.
   Async<> lift_undecided(const SelectedTopic& topic, const TopicRecord& record) {
     if (!record.unfenced) co_return;
-    const auto config = co_await source_.describe_config(topic.name);
-    Fence fence(source_, [](const SelectedTopic&) { return nullptr; });
-    if (config.value(fence_key) != "0") co_return co_await fence.lift(topic, *record.unfenced);
+    const auto deadline = Lease::now() + undecided_lease;
+    Fence fence(source_, [deadline](const SelectedTopic&) { return [deadline] { return Lease::now() < deadline; }; });
+    const auto configs = co_await fence.configs_at_leaders(topic.name);
+    if (std::ranges::none_of(configs, [](const kafka::TopicConfig& config) { return config.value(fence_key) == "0"; }))
+      co_return co_await fence.lift(topic, *record.unfenced);
     run_.report.warn(fmt::format("topic {} stays fenced. If nobody else has promoted it, set its {} back to {}",
                                  topic.name, fence_key, record.unfenced->value));
   }
@@ -94,15 +97,15 @@ class Cancellation final : public Operation {
     report_records(report_, records_, topics_);
     std::vector<std::string> promoted;
     for (const auto& topic : topics_) {
-      const auto record = current_record(records_, topic);
+      const auto record = find(topic);
       if (!record || record->is_synced()) continue;
-      if (record->is_promoted())
+      if (record->is_promoted() && topic.destination_partitions > 0)
         promoted.push_back("topic " + topic.name +
                            " is past the commit point. To go back, run `reverse` and promote in the other direction");
       else if (record->source_cluster_id != context_.source.metadata().cluster_id)
         report_.problems.push_back("topic " + topic.name + " is the copy of cluster " + record->source_cluster_id +
                                    ": check --from");
-      else if (record->is_copied())
+      else if (record->state <= State::promoted)
         cancelled_.push_back(topic);
     }
     auto& list = cancelled_.empty() ? report_.problems : report_.warnings;
@@ -117,9 +120,10 @@ class Cancellation final : public Operation {
     co_await read_records(records_);
     Claim::Changes changes;
     for (const auto& topic : cancelled_) {
-      const auto record = current_record(records_, topic);
+      const auto record = find(topic);
       if (!record || record->is_synced()) continue;
-      if (!record->is_copied()) throw FatalError("topic " + topic.name + " has been promoted meanwhile");
+      if (!record->is_copied() && topic.destination_partitions > 0)
+        throw FatalError("topic " + topic.name + " has been promoted meanwhile");
       (changes[topic.destination_name] = {record, *record}).desired.state = State::cancelling;
     }
     Claim claim(context_.source.scheduler(), records_);
@@ -129,10 +133,17 @@ class Cancellation final : public Operation {
     for (const auto& topic : cancelled_)
       if (const auto record = current_record(records_, topic); record && !record->is_synced())
         throw FatalError("another command has taken over topic " + topic.name);
-    report_.advice = "The promotion is cancelled, and the source accepts writes.";
+    report_.advice =
+        "The source accepts writes to the " + count_of(cancelled_.size(), "topic") + " whose promotion was cancelled.";
   }
 
  private:
+  // Deleting the copy leaves its source fenced, and is the way to discard a promotion.
+  std::optional<TopicRecord> find(const SelectedTopic& topic) const {
+    const auto record = records_.find(topic.destination_name);
+    return record && record->source_topic_id == topic.id ? record : current_record(records_, topic);
+  }
+
   Context& context_;
   Report& report_;
   TopicRecords records_;

@@ -3,6 +3,9 @@
 
 namespace proxy::cutover {
 
+// How long after seeing the fence's first stage a run that has lost the destination may lift it.
+inline constexpr std::chrono::seconds undecided_lease{2};
+
 // Lifts the fence from those of the topics that the run owns and has not committed, and returns them to the mirrors.
 Async<> roll_back(Run& run, kafka::Client& source, TopicRecords& records, Claim& claim, const Topics& topics);
 

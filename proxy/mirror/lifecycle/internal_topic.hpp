@@ -26,8 +26,8 @@ class InternalTopic {
   Async<bool> update(Table& table);
   // Concurrent calls share batches.
   Async<bool> put(std::string key, std::string value);
-  // Appends the first records, as many as fit in a batch, unless the log has grown beyond `end`. However late the
-  // request arrives, the broker refuses it after another such append. Read the topic to learn what was written.
+  // Appends the first records, as many as fit in a batch, unless the log has grown beyond `end`. The broker refuses
+  // a late request after another such append. Read the topic to learn what was written.
   Async<bool> append_at(std::int64_t end, std::vector<codec::Record> records);
   // Why a call last returned false.
   const std::string& refusal() const { return refusal_; }

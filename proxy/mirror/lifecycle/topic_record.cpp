@@ -53,6 +53,14 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
 
 }  // namespace
 
+void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
+  group = other.group;
+  for (const auto& pattern : other.groups)
+    if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
+  acls = acls || other.acls;
+  quotas = quotas || other.quotas;
+}
+
 std::string_view to_string(TopicRecord::State state) {
   return state_names.at(static_cast<std::size_t>(state));
 }

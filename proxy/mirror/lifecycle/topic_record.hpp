@@ -36,6 +36,8 @@ struct TopicRecord {
     bool acls = false;
     bool quotas = false;
 
+    // Takes the group of `other`, and syncs what either does.
+    void add(const MirrorOptions& other);
     bool operator==(const MirrorOptions&) const = default;
   };
 

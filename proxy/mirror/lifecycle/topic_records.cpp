@@ -3,13 +3,8 @@
 #include "proxy/mirror/lease.hpp"
 
 namespace proxy {
-namespace {
 
 using namespace std::chrono_literals;
-
-constexpr const char* topic_name = "__mirrorpid_topics";
-
-}  // namespace
 
 TopicRecords::TopicRecords(kafka::Client& client, std::string mirror, std::string owner)
     : scheduler_(client.scheduler()),
@@ -30,7 +25,7 @@ Async<bool> TopicRecords::read() {
   }
   if (is_readable)
     valid_until_ = began_at + lease;
-  else if (owner_.empty())  // a mirror also works without records
+  else if (owner_.empty() && records_.empty())  // a mirror also works without records
     valid_until_ = std::chrono::nanoseconds::max();
   co_return is_readable;
 }
@@ -62,7 +57,7 @@ Async<std::optional<TopicRecord>> TopicRecords::load(std::string topic) {
 }
 
 Async<TopicRecords::Stored> TopicRecords::replace(std::string topic, std::optional<TopicRecord> expected,
-                                                  std::optional<TopicRecord> desired) {
+                                                  TopicRecord desired) {
   const auto change = std::make_shared<Change>(Change{std::move(expected), std::move(desired)});
   for (const auto deadline = scheduler_.now() + 20s; scheduler_.now() < deadline;) {
     unsent_[topic] = change;
@@ -86,7 +81,7 @@ Async<bool> TopicRecords::write() {
     if (!change || change->desired == change->expected) continue;
     const auto current = records_.find(entry.first);
     if (current == records_.end() ? !change->expected : current->second && current->second == change->expected)
-      records.push_back({scheduler_.timestamp(), entry.first, change->desired ? serialize(*change->desired) : ""});
+      records.push_back({scheduler_.timestamp(), entry.first, serialize(change->desired)});
   }
   if (records.empty()) co_return true;
   const bool is_writable = co_await topic_.append_at(parsed_up_to_.second, std::move(records));

@@ -11,6 +11,7 @@ namespace proxy {
 // anything on the strength of the old one.
 class TopicRecords {
  public:
+  static constexpr const char* topic_name = "__mirrorpid_topics";
   static constexpr std::chrono::seconds lease{4};
 
   enum class Stored { yes, outdated, refused };
@@ -28,8 +29,8 @@ class TopicRecords {
   // As last read. An empty entry is a record that is not understood.
   const std::map<std::string, std::optional<TopicRecord>>& all() const { return records_; }
 
-  // Replaces or deletes the record if it still is `expected`. If this throws, it may yet take effect.
-  Async<Stored> replace(std::string topic, std::optional<TopicRecord> expected, std::optional<TopicRecord> desired);
+  // Replaces the record if it still is `expected`. If this throws, it may yet take effect.
+  Async<Stored> replace(std::string topic, std::optional<TopicRecord> expected, TopicRecord desired);
   const std::string& refusal() const { return topic_.refusal(); }
 
   const std::string& owner() const { return owner_; }
@@ -41,7 +42,8 @@ class TopicRecords {
 
  private:
   struct Change {
-    std::optional<TopicRecord> expected, desired;
+    std::optional<TopicRecord> expected;
+    TopicRecord desired;
   };
 
   Async<bool> read();

@@ -63,6 +63,28 @@ ConfigPolicy config_policy(const TopicRecord& record) {
           record.state == State::padding || record.state == State::seeding, seed_phase(record.state)};
 }
 
+TopicSettings topic_settings(const TopicRecord& record, const kafka::TopicConfig& source,
+                             const kafka::TopicConfig& destination) {
+  TopicSettings settings{record.source_topic_id, record.destination_topic_id, record.is_adopted};
+  const bool has_delete_policy = destination.value("cleanup.policy").find("delete") != std::string::npos;
+  settings.follows_log_start = config_policy(record).follows_log_start;
+  settings.allows_deletion = has_delete_policy;
+  settings.initial_offsets = record.initial_offsets;
+  settings.is_source_compacted = is_compacted(source);
+  settings.is_destination_compacted = is_compacted(destination);
+  settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
+  settings.batch_size_max = static_cast<std::size_t>(std::min(number_of(destination, "max.message.bytes", 1 << 20),
+                                                              number_of(destination, "segment.bytes", INT32_MAX)));
+  if (has_delete_policy && number_of(destination, "retention.bytes", 0) < 0) {
+    const auto retention = number_of(destination, "retention.ms", 0);
+    settings.assured_retention_ms = retention < 0 ? INT64_MAX : retention;
+  }
+  settings.seed_phase = seed_phase(record.state);
+  settings.seed_ends = record.seed_ends;
+  settings.reversed_at = record.reversed_at;
+  return settings;
+}
+
 kafka::Configs original_configs(const kafka::TopicConfig& source, const TopicRecord& record) {
   auto policy = config_policy(record);
   policy.needs_padding = !record.initial_offsets.empty() || !record.seed_ends.empty();

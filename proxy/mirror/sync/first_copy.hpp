@@ -9,6 +9,8 @@ namespace proxy {
 
 SeedPhase seed_phase(TopicRecord::State state);
 ConfigPolicy config_policy(const TopicRecord& record);
+TopicSettings topic_settings(const TopicRecord& record, const kafka::TopicConfig& source,
+                             const kafka::TopicConfig& destination);
 // The settings that a promotion restores. They include those of earlier states, which the copy may still have.
 kafka::Configs original_configs(const kafka::TopicConfig& source, const TopicRecord& record);
 

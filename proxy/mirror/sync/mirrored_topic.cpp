@@ -22,12 +22,10 @@ std::string reason_for(MirroredTopic::State state) {
   return state == MirroredTopic::State::promoted ? "no longer mirrored: it was promoted at the destination" : "";
 }
 
-// A one-off run without groups must not make a later promotion skip them.
+// A one-off run with fewer options must not make a later promotion skip groups or ACLs.
 void note_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters) {
-  options.group = clusters.group;
-  if (!clusters.config.groups.empty()) options.groups = clusters.config.groups;
-  options.acls = clusters.config.acls;
-  options.quotas = clusters.config.quotas;
+  if (clusters.is_service) options = {};
+  options.add(clusters.options());
 }
 
 // Retrying does not help, as with a name that collides with another in '.' and '_'.
@@ -121,6 +119,10 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
   stored = co_await load_record();
   if (stored && !stored->is_synced()) throw OutdatedRecord();
+  if (!stored) {
+    const bool is_original = co_await is_original_at_destination();
+    if (is_original) co_return State::left_out;
+  }
   if (is_fenced(destination))
     throw FatalError(
         "it is fenced at the destination, as `mirrorpid promote` leaves a source: run `mirrorpid reverse` to make it a "
@@ -170,6 +172,24 @@ Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& rec
   co_return settings_->write_block.empty() ? State::in_sync : State::pending;
 }
 
+// After a promotion, mirrors may run in both directions, and each sees the other's copies of new topics. Between other
+// clusters, a mirror from a copy to its original is a failback by hand.
+Async<bool> MirroredTopic::is_original_at_destination() {
+  const auto has_moved = [this](const auto& entry) {
+    const auto& record = entry.second;
+    return record && record->source_cluster_id == clusters_.source.metadata().cluster_id &&
+           (record->is_promoted() || record->generation > 0);
+  };
+  if (std::ranges::none_of(records_.all(), has_moved)) co_return false;
+  auto other = co_await clusters_.source_record(topic_.name);
+  if (!other) {  // the other mirror stores its record a moment after it creates the copy
+    co_await clusters_.scheduler.sleep(3s);
+    other = co_await clusters_.source_record(topic_.name);
+  }
+  co_return other && other->is_copied() && other->destination_topic_id == topic_.id &&
+      other->source_topic_id == topic_.destination_id;
+}
+
 // Two mirrors that copied each other's copies would never end. The other one's group at the destination has this
 // source's cluster id and the prefix in its name.
 Async<bool> MirroredTopic::is_copy_of_destination() {
@@ -217,6 +237,8 @@ Async<std::optional<TopicRecord>> MirroredTopic::load_record() {
   if (!seen_record_ || seen_record_->state == TopicRecord::State::recopying) co_return seen_record_;
   const bool is_of_topic = seen_record_->destination_topic_id == topic_.destination_id;
   const bool is_of_source = seen_record_->source_cluster_id == clusters_.source.metadata().cluster_id;
+  // Applications that delete a promoted topic, to reset it for example, must not get the old source's records again.
+  if (seen_record_->is_promoted() && is_of_source && seen_record_->source_topic_id == topic_.id) co_return seen_record_;
   co_return is_of_topic && (is_of_source || !seen_record_->is_synced()) ? seen_record_ : std::nullopt;
 }
 
@@ -246,6 +268,7 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
   record.follow_log_start = clusters_.config.follow_log_start;
   note_options(record.mirror, clusters_);
+  if (seen_record_ && seen_record_->source_topic_id == topic_.id) record.generation = seen_record_->generation;
   record.initial_offsets = co_await gather(std::move(starts));
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
@@ -384,27 +407,11 @@ void MirroredTopic::keep(const std::vector<ConfigAdjustment>& adjustments) {
 
 TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                           const kafka::TopicConfig& destination) const {
-  TopicSettings settings{record_->source_topic_id, topic_.destination_id, record_->is_adopted};
-  const bool has_delete_policy = destination.value("cleanup.policy").find("delete") != std::string::npos;
-  settings.follows_log_start = config_policy(*record_).follows_log_start;
-  settings.allows_deletion = has_delete_policy;
-  settings.initial_offsets = record_->initial_offsets;
-  settings.is_source_compacted = is_compacted(source);
-  settings.is_destination_compacted = is_compacted(destination);
-  settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
-  settings.batch_size_max = static_cast<std::size_t>(std::min(number_of(destination, "max.message.bytes", 1 << 20),
-                                                              number_of(destination, "segment.bytes", INT32_MAX)));
-  if (has_delete_policy && number_of(destination, "retention.bytes", 0) < 0) {
-    const auto retention = number_of(destination, "retention.ms", 0);
-    settings.assured_retention_ms = retention < 0 ? INT64_MAX : retention;
-  }
+  auto settings = topic_settings(*record_, source, destination);
   const auto changes = config_changes(desired(source), destination);
   if (const auto key = harmful_setting(changes, destination))
     settings.write_block = fmt::format("{}={} at the destination would delete or change records; it must be {}", *key,
                                        destination.value(*key), changes.at(*key));
-  settings.seed_phase = seed_phase(record_->state);
-  settings.seed_ends = record_->seed_ends;
-  settings.reversed_at = record_->reversed_at;
   if (settings.seed_phase == SeedPhase::cleaning && changes.contains("segment.ms"))
     settings.write_block = "segment.ms at the destination is not restored after seeding";
   return settings;

@@ -38,6 +38,7 @@ class MirroredTopic {
  private:
   Async<State> synchronize();
   Async<bool> is_copy_of_destination();
+  Async<bool> is_original_at_destination();
   Async<> create(const kafka::TopicConfig& source);
   Async<std::optional<TopicRecord>> load_record();
   Async<bool> store(const TopicRecord& record);
