@@ -55,7 +55,10 @@ struct Destination {
   std::int64_t now = 0;
   std::size_t steps_left = SIZE_MAX;  // until the process is killed
 
-  bool step() { return steps_left > 0 && --steps_left > 0; }
+  bool step() {
+    if (steps_left > 0) --steps_left;
+    return steps_left > 0;
+  }
 
   void store(const Ledger& ledger) {
     for (const auto& [key, value] : ledger_records(parse_ledger(records), ledger)) {
@@ -181,7 +184,8 @@ TEST_CASE("access sync: random histories with interruptions end with the source'
       expect(authorizes(destination.acls, action) == is_allowed || (is_allowed && !is_needed), "promoted: ", action);
     }
   }
-  CHECK(faults == std::vector<std::string>());
+  CAPTURE(faults);
+  CHECK(faults.empty());
 }
 
 TEST_CASE("access sync: of the cluster's operations only IdempotentWrite is granted") {
@@ -247,6 +251,9 @@ TEST_CASE("access sync: a former source's writers are suspended until it is prom
   CHECK_FALSE(authorizes(destination.acls, allow("u", Op::write, "a")));
   for (const auto& action : {allow("u", Op::read, "a"), allow("u", Op::write, "ab"), allow("mirror", Op::write, "a")})
     CHECK(authorizes(destination.acls, action));
+  CHECK(destination.remarks.empty());
+  destination.sync({allow("u", Op::read, "a")}, topics);
+  CHECK(destination.remarks.size() == 1);  // the former source grants what has been revoked
   destination.promote(topics);
   CHECK(destination.acls == initial);
 }

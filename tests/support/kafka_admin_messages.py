@@ -184,3 +184,48 @@ responses []
     error_code int16
     error_message string null 0+ = null
 """)
+
+_api("DeleteAcls", 31, 3, 2, """
+filters []
+  resource_type int8
+  resource_name string null 0+
+  resource_pattern_type int8 1+ = 3
+  principal string null 0+
+  host string null 0+
+  operation int8
+  permission_type int8
+""", """
+throttle_time_ms int32
+filter_results []
+  error_code int16
+  error_message string null 0+
+  matching_acls []
+    error_code int16
+    error_message string null 0+
+    resource_type int8
+    resource_name string
+    pattern_type int8 1+ = 3
+    principal string
+    host string
+    operation int8
+    permission_type int8
+""")
+
+_api("DescribeClientQuotas", 48, 1, 1, """
+components []
+  entity_type string
+  match_type int8
+  match string null 0+
+strict bool
+""", """
+throttle_time_ms int32
+error_code int16
+error_message string null 0+
+entries [] null 0+
+  entity []
+    entity_type string
+    entity_name string null 0+
+  values []
+    key string
+    value float64
+""")

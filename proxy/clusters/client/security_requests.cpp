@@ -162,7 +162,8 @@ struct AlterClientQuotas : ClusterApi<QuotaChange, Nothing> {
 struct DescribeUserScramCredentials : ClusterApi<Nothing, ScramUsers> {
   static constexpr Call call{"DescribeUserScramCredentials", {0, 0}, &codec::describe_user_scram_credentials::response};
 
-  static void write(Writer& body, Version, const Items&) { body.null_array().no_tags(); }
+  // Null also means all users, but Kafka 3.9 never responds when it denies such a request.
+  static void write(Writer& body, Version, const Items&) { body.array(0).no_tags(); }
   static Results read(const MessageValue& response, const Items&) {
     ScramUsers users;
     for (const auto& user : response["Results"].elements)

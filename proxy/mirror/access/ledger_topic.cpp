@@ -57,6 +57,12 @@ Async<> LedgerTopic::store(const Ledger& desired) {
   parsed_up_to_ = {table_.topic_id, table_.offset};
 }
 
+Async<> LedgerTopic::confirm() {
+  co_await read();
+  if (std::pair(table_.topic_id, table_.offset) != parsed_up_to_)
+    throw kafka::Error(kafka::Code::no_response, fmt::format("others keep writing to {}", ledger_topic_name));
+}
+
 kafka::SendGuard LedgerTopic::guard() const {
   return [deadline = read_at_ + std::chrono::seconds(20)] { return Lease::now() < deadline; };
 }

@@ -15,6 +15,8 @@ class LedgerTopic {
   const Ledger& ledger() const { return ledger_; }
   // Throws a retriable kafka::Error if somebody else has written since the last read.
   Async<> store(const Ledger& desired);
+  // Renews the guard. Throws as store() does if somebody else has written.
+  Async<> confirm();
   // Holds for a part of a claim's lifetime after the last read, so that a paused process cannot act on an old plan.
   kafka::SendGuard guard() const;
 

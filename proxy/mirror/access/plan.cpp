@@ -66,10 +66,11 @@ AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::st
   const auto needed = needed_by_others(ledger, topics);
   for (auto& [acl, claim] : ledger.claims) {
     const bool is_of_others = acl.resource == Acl::Resource::topic ? !topics.contains(acl.name) : needed.contains(acl);
-    // An ACL is deleted once even if it is not listed, because the broker that was asked may lag.
-    if (is_of_others || wanted.contains(acl) || (claim.is_revoked && !destination.contains(acl))) continue;
-    (acl.allows() ? plan.revoke : plan.lift).insert(acl);
-    claim.is_revoked = true;
+    if (is_of_others || wanted.contains(acl)) continue;
+    const bool was_revoked = std::exchange(claim.is_revoked, true);
+    // A recent ACL is deleted once even if it is not listed, because the broker that was asked may lag.
+    if (destination.contains(acl) || (!was_revoked && claim.holds(now)))
+      (acl.allows() ? plan.revoke : plan.lift).insert(acl);
   }
   for (auto& [name, topic] : ledger.topics)
     if (topics.contains(name)) topic.is_released = stage == AccessStage::promoted;

@@ -57,12 +57,25 @@ Async<> PlanWriter::store(const Ledger& ledger) {
 
 template <typename Changes, typename Request>
 Async<> PlanWriter::send(const Changes& changes, Async<> (*request)(kafka::Client&, Request, kafka::SendGuard)) {
-  constexpr std::ptrdiff_t changes_max = 1000;  // the controller scans all ACLs for each one that it deletes
+  constexpr std::ptrdiff_t changes_max = 1000;  // a KRaft controller refuses more than 10,000 in a request
   for (auto next = changes.begin(); next != changes.end();) {
     const auto end = std::ranges::next(next, changes_max, changes.end());
     const auto guard = co_await renew_guard();
     auto pending = request(destination_, Request(next, end), guard);
     co_await pending;
+    next = end;
+  }
+}
+
+// The controller scans all ACLs for each one that it deletes, and does nothing else meanwhile. So the requests are
+// small, and together they can outlast the ledger's guard.
+Async<> PlanWriter::remove(const Acls& acls) {
+  constexpr std::ptrdiff_t deletions_max = 200;
+  for (auto next = acls.begin(); next != acls.end();) {
+    const auto end = std::ranges::next(next, deletions_max, acls.end());
+    const auto part = std::ranges::subrange(next, end);
+    co_await ledger_.confirm();
+    co_await send(part, kafka::delete_acls);
     next = end;
   }
 }
@@ -79,9 +92,9 @@ Async<> PlanWriter::apply(const AclPlan& plan) {
     if (error.is_retriable()) throw;
     refusal = std::current_exception();
   }
-  co_await send(plan.revoke, kafka::delete_acls);
+  co_await remove(plan.revoke);
   if (refusal) std::rethrow_exception(refusal);
-  co_await send(plan.lift, kafka::delete_acls);
+  co_await remove(plan.lift);
   if (plan.size() > 0) co_await await_each_broker(destination_, plan);
   co_await store(plan.after);
 }

@@ -17,6 +17,7 @@ class PlanWriter {
  private:
   Async<kafka::SendGuard> renew_guard();
   Async<> store(const Ledger& ledger);
+  Async<> remove(const Acls& acls);
   template <typename Changes, typename Request>
   Async<> send(const Changes& changes, Async<> (*request)(kafka::Client&, Request, kafka::SendGuard));
 

@@ -20,7 +20,11 @@ class Release {
     if (unsynced > 0)
       log::warn(
           fmt::format("the ACLs of {} topics were never synced: create them at the destination yourself", unsynced));
-    if (unreleased().empty()) co_return 0;
+    const auto topics = unreleased();
+    if (topics.empty()) co_return 0;
+    if (!std::ranges::all_of(topics, [this](const auto& name) { return syncs_acls(name); }))
+      log::warn(
+          "the mirror last ran without `acls`, so the ACLs that are released may have been revoked since: check them");
     auto pending = destination_.retry([this](kafka::Freshness freshness) { return attempt(freshness); });
     co_await pending;
     co_return changed_;

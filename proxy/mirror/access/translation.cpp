@@ -203,6 +203,11 @@ class Translator {
   // DENYs suspend them until the next promotion.
   void suspend_writers(const std::string& name, TopicAccess& entry) {
     for (const auto* acl : acls_on(input_.foreign, literal(Resource::topic, name))) {
+      if (acl->allows() && !administrators_.contains(acl->principal) &&
+          !is_covered(narrowed_to(*acl, name), entry.acls.promoted))
+        remarks.insert(fmt::format(
+            "{} at the destination grants more on {} than the source does: if it was revoked, delete it there too",
+            describe(*acl), log::printable(name)));
       for (const auto operation : changing) {
         if (!acl->allows() || !implies(acl->operation, operation)) continue;
         auto deny = narrowed_to(with(*acl, operation), name);
