@@ -155,10 +155,28 @@ std::optional<std::size_t> find_non_text(std::string_view yaml) {
   return std::nullopt;
 }
 
+// What editors and pasting leave behind is hard to see, and the parser often fails at another place.
+std::optional<Problem> find_stray_text(std::string_view yaml, const std::string& file_name) {
+  bool is_indentation = true;
+  for (std::size_t i = 0; i < yaml.size(); ++i) {
+    const auto rest = yaml.substr(i);
+    const char* advice = nullptr;
+    if (is_indentation && rest.starts_with('\t')) advice = "a tab: indent with spaces";
+    if (is_indentation && rest.starts_with("```")) advice = "a Markdown code fence: remove the line";
+    if (rest.starts_with("\xc2\xa0") && (is_indentation || yaml[i - 1] == ':' || yaml[i - 1] == '-'))
+      advice = "a no-break space: replace it with an ordinary space";
+    if (rest.starts_with('\r') && !rest.starts_with("\r\n")) advice = "a CR line ending: save the file with LF or CRLF";
+    if (advice != nullptr) return Problem{place_of(yaml, i, file_name), fmt::format("YAML syntax: {}", advice)};
+    is_indentation = yaml[i] == '\n' || (is_indentation && yaml[i] == ' ');
+  }
+  return std::nullopt;
+}
+
 std::vector<Problem> syntax_problems(std::string_view yaml, const std::string& file_name, const Place& place,
                                      std::size_t offset, std::string_view reason) {
   const auto missing_quotes = find_missing_quotes(yaml);
   std::vector<Problem> problems;
+  if (auto stray = find_stray_text(yaml, file_name)) problems.push_back(std::move(*stray));
   const bool explained = !missing_quotes.empty() && missing_quotes.front().offset <= offset;
   // After a colon yaml-cpp cites the file, and what it cites may be secret.
   if (!explained) problems.push_back({place, fmt::format("YAML syntax: {}", reason.substr(0, reason.find(':')))});

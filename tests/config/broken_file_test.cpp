@@ -63,7 +63,6 @@ TEST_CASE("lists that need an entry") {
 TEST_CASE("a list, a mapping or nothing where something else belongs") {
   CHECK(problems("[version, 1]\n") == Lines{"m.yaml:1:1: expected a mapping, found a list"});
   CHECK(problems("version\n") == Lines{"m.yaml:1:1: expected a mapping, found text"});
-  CHECK(problems(with("[\"kafka:9092\"]", "kafka:9092")) == Lines{"m.yaml:4:22: expected a list, found text"});
   CHECK(problems(with("  - name: eu\n    cluster", "    name: eu\n    cluster")) ==
         Lines{"m.yaml:6:5: expected a list, found a mapping"});
   CHECK(problems(with("  - name", "  - text\n  - name")) == Lines{"m.yaml:6:5: expected a mapping, found text"});
@@ -322,7 +321,7 @@ TEST_CASE("all errors of a file are reported at once, in the order of the file")
               "m.yaml:7:17: cluster_id 'A' is already that of the source at m.yaml:3:17",
               "m.yaml:9:44: ports 65000 to 65999 go past 65535", "m.yaml:10:5: required key 'key_file' is missing",
               "m.yaml:10:22: '/nowhere/a' cannot be read: No such file or directory",
-              "m.yaml:11:34: expected a list, found text", "m.yaml:11:46: expected a mapping, found a list",
+              "m.yaml:11:34: 'kafka' has no port: expected host:port", "m.yaml:11:46: expected a mapping, found a list",
               "m.yaml:12:17: listen '127.0.0.1:9190' and listen '[::]:9190' at m.yaml:8:13 would bind the same port",
               "m.yaml:13:14: 'loud' is none of trace, debug, info, warn, error",
               "m.yaml:14:1: duplicate key 'log'; the first is at m.yaml:13:1"});

@@ -63,6 +63,13 @@ TEST_CASE("a quote that is never closed is an error at its place") {
         Lines{"m.yaml:11:8: YAML syntax: a quote that is never closed"});
 }
 
+TEST_CASE("text that editors and pasting leave behind is named") {
+  CHECK(problems("a:\n\t- b\n").at(0) == "m.yaml:2:1: YAML syntax: a tab: indent with spaces");
+  CHECK(problems("```yaml\na: 1\n```\n").at(0) == "m.yaml:1:1: YAML syntax: a Markdown code fence: remove the line");
+  CHECK(problems("a:\u00a0x\nb: 1\n").at(0).starts_with("m.yaml:1:3: YAML syntax: a no-break space"));
+  CHECK(problems("a: 1\rb: 2: 3\r").at(0).starts_with("m.yaml:1:5: YAML syntax: a CR line ending"));
+}
+
 TEST_CASE("a file is one document") {
   CHECK(problems(with_more("---\nlog: {}\n")) ==
         Lines{"m.yaml:10:1: YAML syntax: a second document; a configuration is one"});
