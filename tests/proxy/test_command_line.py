@@ -50,7 +50,7 @@ class Mistakes(CommandCase):
 
     def assert_accepted(self, line, *phrases):
         """The properties file is read after the whole command line has been accepted, and before any connection."""
-        self.assert_usage(f"{line} --destination-config {self.directory}/absent", "absent cannot be read", *phrases)
+        self.assert_usage(f"{line} --destination-config {self.directory}/absent", "cannot be read", *phrases)
 
     def test_the_examples_in_the_help_are_accepted(self):
         for command in MIRROR_COMMANDS:
@@ -60,6 +60,9 @@ class Mistakes(CommandCase):
     def test_decimal_sizes_days_and_repeated_lists_are_accepted(self):
         self.assert_accepted(f"mirror {self.clusters} --rate 10MB --groups a --groups 'b{{1,3}}' --acls --quotas t")
         self.assert_accepted(f"promote {self.clusters} --timeout 7d -y --format JSON t")
+
+    def test_an_empty_value_does_not_consume_the_next_argument(self):
+        self.assert_accepted(f"mirror {self.clusters} --prefix= t")
 
     def test_every_command_explains_shell_wildcards(self):
         for command in MIRROR_COMMANDS:

@@ -7,11 +7,12 @@ namespace proxy::cli {
 namespace {
 
 // CLI11 reads an argument in brackets as a list and drops the brackets, which would change the pattern `[ab]-[0-9]`.
-// A final character that no real argument can contain prevents that.
-constexpr char bracket_guard = '\0';
+// It also takes the next argument as the value of `--prefix=`. A final character that no real argument can contain
+// prevents both.
+constexpr char guard = '\0';
 
 std::vector<std::string> without_guards(std::vector<std::string> values) {
-  for (auto& value : values) std::erase(value, bracket_guard);
+  for (auto& value : values) std::erase(value, guard);
   return values;
 }
 
@@ -66,7 +67,9 @@ int dispatch(const Command& program, std::vector<std::string> arguments) {
   CLI::App app(program.summary, program.name);
   declare(app, program, program.name);
   for (auto& argument : arguments)
-    if (argument.starts_with('[') && argument.ends_with(']')) argument += bracket_guard;
+    if ((argument.starts_with('[') && argument.ends_with(']')) ||
+        (argument.starts_with("--") && argument.ends_with('=')))
+      argument += guard;
   std::ranges::reverse(arguments);  // the order that CLI11 expects
   try {
     app.parse(arguments);

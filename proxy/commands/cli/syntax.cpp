@@ -68,7 +68,8 @@ log::Level Arguments::log_level() const {
 std::string help_text(const Command& command, const std::string& path) {
   constexpr std::size_t option_indent = 30, command_indent = 12;
   auto text = command.summary + "\n\nUsage:\n";
-  for (const auto& usage : command.usages) text += "  " + path + (usage.empty() ? "" : " " + usage) + "\n";
+  for (const auto& usage : command.usages)
+    text.append("  ").append(path).append(usage.empty() ? "" : " ").append(usage).append("\n");
   if (command.operands == Operands::topics)
     text += "\nArguments:\n" + help_entry("TOPIC...",
                                           "Regular expressions that match whole topic names, separated by spaces or "
