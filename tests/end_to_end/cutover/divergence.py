@@ -111,3 +111,41 @@ def a_stray_record_is_saved_and_only_its_topic_is_recopied(drill):
     assert_saved(drill, drill.directory / report["diverged_file"], stray)
     drill.assertEqual(drill.a.metadata(intact)["topic_id"], intact_id)
     drill.assert_mirroring()
+
+
+@scenario()
+def a_stray_record_after_the_reversal_is_saved_alone(drill):
+    drill.mirrored()
+    drill.call("promote")
+    drill.turn()
+    drill.call("reverse")
+    drill.assert_mirroring()
+    stray = write_varied(drill, 0, 1)
+    drill.write()
+    file = drill.directory / "diverged.jsonl"
+    with drill.unchanged():
+        drill.call("reverse", "--save-diverged", file, exit_code=3)
+    assert_saved(drill, file, stray)
+    drill.call("reverse", "--recopy")
+    drill.assert_mirroring()
+
+
+@scenario("unfenced", long=["fenced"])
+def promote_does_not_confirm_a_lossy_failover_from_a_source_that_is(drill, condition):
+    drill.mirrored()
+    drill.write()
+    drill.call("failover")
+    if condition == "fenced":
+        admin.alter_configs(drill.a, drill.topic, {"max.message.bytes": 0})
+    with drill.unchanged():
+        drill.assertIn("reverse", drill.call("promote", exit_code=3).output())
+
+
+@scenario()
+def a_copy_that_lost_its_first_records_is_not_promoted(drill):
+    drill.mirrored()
+    drill.write()
+    drill.once()
+    drill.assertEqual(drill.b.delete_records(drill.topic, 3), 0)
+    with drill.unchanged():
+        drill.assertNotIn("fence", drill.call("promote", exit_code=1).steps())

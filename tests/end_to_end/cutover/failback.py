@@ -104,6 +104,7 @@ def commands_in_the_stale_direction_are_refused(drill):
     drill.call("promote")
     assert_refused(a, b, "reverse --recopy", "promote --cancel")
     assert_refused(b, a, "promote", "failover")
+    drill.assertIn("fence", drill.call("failover", destination=a, exit_code=3).output())
     drill.turn()
     drill.write()
     drill.call("reverse")

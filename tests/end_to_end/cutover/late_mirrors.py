@@ -93,3 +93,37 @@ def failover_refuses_after_a_mirror_has_reported_an_older_instance(drill):
         drill.assertIn("older release", drill.call("failover", exit_code=3).text())
     drill.call("failover", "--force")
     drill.assert_failed_over()
+
+
+@scenario()
+def a_deleted_promoted_topic_is_mirrored_again_only_after_cancel(drill):
+    drill.mirrored()
+    drill.call("promote")
+    drill.b.delete_topic(drill.topic)
+    drill.b.create_topic(drill.topic, 2)
+    with drill.unchanged():
+        drill.call("mirror", "--once", exit_code=1)
+        drill.call("promote", "--cancel", exit_code=3)
+    drill.b.delete_topic(drill.topic)
+    drill.call("mirror", "--once", exit_code=1)
+    drill.assertEqual(drill.b.leaders(drill.topic), {})
+    drill.call("promote", "--cancel")
+    drill.assertEqual(drill.a.overrides(drill.topic), {})
+    drill.assert_mirroring()
+
+
+@scenario()
+def the_old_mirror_does_not_adopt_a_topic_created_after_the_promotion(drill):
+    new, settings = f"{drill.topic}-new", {"compression.type": "gzip"}
+    drill.selection += ".*"
+    drill.mirrored()
+    old_mirror = drill.start("mirror")
+    drill.call("promote")
+    drill.turn()
+    drill.call("reverse")
+    drill.b.create_topic(new, configs=settings)
+    drill.b.produce(new, logs.numbered(5))
+    drill.wait_copied(drill.start("mirror"), new)
+    drill.wait(lambda: f"{new}: left out" in old_mirror.log() or drill.b.state(new), "the old mirror", old_mirror)
+    drill.assertIsNone(drill.b.state(new))
+    drill.assertEqual(drill.b.overrides(new), settings)

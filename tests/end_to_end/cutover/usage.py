@@ -89,3 +89,15 @@ def commands_take_a_configuration_file_and_print_json(drill):
     drill.assert_promoted()
     drill.assertEqual([call("reverse", "--yes")["result"] for _ in range(2)], ["done", "unchanged"])
     drill.assertEqual(drill.a.state(drill.topic), "mirroring")
+
+
+@scenario()
+def a_single_run_with_fewer_options_does_not_narrow_a_promotion(drill):
+    drill.source_user = "mirror"
+    drill.mirror_options.append("--acls")
+    drill.mirrored()
+    drill.finish(drill.spawn(*drill.words("mirror", "--once", "--groups", f"{drill.topic}-other")))
+    drill.a.admit_application(drill.topic)
+    drill.write()
+    drill.call("promote")
+    drill.assert_promoted()
