@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "codec/record_batch.hpp"
+#include "codec/varint.hpp"
 #include "proxy/mirror/clusters.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/replication/read.hpp"
@@ -20,6 +21,24 @@ std::span<const codec::Record> first_batch(std::span<const codec::Record> record
   for (std::size_t size = 0; count < records.size() && size < batch_size; ++count)
     size += records[count].key->size() + records[count].value.size();
   return records.first(count);
+}
+
+// Empty values become tombstones, so that compaction removes their keys.
+std::vector<std::byte> encode(std::span<const codec::Record> records, const codec::BatchOptions& options) {
+  codec::BatchWriter writer(codec::Compression::gzip);
+  for (const auto& record : records) {
+    std::vector<std::byte> content;
+    for (const auto* text : {&*record.key, &record.value}) {
+      std::array<std::byte, codec::varint_size_max> length{};
+      const auto size = codec::write_varint(length.data(), text->empty() ? -1 : std::ssize(*text));
+      std::ranges::copy(std::span(length).first(size), std::back_inserter(content));
+      std::ranges::copy(std::as_bytes(std::span(*text)), std::back_inserter(content));
+    }
+    content.emplace_back();  // no headers
+    writer.begin_record(record.timestamp, content.size());
+    writer.append_content(content);
+  }
+  return writer.finish(options);
 }
 
 }  // namespace
@@ -115,7 +134,7 @@ Async<bool> InternalTopic::flush() {
   const auto records = std::exchange(unsent_, {});
   for (std::span rest = records; !rest.empty();) {
     const auto count = first_batch(rest).size();
-    const auto batch = codec::build_batch(rest.first(count), {.compression = codec::Compression::gzip});
+    const auto batch = encode(rest.first(count), {.compression = codec::Compression::gzip});
     auto pending = client_.retry([&](Freshness freshness) { return produce(batch, freshness); });
     co_await pending;
     rest = rest.subspan(count);
@@ -146,7 +165,7 @@ Async<bool> InternalTopic::produce_at(std::int64_t end, std::span<const codec::R
   options.producer_id = id.producer_id();
   options.producer_epoch = id.epoch();
   options.base_sequence = id.take_sequence(static_cast<std::int32_t>(records.size()));
-  const auto batch = codec::build_batch(records, options);
+  const auto batch = encode(records, options);
   co_await client_.produce(partition_, leader, batch, nullptr);
   co_return true;
 }
