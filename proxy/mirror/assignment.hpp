@@ -19,6 +19,12 @@ class Assignment {
   std::vector<TopicPartition> partitions() const;
   // Null if the partition has no replicator here.
   const PartitionStatus* find(const TopicPartition& partition) const;
+  // Calls `visit(partition, status)` for each replicator, in the order of the partitions.
+  template <typename Visit>
+  void for_each(const Visit& visit) const {
+    for (const auto& [partition, slot] : slots_)
+      if (slot.replicator) visit(partition, slot.replicator->status());
+  }
   CopiedPartitions copied() const;
   void describe(MirrorStatus& status) const;
 

@@ -34,25 +34,28 @@ Async<> Reporter::run() {
 
 void Reporter::observe_partitions(bool renews) {
   const auto previous = std::exchange(observed_at_, clusters_.scheduler.timestamp());
-  auto before = std::exchange(partition_reports_, {});
-  for (const auto& partition : assignment_.partitions()) {
-    const auto* status = assignment_.find(partition);
-    if (status == nullptr) continue;
-    partition_reports_.insert(partition_reports_.end(), before.extract(partition));
-    if (status->source_end < 0) continue;
-    auto& report = partition_reports_[partition];
+  auto next = partition_reports_.begin();
+  assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
+    if (next == partition_reports_.end() || next->first != partition) {
+      const auto found = partition_reports_.try_emplace(partition, Report{.is_stored = true}).first;
+      if (next != partition_reports_.end() && next->first < partition) partition_reports_.erase(next, found);
+      next = found;
+    }
+    auto& report = (next++)->second;
+    if (status.source_end < 0) return;
     auto known = report.known;
-    known.source_end = std::max(status->source_end, status->position);
-    known.reached_timestamp = status->reached_timestamp;
-    known.problem = status->reason;
+    known.source_end = std::max(status.source_end, status.position);
+    known.reached_timestamp = status.reached_timestamp;
+    known.problem = status.reason;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
-    const bool has_moved = known.source_end != report.known.source_end || status->copy != report.copy;
+    const bool has_moved = known.source_end != report.known.source_end || status.copy != report.copy;
     if (has_moved) known.timestamp = previous;
-    const bool is_idle = status->lag() == 0;
-    if (is_idle) known.timestamp = std::max(known.timestamp, status->reached_timestamp);
+    const bool is_idle = status.lag() == 0;
+    if (is_idle) known.timestamp = std::max(known.timestamp, status.reached_timestamp);
     if (has_moved || known.problem != report.known.problem || ((renews || !is_idle) && known != report.known))
-      report = {status->copy, std::move(known)};
-  }
+      report = {status.copy, std::move(known)};
+  });
+  partition_reports_.erase(next, partition_reports_.end());
 }
 
 Async<> Reporter::watch_members() {
