@@ -9,6 +9,8 @@
 #include <memory>
 #include <optional>
 
+#include "proxy/clusters/auth/settings.hpp"
+
 namespace proxy {
 namespace {
 
@@ -20,9 +22,8 @@ struct Free {
 };
 
 // A chain is valid until the first of its certificates is not.
-std::optional<Time> end_of(const std::string& chain_file) {
+std::optional<Time> end_of(const std::unique_ptr<BIO, Free>& file) {
   std::optional<Time> first;
-  const std::unique_ptr<BIO, Free> file(BIO_new_file(chain_file.c_str(), "r"));
   while (file) {
     const std::unique_ptr<X509, Free> certificate(PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr));
     if (!certificate) break;
@@ -41,14 +42,22 @@ std::vector<CertificateEnd> certificate_ends(const config::Config& config) {
   std::vector<CertificateEnd> ends;
   const auto add_file = [&](std::string setting, const std::string& file) {
     if (file.empty()) return;
-    if (const auto end = end_of(file)) ends.push_back({std::move(setting), *end});
+    const std::unique_ptr<BIO, Free> chain(BIO_new_file(file.c_str(), "r"));
+    if (const auto end = end_of(chain)) ends.push_back({std::move(setting), *end});
   };
   const auto add = [&](std::string setting, const config::Certificate& certificate) {
     add_file(std::move(setting), certificate.cert_file);
   };
   const auto add_client = [&](const std::string& setting, const config::Cluster& cluster) {
-    for (const auto& [property, value] : cluster.client)
-      if (property == "ssl.certificate.location") add_file(setting, value);
+    auto own = cluster;
+    if (own.tls) own.tls->certificate = {};  // reported as destination.tls
+    const auto security = auth::read_security(own);
+    if (!security) return;
+    const auto& tls = security->tls;
+    if (!tls) return;
+    add(setting, tls->certificate);
+    const std::unique_ptr<BIO, Free> chain(BIO_new_mem_buf(tls->chain_pem.c_str(), -1));
+    if (const auto end = end_of(chain)) ends.push_back({setting, *end});
   };
   if (config.destination.tls) add("destination.tls", config.destination.tls->certificate);
   add_client("destination.client", config.destination);
