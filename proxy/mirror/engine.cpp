@@ -94,7 +94,7 @@ Async<MirrorOutcome> Engine::copy_once() {
     throw FatalError(topics_.selection()->unmatched_message());
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
     throw FatalError(
-        fmt::format("{} topics were promoted at the destination and are not copied: exclude them", promoted));
+        fmt::format("topics that were promoted at the destination ({}) are not copied: exclude them", promoted));
   if (!has_groups || !has_log_starts || result.failed > 0) co_return MirrorOutcome::failed;
   co_return result.open_transactions > 0 ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
 }
