@@ -1,8 +1,7 @@
 #include "config/client_file.hpp"
 
 #include <cerrno>
-#include <cstdio>
-#include <memory>
+#include <fstream>
 #include <set>
 #include <system_error>
 
@@ -11,7 +10,7 @@
 namespace config {
 namespace {
 
-// Keys that only librdkafka knows. Its tools give a backslash no special meaning.
+// Keys that only librdkafka knows. Its tools read their values without unescaping them.
 bool is_librdkafka_text(std::string_view key) {
   constexpr std::string_view keys[] = {"sasl.username",
                                        "sasl.password",
@@ -46,11 +45,11 @@ ClientFile unreadable(const std::string& path, const std::string& problem) {
 
 Parsed<std::string> read_small_file(const std::string& path) {
   const auto problem = [] { return "cannot be read: " + std::generic_category().message(errno); };
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
+  std::ifstream file(path, std::ios::binary);
   if (!file) return {{}, problem()};
   std::string text(properties_size_max + 1, '\0');
-  const auto size = std::fread(text.data(), 1, text.size(), file.get());
-  if (std::ferror(file.get()) != 0) return {{}, problem()};
+  const auto size = static_cast<std::size_t>(file.read(text.data(), std::ssize(text)).gcount());
+  if (file.bad()) return {{}, problem()};
   if (size > properties_size_max) return {{}, "is larger than 1 MiB"};
   return {text.substr(0, size), {}};
 }

@@ -52,6 +52,8 @@ class Providers {
       const std::string variable(text.substr(begin + 2, end - begin - 2));
       const auto name = variable.substr(0, variable.find(':'));
       if (name != variable && names_.contains(name)) {
+        // Messages quote the variable, which must not have swallowed a later JAAS option.
+        if (variable.find_first_of("=\"'") != std::string::npos) return {{}, "a variable lacks its closing brace"};
         if (++variables_ > variables_max) return {{}, "the file has more than 100 variables"};
         const auto found = look_up(name, variable.substr(name.size() + 1));
         if (!found.value) return {{}, "cannot resolve ${" + variable + "}: " + found.problem};

@@ -59,7 +59,7 @@ std::string take_unicode_escapes(std::string_view& text) {
     std::uint16_t unit = 0;
     const char* end = text.data() + escape_size;
     if (std::from_chars(text.data() + 2, end, unit, 16).ptr != end) break;
-    units += unit;
+    units += static_cast<char16_t>(unit);
     text.remove_prefix(escape_size);
   }
   return to_utf8(units);

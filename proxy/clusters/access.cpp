@@ -57,7 +57,7 @@ std::string Access::principal() const {
   }
   if (login_->mechanism != "OAUTHBEARER") return "User:" + login_->username;
   const auto token = read_token(login_->token_file);
-  return token ? "User:" + token->subject : "the one of its token";
+  return token && !token->subject.empty() ? "User:" + token->subject : "the one of its token";
 }
 
 }  // namespace proxy

@@ -142,7 +142,7 @@ Token parse_token(std::string text, std::int64_t lifetime_ms) {
   if (expires != nullptr && expires->is_number())
     expires_ms = static_cast<std::int64_t>(1000 * std::clamp(expires->to_number<double>(), 0.0, seconds_max));
   return Token{std::move(text), expires_ms,
-               subject != nullptr && subject->is_string() ? std::string(subject->as_string()) : "mirrorpid"};
+               subject != nullptr && subject->is_string() ? std::string(subject->as_string()) : ""};
 }
 
 bool is_token_file(std::string_view property, std::string_view value) {

@@ -119,7 +119,8 @@ class Authentication(unittest.TestCase):
         """A proxy with a state topic, which only librdkafka's connections create and read."""
         cluster = {"bootstrap_servers": self.broker.login_bootstrap(listener)[0], "client_file": self.write(text)}
         state = {"topic": f"state-{next(NUMBERS)}", "partitions": 1}
-        return Mirrorpid([Source("eu", kafka.random_cluster_id())], [], {"destination": cluster, "state": state, **extra})
+        source = Source("eu", kafka.random_cluster_id())
+        return Mirrorpid([source], [], {"destination": cluster, "state": state, **extra})
 
     def test_every_form_copies(self):
         for name, text in self.files.accepted().items():

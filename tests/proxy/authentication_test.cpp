@@ -19,7 +19,7 @@ ClientFileReport apply_text(const std::string& text, config::Cluster& cluster) {
 }
 
 Login login_from(const std::string& text, config::Cluster cluster = {}) {
-  REQUIRE(apply_text(text, cluster).problems == std::vector<std::string>());
+  REQUIRE(apply_text(text, cluster).problems.empty());
   const auto security = read_security(cluster);
   REQUIRE(security.has_value());
   return security->login.value();
@@ -49,6 +49,12 @@ TEST_CASE("a cluster's client properties override its client file") {
   CHECK(login.password == "override");
 }
 
+TEST_CASE("an override replaces the file's other spellings of the same setting") {
+  config::Cluster cluster{.client = {{"ssl.ca.location", "/ca"}}, .client_places = {config::Place()}};
+  apply_text("security.protocol=SSL\nssl.truststore.certificates=other", cluster);
+  CHECK(read_security(cluster)->tls->ca_pem.empty());
+}
+
 TEST_CASE("irrelevant keys get one note, which shows no stray text") {
   config::Cluster cluster;
   const auto report =
@@ -58,11 +64,22 @@ TEST_CASE("irrelevant keys get one note, which shows no stray text") {
   CHECK(cluster.client.size() == 3);
 }
 
+TEST_CASE("an empty client file or one without security.protocol gets a note about plaintext") {
+  for (const auto* text : {"", "sasl.username=u"}) {
+    config::Cluster cluster;
+    CHECK(apply_text(text, cluster).notes.at(0).ends_with("neither TLS nor SASL"));
+  }
+}
+
 TEST_CASE("a security setting that cannot be honoured is an error without its value") {
   const std::string tls = "security.protocol=SSL\n", sasl = "security.protocol=SASL_SSL\nsasl.mechanism=";
   const std::vector<std::pair<std::string, std::string>> cases{
       {"security.protocal=sesame", "c:1:1: security.protocal is not supported"},
       {"consumer.security.protocol=SSL", "no prefix"},
+      {"securty.protocol=SSL", "did you mean"},
+      {tls + "consumer.ssl.truststore.location=/a", "no prefix"},
+      {tls + "ssl.crl.location=/a\\\nssl.key.password=sesame", "backslash"},
+      {plain + "config.providers=e\nsasl.jaas.config=M required u='${e:U' p='sesame' x='${e:X}';", "closing brace"},
       {"sesame", "c:1:1: expected name=value"},
       {plain + "sasl.passwordsesame=a", "c:3:1: this security setting"},
       {plain + "sasl.jaas.config=M required\npassword=\"sesame\";", "semicolon"},

@@ -75,7 +75,8 @@ class Authentication {
       const auto future = login_.credentials->get();
       token = co_await wait(future);
     } else if (login_.mechanism == "OAUTHBEARER") {
-      token = read_token(login_.token_file);
+      const auto future = in_background<Token>([file = login_.token_file] { return read_token(file); });
+      token = co_await wait(future);
     }
     if (!token) co_return token.error();
     token_ = token->text;

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <filesystem>
 #include <span>
@@ -112,12 +113,14 @@ class Translation {
       : file_(file), cluster_(cluster), overrides_(cluster) {}
 
   ClientFileReport run() {
-    for (const auto& problem : file_.problems) report_.problems.push_back(log::printable(to_string(problem)));
+    for (const auto& problem : file_.problems) fail_if_relevant(problem);
     for (const auto& warning : file_.warnings) report_.notes.push_back(log::printable(to_string(warning)));
     if (uses_msk_iam()) fail(0, msk_iam_advice);
     if (!report_.problems.empty()) return report_;
     for (const auto& property : file_.properties) translate(property);
     check_protocol();
+    check_misplaced_keys();
+    note_unused_security();
     note_ignored();
     return report_;
   }
@@ -141,8 +144,28 @@ class Translation {
   }
   void fail(int line, const std::string& message) { report_.problems.push_back(at_line(line, message)); }
 
+  void fail_if_relevant(const config::Problem& problem) {
+    const auto property = std::ranges::find(file_.properties, problem.place.line, &Property::line);
+    if (property == file_.properties.end())
+      report_.problems.push_back(log::printable(problem.place.file + ' ' + problem.message));
+    else if (is_security_property(property->key) || ask_librdkafka(*property) != RD_KAFKA_CONF_UNKNOWN)
+      fail(property->line, problem.message);
+  }
+
+  // CAs, certificates and keys each have several spellings, and an override replaces them all.
+  bool is_overridden(const std::string& key) const {
+    constexpr std::string_view alternatives[][4] = {
+        {"ssl.ca.location", "ssl.ca.pem", "ssl.truststore.location", "ssl.truststore.certificates"},
+        {"ssl.certificate.location", "ssl.certificate.pem", "ssl.keystore.location", "ssl.keystore.certificate.chain"},
+        {"ssl.key.location", "ssl.key.pem", "ssl.keystore.location", "ssl.keystore.key"}};
+    const auto is_set = [&](std::string_view name) { return overrides_.has(std::string(name)); };
+    for (const auto& names : alternatives)
+      if (std::ranges::count(names, key) > 0 && std::ranges::any_of(names, is_set)) return true;
+    return is_set(key);
+  }
+
   void add(const std::string& key, const std::string& value, int line) {
-    if (overrides_.has(key)) return;
+    if (is_overridden(key)) return;
     // In front of the overrides, which may use another of librdkafka's names for the same property.
     cluster_.client.emplace(cluster_.client.begin() + added_, key, value);
     cluster_.client_places.insert(cluster_.client_places.begin() + added_, {cluster_.client_file, line, 1});
@@ -158,6 +181,8 @@ class Translation {
     const auto& key = property.key;
     if (key == "bootstrap.servers" || key == "metadata.broker.list" || key.starts_with("config.providers")) return;
     if (key == "sasl.jaas.config" && uses_sasl() && !property.value.empty()) return translate_login(property);
+    // Instances that share an application's static member id would fence each other.
+    if (key == "group.instance.id" && !is_basic_file()) return ignored_.push_back(&property);
     if (is_supported_property(key)) return translate_security(property);
     if (is_security_property(key) && !is_harmless(property))
       return fail(property.line, (has_printable_key(property) ? key : "this security setting") +
@@ -185,6 +210,13 @@ class Translation {
     std::error_code ignored;
     if (key.ends_with(".location") && written != property.value && std::filesystem::exists(written, ignored))
       return add(key, written, property.line);
+    // Errors print file names, to which a stray continuation may have appended a password.
+    const bool is_path =
+        key.ends_with(".location") || key.ends_with(".keytab") || (key.ends_with(".url") && uses_token_file());
+    if (is_path && !property.is_simple && property.value.find('=') != npos &&
+        !std::filesystem::exists(property.value, ignored))
+      return fail(property.line,
+                  "the file of " + key + " cannot be read: check for a backslash at the end of the line");
     if (property.has_malformed_escape) return fail(property.line, key + " has a malformed \\uXXXX escape");
     // Only in librdkafka does 0 mean that the keytab is not used.
     if (key == "sasl.kerberos.min.time.before.relogin" && file_.find("sasl.jaas.config"))
@@ -246,10 +278,40 @@ class Translation {
       const auto line = property->key + property->value;
       if (boost::icontains(line, "security") && boost::icontains(line, "protocol"))
         return fail(property->line, "write security.protocol in lower case, with no prefix or quotes");
+      for (const auto* protocol : {"SSL", "SASL_SSL", "SASL_PLAINTEXT"})
+        if (boost::iequals(property->value, protocol)) return fail(property->line, "did you mean security.protocol?");
       if (!property->is_simple && !has_printable_key(*property)) return fail(property->line, "expected name=value");
     }
-    if (!cluster_.tls && std::ranges::any_of(file_.properties, is_security_property, &Property::key))
+    if (cluster_.tls) return;
+    if (file_.properties.empty() || !ignored_.empty() ||
+        std::ranges::any_of(file_.properties, is_security_property, &Property::key))
       report_.notes.push_back(at_line(0, "security.protocol is not set, so connections use neither TLS nor SASL"));
+  }
+
+  void check_misplaced_keys() {
+    for (const auto* property : ignored_) {
+      auto key = boost::to_lower_copy(property->key);
+      for (const std::string_view prefix : {"admin.", "consumer.", "producer."})
+        if (key.starts_with(prefix)) key.erase(0, prefix.size());
+      if (key != "security.protocol" && is_supported_property(key) && !file_.find(key) && !is_overridden(key))
+        fail(property->line, "write " + key + " in lower case, with no prefix");
+    }
+  }
+
+  void note_unused_security() {
+    const auto protocol = setting("security.protocol");
+    if (protocol.empty()) return;
+    const bool uses_tls = boost::iends_with(protocol, "ssl");
+    for (const auto& property : file_.properties) {
+      const auto& key = property.key;
+      if (!is_supported_property(key)) continue;
+      if ((key.starts_with("ssl.") && !uses_tls) || (key.starts_with("sasl.") && !uses_sasl())) {
+        ignored_.push_back(&property);
+      } else if ((key == "ssl.enabled.protocols" || key == "ssl.cipher.suites") && !property.value.empty() &&
+                 property.value.find("TLSv1.3") == npos && property.value.find("TLS_AES_") == npos) {
+        report_.notes.push_back(at_line(property.line, key + " does not turn off TLS 1.3 and its cipher suites"));
+      }
+    }
   }
 
   void note_ignored() {

@@ -42,10 +42,11 @@ std::string CredentialCache::subject() const {
 
 Result<Token> CredentialCache::refresh() {
   constexpr std::int64_t backoff_ms = 1000;
+  constexpr std::int64_t refusal_backoff_ms = 30'000;  // repeated refusals can lock an account
   auto token = fetch_();
   const std::lock_guard lock(mutex_);
   const auto now = now_();
-  backoff_until_ = now + backoff_ms;
+  backoff_until_ = now + (!token && is_authentication_failure(token.error()) ? refusal_backoff_ms : backoff_ms);
   if (token && token->expires_ms <= now)
     token = authentication_failure("the new token or ticket has already expired: check this host's clock");
   if (token) {

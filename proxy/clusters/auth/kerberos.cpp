@@ -5,6 +5,7 @@
 #include <sasl/sasl.h>
 
 #include <cstdlib>
+#include <cstring>
 #include <mutex>
 
 #include "proxy/clusters/auth/bundled.hpp"
@@ -122,6 +123,9 @@ Result<SaslDialog::Message> GssapiExchange::step(const std::string& challenge) {
   }
   if (result == SASL_NOMECH)
     return authentication_failure("Cyrus SASL has no GSSAPI plugin: install libsasl2-modules-gssapi-mit");
+  // Cyrus SASL passes on Kerberos errors only as text.
+  if (result < 0 && connection_ && std::strstr(sasl_errdetail(connection_), "Cannot contact any KDC"))
+    return Failure{"cannot reach the Kerberos KDC for a service ticket"};
   if (result != SASL_OK && result != SASL_CONTINUE)
     return authentication_failure(
         fmt::format("Kerberos service {}/{}: {}", service_, host_,

@@ -50,10 +50,10 @@ void refresh_token(rd_kafka_t* client, const char*, void*) {
   std::vector<const char*> extensions;
   for (const auto& [name, value] : login->extensions)
     extensions.insert(extensions.end(), {name.c_str(), value.c_str()});
+  const char* subject = token->subject.empty() ? "mirrorpid" : token->subject.c_str();
   char unused[1];  // librdkafka's message may quote the token
-  if (rd_kafka_oauthbearer_set_token(client, token->text.c_str(), token->expires_ms, token->subject.c_str(),
-                                     extensions.data(), extensions.size(), unused,
-                                     sizeof unused) != RD_KAFKA_RESP_ERR_NO_ERROR)
+  if (rd_kafka_oauthbearer_set_token(client, token->text.c_str(), token->expires_ms, subject, extensions.data(),
+                                     extensions.size(), unused, sizeof unused) != RD_KAFKA_RESP_ERR_NO_ERROR)
     rd_kafka_oauthbearer_set_token_failure(client, "the token has expired or is malformed");
 }
 
