@@ -5,11 +5,15 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "codec/messages.hpp"
+#include "proxy/clusters/client/channel.hpp"
+#include "proxy/clusters/rdkafka_conf.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/preflight.hpp"
 #include "proxy/net/event_loop.hpp"
+#include "proxy/net/tls.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
@@ -37,8 +41,53 @@ struct Connected {
   }
 };
 
+// Waits for a response, because with TLS 1.3 a broker rejects a client certificate only after the handshake.
+Async<> probe_forwarding(EventLoop& loop, config::HostPort address, ClientOptions options) {
+  static constexpr Call any_metadata{"Metadata", {0, 12}, &codec::metadata::response};
+  kafka::Channel channel(loop, std::move(address), std::move(options));
+  co_await channel.ready(any_metadata);
+}
+
+// Forwarded connections use destination.tls alone, whereas client properties override it for the other checks.
+void check_forwarding(const config::Destination& destination, const config::Source& source,
+                      const ClusterMap::Nodes& nodes, preflight::Report& report) {
+  Result<TlsContext> context = TlsContext();
+  ClientOptions options{std::string(own_client_id), std::chrono::seconds(10)};
+  std::string settings = "in plaintext, because destination.tls is not set";
+  if (const auto& tls = destination.tls) {
+    context = make_destination_tls(*tls, source.destination_certificate.value_or(tls->certificate));
+    if (!context) return report.add(Severity::failure, context.error().reason);
+    options.tls = context->get();
+    options.server_name = tls->server_name;
+    settings = "with destination.tls";
+    if (source.destination_certificate) settings += " and the destination_certificate of source " + source.name;
+  }
+  EventLoop loop;
+  std::map<std::int32_t, Async<>> probes;
+  for (const auto& [node, address] : nodes) probes[node] = probe_forwarding(loop, address, options);
+  for (auto& [node, probe] : probes) {
+    try {
+      loop.run(std::move(probe));
+    } catch (const kafka::Error& error) {
+      const std::string_view message = error.what();
+      const auto reason = message.substr(0, message.find(" (check ssl."));  // client properties are no remedy here
+      report.add(Severity::problem, fmt::format("cannot forward clients to broker {} {}: {}", node, settings, reason));
+    }
+  }
+}
+
+void check_all_forwarding(const config::Config& config, ClusterMap::Nodes nodes, preflight::ProxyReport& report) {
+  for (const auto node : report.unusable_brokers) nodes.erase(node);
+  for (const auto& source : config.sources)
+    std::erase_if(nodes, [&](const auto& node) { return config::is_listener(source, node.second); });
+  bool is_default_checked = false;
+  for (const auto& source : config.sources)
+    if (source.destination_certificate || !std::exchange(is_default_checked, true))
+      check_forwarding(config.destination, source, nodes, report);
+}
+
 preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes& nodes) {
-  preflight::Report report;
+  preflight::ProxyReport report;
   std::string unchecked;
   try {
     EventLoop loop;
@@ -52,13 +101,14 @@ preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes&
   constexpr std::chrono::seconds timeout{10}, connect_timeout{3};
   if (auto listed = ClusterWatcher::ask_once(config.destination, timeout)) {
     nodes = std::move(*listed);
+    check_all_forwarding(config, nodes, report);
     if (!unchecked.empty())
       report.add(Severity::warning, "the destination's brokers and ACLs were not checked: " + unchecked);
   } else {
     report.add(Severity::failure, "the destination does not answer: " + listed.error().reason + "; " +
                                       explain_unreachable(config.destination, connect_timeout));
   }
-  return report;
+  return {std::move(report.findings)};
 }
 
 preflight::Report connect_mirror(const config::Config& config, const config::Mirror& mirror, ClusterMap::Nodes& nodes) {
@@ -69,6 +119,7 @@ preflight::Report connect_mirror(const config::Config& config, const config::Mir
     // A service waits for topics to be created.
     if (!report.selection.unmatched.empty()) report.add(Severity::warning, report.selection.unmatched_message());
     nodes.insert(destination.metadata().brokers.begin(), destination.metadata().brokers.end());
+    if (!report.may_write_markers) estimate_copy(loop, mirror, source, destination, report, Severity::warning);
     return {std::move(report.findings)};
   } catch (const std::runtime_error& error) {
     return {{{Severity::failure, error.what()}}};

@@ -33,25 +33,29 @@ std::string disk_text(const Estimate& estimate) {
          " of disk per replica";
 }
 
-void print_json(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates,
+// Without estimates, their values are null.
+void print_json(const std::vector<SelectedTopic>& topics, const std::optional<verification::Estimates>& estimates,
                 const preflight::Report& report) {
   boost::json::array rows;
   for (std::size_t i = 0; i < topics.size(); ++i) {
     boost::json::array warnings, problems;
     for (const auto& [severity, message, topic] : report.findings) {
-      if (topic == topics[i].name) warnings.emplace_back(message);
-      if (topic == topics[i].name && severity != Severity::warning) problems.emplace_back(message);
+      if (!topic.empty() && topic != topics[i].name) continue;
+      warnings.emplace_back(log::printable(message));
+      if (severity != Severity::warning) problems.push_back(warnings.back());
     }
-    if (estimates[i].markers > 0) warnings.emplace_back(marker_limits);
+    const auto estimate = estimates ? estimates->topics[i] : TopicEstimate();
+    const auto if_known = [&](auto value) { return estimates ? boost::json::value(value) : boost::json::value(); };
+    if (estimate.markers > 0) warnings.emplace_back(marker_limits);
     rows.push_back({{"topic", topics[i].name},
                     {"destination_topic", topics[i].destination_name},
-                    {"action", action_for(topics[i])},
+                    {"action", if_known(action_for(topics[i]))},
                     {"partitions", topics[i].partitions},
-                    {"offsets", estimates[i].offsets},
-                    {"markers", std::llround(estimates[i].markers)},
-                    {"seconds", estimates[i].seconds},
-                    {"disk_bytes", std::llround(estimates[i].disk_bytes)},
-                    {"seeding", estimates[i].is_seeded},
+                    {"offsets", if_known(estimate.offsets)},
+                    {"markers", if_known(std::llround(estimate.markers))},
+                    {"seconds", if_known(estimate.seconds)},
+                    {"disk_bytes", if_known(std::llround(estimate.disk_bytes))},
+                    {"seeding", if_known(estimate.is_seeded)},
                     {"warnings", std::move(warnings)},
                     {"problems", std::move(problems)}});
   }
@@ -77,35 +81,24 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
                   topics.size(), total.offsets, total.markers, duration_text(total.seconds)));
 }
 
-void print_estimates(const verification::Estimates& estimates, Format format, preflight::MirrorReport& report) {
-  const auto& topics = report.selection.topics;
-  for (std::size_t i = 0; i < topics.size(); ++i) {
-    for (const auto& warning : estimates.topics[i].warnings) report.add(Severity::warning, warning, topics[i].name);
-    if (estimates.topics[i].markers > 0 && !report.may_write_markers)
-      report.add(Severity::problem, "it has offset gaps, and the ACL for markers is missing", topics[i].name);
-  }
-  if (format == Format::json)
-    print_json(topics, estimates.topics, report);
-  else
-    print_text(topics, estimates.topics, estimates.total);
-}
-
 }  // namespace
 
 int dry_run(const MirrorCommand& command) {
   preflight::MirrorReport report;
+  std::optional<verification::Estimates> estimates;
   try {
     EventLoop loop;
     kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
     report = run_preflight(loop, command.mirror, source, destination);
     if (!report.selection.unmatched.empty()) report.add(Severity::failure, report.selection.unmatched_message());
-    if (!report.has(Severity::failure))
-      print_estimates(
-          loop.run(verification::estimate_topics(command.mirror, source, destination, report.selection.topics)),
-          command.format, report);
+    estimates = estimate_copy(loop, command.mirror, source, destination, report, Severity::failure);
   } catch (const std::runtime_error& error) {
-    report.add(Severity::failure, std::string("cannot estimate the copy: ") + error.what());
+    report.add(Severity::failure, error.what());
   }
+  if (command.format == Format::json)
+    print_json(report.selection.topics, estimates, report);
+  else if (estimates)
+    print_text(report.selection.topics, estimates->topics, estimates->total);
   print_findings(report);
   if (command.mirror.groups.empty() && command.format == Format::text)
     complain("note: no consumer group offsets are synced; select groups with --groups");

@@ -19,6 +19,25 @@ preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mir
   return report;
 }
 
+std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const config::Mirror& mirror,
+                                                     kafka::Client& source, kafka::Client& destination,
+                                                     preflight::MirrorReport& report, Severity on_error) {
+  if (report.has(Severity::failure)) return std::nullopt;
+  const auto& topics = report.selection.topics;
+  try {
+    auto estimates = loop.run(verification::estimate_topics(mirror, source, destination, topics));
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      for (const auto& warning : estimates.topics[i].warnings) report.add(Severity::warning, warning, topics[i].name);
+      if (estimates.topics[i].markers > 0 && !report.may_write_markers)
+        report.add(Severity::problem, "it has offset gaps, and the ACL for markers is missing", topics[i].name);
+    }
+    return estimates;
+  } catch (const std::runtime_error& error) {
+    report.add(on_error, std::string("cannot estimate the copy: ") + error.what());
+    return std::nullopt;
+  }
+}
+
 void print_findings(const preflight::Report& report, const std::string& subject) {
   std::fflush(stdout);  // keeps the order where both streams go to one file
   auto findings = report.findings;

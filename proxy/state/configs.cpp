@@ -1,5 +1,7 @@
 #include "proxy/state/configs.hpp"
 
+#include "proxy/base/shell.hpp"
+
 namespace proxy {
 namespace {
 
@@ -7,13 +9,14 @@ constexpr std::chrono::seconds question_interval{3};
 
 }  // namespace
 
-std::optional<Failure> refusal_of_policy(const std::string& policy, const std::string& topic) {
+std::optional<Failure> refusal_of_policy(const std::string& policy, const std::string& topic,
+                                         const config::HostPort& server) {
   if (policy == "compact") return {};
   return failure(
       "the state topic '{}' has cleanup.policy '{}', and must have 'compact' alone: what is deleted there is "
-      "forgotten, and its producer ids given to others; change it (kafka-configs.sh --bootstrap-server HOST:PORT "
+      "forgotten, and its producer ids given to others; change it (kafka-configs.sh --bootstrap-server {} "
       "--alter --topic {} --add-config cleanup.policy=compact)",
-      topic, policy, topic);
+      topic, policy, shell_word(to_string(server)), topic);
 }
 
 std::optional<std::string> PolicyWatch::poll() {

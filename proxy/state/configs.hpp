@@ -4,13 +4,15 @@
 #include <string>
 #include <utility>
 
+#include "config/host_port.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/topic_configs.hpp"
 
 namespace proxy {
 
 // Why the state topic may not have this cleanup.policy, and what to do. Nothing: it is compacted and nothing else.
-std::optional<Failure> refusal_of_policy(const std::string& policy, const std::string& topic);
+std::optional<Failure> refusal_of_policy(const std::string& policy, const std::string& topic,
+                                         const config::HostPort& server);
 
 // Asks every few seconds what the state topic's cleanup.policy is, and waits for no answer. Belongs to one thread.
 class PolicyWatch {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "proxy/base/clock.hpp"
+#include "proxy/base/shell.hpp"
 #include "proxy/state/refusal.hpp"
 
 namespace proxy {
@@ -132,9 +133,9 @@ void StateOwner::on_deleted(std::int32_t partition, std::int64_t first) {
   auto lost = failure(
       "partition {} of the state topic '{}' begins at offset {}: records were deleted from it, and nobody can tell any "
       "more which producer ids are in use. Stop every mirrorpid and all mirror tools, delete the topic "
-      "(kafka-topics.sh --bootstrap-server HOST:PORT --delete --topic {}) or restore it from a copy, and start them "
+      "(kafka-topics.sh --bootstrap-server {} --delete --topic {}) or restore it from a copy, and start them "
       "again: mirrorpid makes the topic anew",
-      partition, config_.topic, first, config_.topic);
+      partition, config_.topic, first, shell_word(to_string(destination_.bootstrap_servers.front())), config_.topic);
   if (!is_started_) return fail(std::move(lost));
   hold_salts();
   if (!std::exchange(has_lost_records_, true))
@@ -213,7 +214,7 @@ void StateOwner::look_at_problems() {
 void StateOwner::look_at_policy() {
   const auto policy = policy_->poll();
   if (!policy) return;
-  const auto refused = refusal_of_policy(*policy, config_.topic);
+  const auto refused = refusal_of_policy(*policy, config_.topic, destination_.bootstrap_servers.front());
   if (is_compacted_ == !refused) return;
   is_compacted_ = !refused;
   if (refused) {

@@ -178,7 +178,8 @@ Attempt StateTopicSetup::check_configs(const std::atomic<bool>& is_stopping) {
   const auto configs = configs_in(event.get());
   if (configs.error != RD_KAFKA_RESP_ERR_NO_ERROR)
     return judge(StateOperation::describe_configs, configs.error, config_.topic, configs.error_text.c_str());
-  if (auto refused = refusal_of_policy(configs.value("cleanup.policy"), config_.topic))
+  if (auto refused =
+          refusal_of_policy(configs.value("cleanup.policy"), config_.topic, destination_.bootstrap_servers.front()))
     return {Attempt::Kind::refused, refused->reason + " or choose another `state.topic`"};
   if (std::exchange(has_warned_, true)) return {Attempt::Kind::done, {}};
   const auto advise = [&](std::string_view name, std::string_view wanted) {

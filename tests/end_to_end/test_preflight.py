@@ -123,6 +123,45 @@ class Preflight(unittest.TestCase):
         _, err = self.expect(3, "check", "--connect", "-c", file)
         self.assertRegex(err, "--operation Write .*--topic __mirror_state")
 
+    def restricted_problems(self, **mirror):
+        config = self.config(clusters.client_properties(clusters.SECOND_USER), **mirror)
+        out, _ = self.expect(3, "check", "--connect", "--format", "json", *config)
+        return "\n".join(problem["message"] for problem in json.loads(out)["problems"])
+
+    def allow_restricted(self, cluster, name, operations):
+        secured.allow(cluster, operations, f"User:{clusters.SECOND_USER}", name)
+        request = {"resource_name_filter": name}
+        wait_until(lambda: admin.call(cluster, "DescribeAcls", 2, request)["resources"], TIMEOUT, "the ACLs")
+
+    def test_names_that_do_not_exist_yet_are_checked_and_a_source_group_needs_only_describe(self):
+        operations = {secured.TOPIC: [secured.READ, secured.DESCRIBE_CONFIGS], secured.GROUP: [secured.DESCRIBE]}
+        self.allow_restricted(self.source, "future", operations)
+        problems = self.restricted_problems(topics=["future"], groups=["future", "hidden"])
+        self.assertRegex(problems, "at the destination: .*--topic future")
+        self.assertRegex(problems, "at the destination: Read, .*--group future --group hidden")
+        self.assertRegex(problems, "at the source: Describe, .*--group hidden")
+        self.assertNotRegex(problems, "at the source: .*future")
+
+    def test_both_preflights_report_a_topic_that_needs_the_acl_for_markers(self):
+        self.create("gaps")
+        with admin.transaction(self.source, "gaps", commits=False) as transaction:
+            logs.produce(self.source, "gaps", logs.numbered(5), **transaction)
+        logs.produce(self.source, "gaps", logs.numbered(5))
+        operations = [secured.CREATE, secured.READ, secured.WRITE, secured.DESCRIBE_CONFIGS]
+        for cluster in self.both:
+            self.allow_restricted(cluster, "gaps", {secured.TOPIC: operations})
+        problems = self.restricted_problems(topics=["gaps"])
+        self.assertIn("the ACL for markers is missing", problems)
+        self.assertIn("own consumer group", problems)
+
+        mirror = ["mirror", *self.authenticated(clusters.client_properties(clusters.SECOND_USER)), "gaps"]
+        out, err = self.expect(3, *mirror, "--dry-run", "--format", "json")
+        self.assertIn("ClusterAction instead of Alter", err)
+        self.assertRegex(" ".join(json.loads(out)[0]["problems"]), "own consumer group.*ACL for markers is missing")
+        (row,) = json.loads(self.expect(1, *mirror, "absent", "--dry-run", "--format", "json")[0])
+        self.assertIsNone(row["offsets"])
+        self.assertIn("absent", " ".join(row["problems"]))
+
     def test_one_shot_commands_do_not_retry_a_wrong_password(self):
         client = clusters.client_properties() | {"sasl.password": "made-up-wrong"}
         names = ("mirror --once", "mirror --dry-run", "verify", "status", "promote -y", "failover -y", "reverse -y")
@@ -156,6 +195,8 @@ class Preflight(unittest.TestCase):
         for topic, phrase in expected.items():
             self.assertIn(phrase, planned[topic][0])
             self.assertEqual(err.count(f": {topic}: "), 1, err)
+        (command,) = re.findall("`mirrorpid (.*)`", planned["x-promoted"][0])
+        self.expect(0, *shlex.split(command), "--yes")
 
     def test_patterns_select_what_they_say(self):
         self.create("orders", "orders-v2", "orders.v2", "qq", "r1")

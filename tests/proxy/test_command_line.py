@@ -3,11 +3,13 @@
 import json
 import re
 import shlex
+import shutil
 import unittest
 
-from tests.proxy.peers import ScriptedBroker, wait_for_log
+from tests.proxy.peers import CLUSTER_ID, ScriptedBroker, wait_for_log
 from tests.proxy.test_commands import CommandCase, run
 from tests.proxy.test_released import unreachable_address
+from tests.support.authority import Authority
 from tests.support.mirrorpid import REPOSITORY, Mirrorpid
 
 MIRROR_COMMANDS = ("mirror", "verify", "status", "promote", "failover", "reverse")
@@ -80,6 +82,8 @@ class Mistakes(CommandCase):
             "t --timeout 5": "--timeout: '5'",
             "t --format yaml": "text|json",
             "t --prefix a --prefix b": "--prefix",
+            "t --source-config ''": "--source-config: ",
+            "--destination-config= file t": "--destination-config: ",
             "t --recopy": "--recopy",
             "t --mirror eu": "--config",
         }.items():
@@ -98,6 +102,15 @@ class Mistakes(CommandCase):
             self.assertEqual((code, out), (1, ""))
             self.assertIn(f"source metadata: {self.source}", err)
             self.assertIn(f"destination metadata: {self.destination}", err)
+
+    def test_a_failed_dry_run_prints_json(self):
+        code, out, _ = run(*f"mirror --dry-run --format json {self.clusters} t".split())
+        self.assertEqual((code, json.loads(out)), (1, []))
+
+    def test_an_acl_probe_that_the_broker_does_not_support_is_reported(self):
+        address = self.enterContext(ScriptedBroker()).address
+        _, _, err = run(*f"mirror --dry-run --from {address} --to {self.destination} --group own t".split())
+        self.assertRegex(err, "warning: an ACL was not checked: .*Heartbeat")
 
     def test_check_names_a_broker_whose_advertised_address_is_unreachable(self):
         broker = self.enterContext(ScriptedBroker())
@@ -118,6 +131,61 @@ class Mistakes(CommandCase):
             wait_for_log(service, " serving ")
             service.process.terminate(60)
             self.assertEqual(service.process.exit_code, exit_code, service.log())
+
+
+@unittest.skipUnless(shutil.which("openssl"), "the openssl command is not installed")
+class TlsPreflight(CommandCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.authority, cls.unrelated = Authority(), Authority()
+        for authority in (cls.authority, cls.unrelated):
+            authority.issue("peer")
+        cls.broker = cls.enterClassContext(ScriptedBroker(tls=cls.authority.server_context("peer")))
+
+    def client_file(self, authority):
+        path = self.directory / "client.properties"
+        path.write_text(f"security.protocol=SSL\nssl.ca.location={authority / 'ca.pem'}\n")
+        return str(path)
+
+    def check(self, source=(), **destination):
+        nodes = {"advertise": "localhost", "first_port": 21001, "count": 2}
+        sources = [dict(source, name="eu", cluster_id=CLUSTER_ID, listen="127.0.0.1:21000", nodes=nodes)]
+        destination.setdefault("bootstrap_servers", [self.broker.address])
+        path = self.write(json.dumps({"version": 1, "state": "off", "destination": destination, "sources": sources}))
+        return run("check", "--connect", "--config", path)
+
+    def assert_result(self, result, exit_code, pattern):
+        code, out, err = result
+        self.assertEqual(code, exit_code, out + err)
+        self.assertRegex(out + err, pattern)
+
+    def test_both_preflights_name_a_wrong_ca(self):
+        self.assert_result(self.check(tls={"ca_file": self.unrelated / "ca.pem"}), 1, "certificate is not trusted")
+        file, address = self.client_file(self.unrelated), self.broker.address
+        line = f"mirror --dry-run --from {address} --to {address} --source-config {file} --destination-config {file} t"
+        result = run(*line.split())
+        for role in ("source", "destination"):
+            self.assert_result(result, 1, f"{role} metadata: .*not trusted.*ssl.ca.location")
+
+    def test_a_client_file_does_not_hide_wrong_settings_for_forwarding(self):
+        file, right = self.client_file(self.authority), {"ca_file": self.authority / "ca.pem"}
+        self.assert_result(self.check(client_file=file, tls=right), 0, "no problems")
+        for tls in ({"ca_file": self.unrelated / "ca.pem"}, right | {"server_name": "other"}):
+            self.assert_result(self.check(client_file=file, tls=tls), 3, "broker 0 with destination.tls: .*not trusted")
+
+    def test_the_certificate_of_a_source_is_tried(self):
+        broker = self.enterContext(ScriptedBroker(tls=self.authority.server_context("peer", asks=True)))
+        right, wrong = (
+            {"cert_file": one / "peer.pem", "key_file": one / "peer.key"} for one in (self.authority, self.unrelated)
+        )
+        tls = right | {"ca_file": self.authority / "ca.pem", "lend_certificate": True}
+        for files, exit_code, pattern in ((right, 0, "no problems"), (wrong, 3, "certificate of source eu")):
+            result = self.check({"destination_certificate": files}, bootstrap_servers=[broker.address], tls=tls)
+            self.assert_result(result, exit_code, pattern)
+
+    def test_plaintext_at_a_tls_listener_names_the_setting(self):
+        result = run("mirror", "--dry-run", "--from", self.broker.address, "--to", self.broker.address, "t")
+        self.assert_result(result, 1, "check security.protocol and the port")
 
 
 if __name__ == "__main__":

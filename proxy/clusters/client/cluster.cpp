@@ -141,7 +141,14 @@ Async<Nothing> Cluster::send_refresh() {
       if (last.code() != Code::authentication_failed) last = error;
     }
   }
-  throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}", role_, last.what()));
+  // A listener closes the connection of a client that uses another protocol. Earlier metadata rules that out.
+  const std::string_view reason = last.what();
+  const bool may_be_protocol =
+      metadata_.brokers.empty() && last.code() == Code::no_response &&
+      (reason.ends_with(BrokerConnection::closed) || reason.find(": TLS: ") != std::string_view::npos ||
+       reason.find("no Kafka broker") != std::string_view::npos);
+  throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}{}", role_, reason,
+                                       may_be_protocol ? " (check security.protocol and the port)" : ""));
 }
 
 void Cluster::avoid_as_controller(std::int32_t node) {

@@ -1,5 +1,6 @@
 #include "proxy/clusters/client/probes.hpp"
 
+#include "codec/group_messages.hpp"
 #include "codec/messages.hpp"
 #include "proxy/clusters/client/cluster.hpp"
 
@@ -50,7 +51,7 @@ constexpr codec::Field heartbeat_fields[] = {{"ThrottleTimeMs", codec::Type::int
 constexpr codec::Message heartbeat_response{"HeartbeatResponse", 12, {1, 2}, 4, heartbeat_fields};
 
 // Any broker checks Read on the group before it rejects the heartbeat of a member that does not exist. DescribeGroups
-// would need the coordinator, and FindCoordinator creates the offsets topic.
+// reports Read only at the coordinator, and FindCoordinator creates the offsets topic.
 struct Heartbeat : Api<Lane::groups, std::string, Nothing, Nothing> {
   static constexpr Call call{"Heartbeat", {1, 2}, &heartbeat_response};
   static std::size_t capacity(Version) { return 1; }
@@ -62,6 +63,25 @@ struct Heartbeat : Api<Lane::groups, std::string, Nothing, Nothing> {
   static Results read(const MessageValue& response, const Items& items) {
     return {
         {items.begin()->first, code_of(response) == Code::group_authorization_failed ? result(response) : Nothing()}};
+  }
+};
+
+// Any broker checks Describe on the group before it finds that it is not the coordinator.
+struct DescribeProbe : Api<Lane::groups, std::string, Nothing, Nothing> {
+  static constexpr Call call{"DescribeGroups", {4, 5}, &codec::describe_groups::response};
+  static std::size_t capacity(Version) { return 100; }
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.array(items.size());
+    for (const auto& [group, item] : items) body.string(group);
+    body.integer(no).no_tags();  // IncludeAuthorizedOperations
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& group : response["Groups"].elements)
+      results.emplace(string_of(group["GroupId"]),
+                      code_of(group) == Code::group_authorization_failed ? result(group) : Nothing());
+    return results;
   }
 };
 
@@ -87,6 +107,11 @@ Async<Permissions> cluster_permissions(Client& client) {
 
 Async<> probe_group(Client& client, std::string group) {
   auto pending = client.cluster().request<Heartbeat>(client.metadata().controller, group, {}, "Read");
+  co_await pending;
+}
+
+Async<> probe_group_description(Client& client, std::string group) {
+  auto pending = client.cluster().request<DescribeProbe>(client.metadata().controller, group, {}, "Describe");
   co_await pending;
 }
 

@@ -32,6 +32,8 @@ Async<Permissions> topic_permissions(Client& client, const std::string& topic);
 Async<Permissions> cluster_permissions(Client& client);
 // Throws an authorization failure unless the client has Read on the group.
 Async<> probe_group(Client& client, std::string group);
+// Throws an authorization failure unless the client has Describe on the group.
+Async<> probe_group_description(Client& client, std::string group);
 // Throws unless the broker is reachable and accepts the client's TLS settings and credentials.
 Async<> probe_broker(Client& client, std::int32_t node);
 

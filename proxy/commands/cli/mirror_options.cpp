@@ -40,8 +40,8 @@ void read_clusters(const Arguments& arguments, SourceServers source, MirrorComma
   command.destination.bootstrap_servers = read_servers(arguments, "--to");
   mirror.source.client_key = "--source-config";
   command.destination.client_key = "--destination-config";
-  command.source_properties = arguments.value("--source-config");
-  command.destination_properties = arguments.value("--destination-config");
+  arguments.read("--source-config", command.source_properties, config::parse_not_empty);
+  arguments.read("--destination-config", command.destination_properties, config::parse_not_empty);
   mirror.group = arguments.value("--group");
   arguments.read("--prefix", mirror.topic_prefix, config::parse_topic_part);
 }

@@ -19,11 +19,11 @@ std::string_view name_of(Permission permission) {
 
 }  // namespace
 
-Async<kafka::Permissions> permissions_to_own(kafka::Client& client, std::string topic) {
+Async<kafka::Permissions> permissions_to_own(kafka::Client& client, MissingAcls& acls, std::string topic) {
   auto permissions = co_await kafka::topic_permissions(client, topic);
   if (!permissions.lacks(Permission::create)) co_return permissions;
   if (!permissions.exists) {
-    auto probe = is_denied(client.create_topic(topic, {1}, {}, kafka::AdminMode::validate_only));
+    auto probe = acls.is_denied(client.create_topic(topic, {1}, {}, kafka::AdminMode::validate_only));
     const bool denied = co_await probe;
     if (denied) co_return permissions;
   }
@@ -38,6 +38,14 @@ bool MissingAcls::require(Need need, const std::string& resource, const kafka::P
   return need.operations.empty();
 }
 
+// Any other error means that the request is allowed, because brokers authorize first.
+void MissingAcls::note_if_inconclusive(const kafka::Error& error) {
+  constexpr kafka::Code unknown_server_error{-1}, request_timed_out{7};
+  for (const auto code :
+       {kafka::Code::unsupported_api, kafka::Code::unsupported_version, unknown_server_error, request_timed_out})
+    if (error.code() == code) inconclusive_.insert(error.what());
+}
+
 void MissingAcls::report(const kafka::Client& client, Report& report) const {
   for (const auto& [need, resources] : missing_) {
     std::vector<std::string_view> names(need.operations.size());
@@ -47,6 +55,7 @@ void MissingAcls::report(const kafka::Client& client, Report& report) const {
     report.add(need.severity, fmt::format("not authorized at the {}: {}, needed {}: {}", role_of(client),
                                           fmt::join(names, ", "), need.purpose, grant_command(client, arguments)));
   }
+  for (const auto& reason : inconclusive_) report.add(Severity::warning, "an ACL was not checked: " + reason);
   if (is_incomplete_)
     report.add(Severity::warning,
                "the " + role_of(client) + " does not report authorized operations, so not all ACLs were checked");

@@ -4,21 +4,6 @@
 
 namespace proxy::preflight {
 
-// Whether the request fails for lack of an ACL. Other errors of the broker count as permission: it authorizes first.
-template <typename T>
-Async<bool> is_denied(Async<T> request) {
-  try {
-    co_await request;
-    co_return false;
-  } catch (const kafka::Error& error) {
-    if (error.code() == kafka::Code::no_response || error.code() == kafka::Code::authentication_failed) throw;
-    co_return error.is_authorization_failure();
-  }
-}
-
-// Like kafka::topic_permissions(). Create is included if the topic exists, or if the cluster's ACLs allow it.
-Async<kafka::Permissions> permissions_to_own(kafka::Client& client, std::string topic);
-
 // The ACLs that one cluster lacks. Resources that lack the same operations share a kafka-acls.sh command.
 class MissingAcls {
  public:
@@ -38,10 +23,29 @@ class MissingAcls {
   bool require(Need need, const std::string& resource, const kafka::Permissions& permissions);
   void report(const kafka::Client& client, Report& report) const;
 
+  // Whether the request fails for lack of an ACL. If the outcome does not tell, report() warns of it.
+  template <typename T>
+  Async<bool> is_denied(Async<T> request) {
+    try {
+      co_await request;
+      co_return false;
+    } catch (const kafka::Error& error) {
+      if (error.code() == kafka::Code::no_response || error.code() == kafka::Code::authentication_failed) throw;
+      note_if_inconclusive(error);
+      co_return error.is_authorization_failure();
+    }
+  }
+
  private:
+  void note_if_inconclusive(const kafka::Error& error);
+
+  std::set<std::string> inconclusive_;  // error messages
   std::map<Need, std::set<std::string>> missing_;
   bool is_incomplete_ = false;
 };
+
+// Like kafka::topic_permissions(). Create is included if the topic exists, or if the cluster's ACLs allow it.
+Async<kafka::Permissions> permissions_to_own(kafka::Client& client, MissingAcls& acls, std::string topic);
 
 std::string topic_resource(const std::string& topic);
 std::string group_resource(const std::string& group);

@@ -20,25 +20,27 @@ using Use = kafka::Client::Use;
 constexpr const char* records_topic = "__mirrorpid_topics";
 constexpr const char* cluster_resource = "--cluster";
 
-// Returns whether any of the brokers is usable.
-Async<bool> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers, Report& report) {
+// Returns the brokers that are not usable.
+Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers,
+                                            Report& report) {
   std::map<std::int32_t, Async<>> pending;
   for (const auto& broker : brokers) pending[broker.first] = kafka::probe_broker(client, broker.first);
-  bool is_any_usable = false;
+  std::set<std::int32_t> unusable;
   for (auto& probe : pending) {
     try {
       co_await probe.second;
-      is_any_usable = true;
     } catch (const kafka::Error& error) {
+      unusable.insert(probe.first);
       const auto* hint = error.code() == kafka::Code::no_response ? "; check its advertised.listeners" : "";
       report.add(problem, fmt::format("cannot connect to broker {} of the {}: {}{}", probe.first, role_of(client),
                                       error.what(), hint));
     }
   }
-  co_return is_any_usable;
+  co_return unusable;
 }
 
-Async<> report_failure(Async<> check, Report& report) {
+template <typename T>
+Async<> report_failure(Async<T> check, Report& report) {
   try {
     co_await check;
   } catch (const std::runtime_error& error) {
@@ -67,7 +69,7 @@ class MirrorCheck {
     if (source_.is_usable) {
       if (config_.quotas) checks.push_back(check_source_quotas());
       checks.push_back(check_topics());
-      co_await report_failure(check_unmatched(), report_);
+      co_await check_unmatched();
       checks.push_back(check_own_group());
       if (!config_.groups.empty()) checks.push_back(check_groups());
     }
@@ -87,7 +89,9 @@ class MirrorCheck {
   Async<> connect(Side& side, Use use) {
     co_await side.client.refresh_metadata();
     auto apis = side.client.connect(use);
-    side.is_usable = co_await check_brokers(side.client, side.client.metadata().brokers, report_);
+    const auto brokers = side.client.metadata().brokers;
+    const auto unusable = co_await check_brokers(side.client, brokers, report_);
+    side.is_usable = unusable.size() < brokers.size();
     if (!side.is_usable) throw FatalError("no broker of the " + role_of(side.client) + " is usable");
     co_await apis;
   }
@@ -107,18 +111,19 @@ class MirrorCheck {
   }
 
   // Brokers do not list a topic that may not be described.
+  Async<> check_unmatched_topic(std::string name) {
+    const auto permissions = co_await topic_permissions(source_.client, name);
+    has_hidden_topics_ = has_hidden_topics_ || permissions.is_hidden;
+    require_at_source(name, permissions);
+    const SelectedTopic topic{name, config_.topic_prefix + name};
+    if (destination_.is_usable) co_await require_at_destination(topic);
+  }
+
   Async<> check_unmatched() {
-    std::map<std::string, Async<kafka::Permissions>> pending;
+    std::vector<Async<>> checks;
     for (const auto& pattern : report_.selection.unmatched)
-      if (const auto name = config::as_topic_name(pattern)) pending[*name] = topic_permissions(source_.client, *name);
-    for (auto& request : pending) {
-      const auto permissions = co_await request.second;
-      if (!permissions.is_hidden) continue;
-      has_hidden_topics_ = true;
-      require_at_source(request.first, permissions);
-      const SelectedTopic topic{request.first, config_.topic_prefix + request.first};
-      if (destination_.is_usable) co_await require_at_destination(topic);
-    }
+      if (const auto name = config::as_topic_name(pattern)) checks.push_back(check_unmatched_topic(*name));
+    for (auto& check : checks) co_await report_failure(std::move(check), report_);
   }
 
   bool require_at_source(const std::string& topic, const kafka::Permissions& permissions) {
@@ -128,7 +133,8 @@ class MirrorCheck {
 
   // Returns whether the copy can be inspected.
   Async<bool> require_at_destination(const SelectedTopic& topic) {
-    const auto permissions = co_await permissions_to_own(destination_.client, topic.destination_name);
+    const auto permissions =
+        co_await permissions_to_own(destination_.client, destination_.acls, topic.destination_name);
     MissingAcls::Need now{problem,
                           "to write the copies",
                           {Permission::create, Permission::read, Permission::write, Permission::describe_configs}};
@@ -171,7 +177,7 @@ class MirrorCheck {
     const auto& topics = report_.selection.topics;
     verification::JobPool<std::monostate> jobs(source_.client.scheduler(), topics.size(),
                                                [&](std::size_t i) { return check_topic(topics[i]); });
-    for (std::size_t i = 0; i < topics.size(); ++i) co_await jobs.result(i);
+    for (std::size_t i = 0; i < topics.size(); ++i) co_await report_failure(jobs.result(i), report_);
   }
 
   Async<> check_internal_topics() {
@@ -180,7 +186,7 @@ class MirrorCheck {
     if (config_.acls || config_.quotas) names.emplace_back("__mirrorpid_access");
     std::vector<Async<kafka::Permissions>> pending;
     pending.reserve(names.size());
-    for (const auto& name : names) pending.push_back(permissions_to_own(destination_.client, name));
+    for (const auto& name : names) pending.push_back(permissions_to_own(destination_.client, destination_.acls, name));
     const auto all = co_await gather(std::move(pending));
     const MissingAcls::Need need{
         config_.acls || config_.quotas ? problem : warning,
@@ -194,7 +200,7 @@ class MirrorCheck {
   Async<> check_own_group() {
     const auto group = clusters_ ? clusters_->group : config_.group;
     if (group.empty()) co_return;
-    const bool denied = co_await is_denied(kafka::probe_group(source_.client, group));
+    const bool denied = co_await source_.acls.is_denied(kafka::probe_group(source_.client, group));
     if (denied)
       source_.acls.add({problem, "for the mirror's own consumer group", {Permission::read}}, group_resource(group));
   }
@@ -211,27 +217,33 @@ class MirrorCheck {
                     "group " + group.id + ": " + error.what());
     }
     const auto is_selected = [this](const auto& entry) { return topic_names_.contains(entry.first.topic); };
-    const bool is_unrelated = offsets && !has_hidden_topics_ && std::ranges::none_of(*offsets, is_selected);
-    if (!destination_.is_usable || is_unrelated) co_return;
-    const bool denied = co_await is_denied(kafka::probe_group(destination_.client, group.id));
-    if (denied) destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group.id));
+    const bool is_named = std::ranges::any_of(
+        config_.groups, [&](const std::string& pattern) { return config::as_topic_name(pattern) == group.id; });
+    const bool is_unrelated =
+        offsets && !offsets->empty() && !has_hidden_topics_ && std::ranges::none_of(*offsets, is_selected);
+    if (is_named || !is_unrelated) co_await check_destination_group(group.id);
+  }
+
+  Async<> check_destination_group(std::string group) {
+    if (!destination_.is_usable) co_return;
+    const bool denied = co_await destination_.acls.is_denied(kafka::probe_group(destination_.client, group));
+    if (denied) destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group));
   }
 
   // Brokers do not list a group that may not be described either.
   Async<> check_unmatched_group(std::string pattern) {
     const auto name = config::as_topic_name(pattern);
-    bool denied = false;
-    if (name) denied = co_await is_denied(kafka::probe_group(source_.client, *name));
-    if (!denied) {
+    if (!name) {
       report_.add(warning,
                   "the source lists no group that matches " + pattern + "; it lists only those with a Describe ACL");
       co_return;
     }
-    const MissingAcls::Need need{problem, "to sync group offsets", {Permission::read}};
-    source_.acls.add(need, group_resource(*name));
-    if (!destination_.is_usable) co_return;
-    denied = co_await is_denied(kafka::probe_group(destination_.client, *name));
-    if (denied) destination_.acls.add(need, group_resource(*name));
+    const bool denied = co_await source_.acls.is_denied(kafka::probe_group_description(source_.client, *name));
+    if (denied)
+      source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(*name));
+    else
+      report_.add(warning, "the source lists no group that matches " + pattern);
+    co_await check_destination_group(*name);
   }
 
   Async<> check_groups() {
@@ -246,7 +258,7 @@ class MirrorCheck {
       checks.push_back(check_group(group));
     }
     for (const auto& pattern : unmatched) checks.push_back(check_unmatched_group(pattern));
-    for (auto& check : checks) co_await check;
+    for (auto& check : checks) co_await report_failure(std::move(check), report_);
   }
 
   // Returns false if the cluster is known to have no authorizer.
@@ -269,7 +281,7 @@ class MirrorCheck {
 
   Async<> check_source_quotas() {
     const bool denied =
-        co_await is_denied(kafka::describe_quotas(source_.client, source_.client.metadata().controller));
+        co_await source_.acls.is_denied(kafka::describe_quotas(source_.client, source_.client.metadata().controller));
     if (denied) source_.acls.add({problem, "to sync quotas", {Permission::describe_configs}}, cluster_resource);
   }
 
@@ -278,7 +290,8 @@ class MirrorCheck {
     const auto permissions = co_await cluster_permissions(client);
     if (config_.quotas) {
       // Without Describe on the cluster, the broker does not say whether AlterConfigs is allowed.
-      const bool denied = co_await is_denied(kafka::describe_quotas(client, client.metadata().controller));
+      const bool denied =
+          co_await destination_.acls.is_denied(kafka::describe_quotas(client, client.metadata().controller));
       if (permissions.is_hidden && !denied)
         destination_.acls.add({warning, "to check the ACL for quota sync", {Permission::describe}}, cluster_resource);
       else
@@ -287,15 +300,19 @@ class MirrorCheck {
     }
     if (!permissions.lacks(Permission::cluster_action)) co_return;
     // Whether Alter suffices depends on the broker's version. Partition -1 cannot exist, so nothing is written.
-    auto probe =
-        is_denied(client.write_markers({records_topic, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr));
+    auto probe = destination_.acls.is_denied(
+        client.write_markers({records_topic, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr));
     const bool denied = co_await probe;
     report_.may_write_markers = !denied;
-    if (denied)
-      destination_.acls.add({warning,
-                             "for the markers that fill offset gaps in transactional and compacted topics",
-                             {permissions.lacks(Permission::alter) ? Permission::alter : Permission::cluster_action}},
-                            cluster_resource);
+    if (!denied) co_return;
+    MissingAcls::Need need{warning,
+                           "for the markers that fill offset gaps in transactional and compacted topics",
+                           {Permission::cluster_action}};
+    if (permissions.lacks(Permission::alter)) {
+      need.purpose += " (ClusterAction instead of Alter before Kafka 3.8)";
+      need.operations = {Permission::alter};
+    }
+    destination_.acls.add(need, cluster_resource);
   }
 
   const config::Mirror& config_;
@@ -307,8 +324,8 @@ class MirrorCheck {
 };
 
 Async<> check_state_topic(kafka::Client& destination, const std::string& topic, Report& report) {
-  const auto permissions = co_await permissions_to_own(destination, topic);
   MissingAcls acls;
+  const auto permissions = co_await permissions_to_own(destination, acls, topic);
   acls.require({problem,
                 "for the state topic",
                 {Permission::create, Permission::read, Permission::write, Permission::describe_configs}},
@@ -323,13 +340,13 @@ Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& so
   co_return co_await check.run();
 }
 
-Async<Report> check_proxy(const config::Config& config, kafka::Client& destination) {
-  Report report;
+Async<ProxyReport> check_proxy(const config::Config& config, kafka::Client& destination) {
+  ProxyReport report;
   auto brokers = destination.metadata().brokers;
   for (const auto& source : config.sources)  // `check` reports these brokers itself
     std::erase_if(brokers, [&](const auto& broker) { return config::is_listener(source, broker.second); });
-  const bool is_usable = co_await check_brokers(destination, brokers, report);
-  if (is_usable && config.state)
+  report.unusable_brokers = co_await check_brokers(destination, brokers, report);
+  if (report.unusable_brokers.size() < brokers.size() && config.state)
     co_await report_failure(check_state_topic(destination, config.state->topic, report), report);
   co_return report;
 }

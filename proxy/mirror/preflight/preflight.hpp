@@ -12,9 +12,13 @@ struct MirrorReport : Report {
   bool may_write_markers = true;
 };
 
+struct ProxyReport : Report {
+  std::set<std::int32_t> unusable_brokers;
+};
+
 Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& source, kafka::Client& destination);
 
 // Checks the brokers and the state topic's ACLs. `destination` has its metadata already.
-Async<Report> check_proxy(const config::Config& config, kafka::Client& destination);
+Async<ProxyReport> check_proxy(const config::Config& config, kafka::Client& destination);
 
 }  // namespace proxy::preflight

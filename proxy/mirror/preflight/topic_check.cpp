@@ -2,11 +2,25 @@
 
 #include <fmt/format.h>
 
+#include "proxy/base/shell.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 #include "proxy/mirror/verify/existing_copy.hpp"
 
 namespace proxy::preflight {
 namespace {
+
+std::string address_of(const kafka::Client& client) {
+  return shell_word(to_string(client.metadata().brokers.at(client.metadata().controller)));
+}
+
+// The dots of the topic are escaped, so that the command cannot select other topics.
+std::string reverse_command(const kafka::Client& from, const kafka::Client& to, const std::string& topic) {
+  std::string pattern;
+  for (const char letter : topic) pattern += letter == '.' ? "\\." : std::string(1, letter);
+  return fmt::format(
+      "`mirrorpid reverse --from {} --to {} {}{}` (with --source-config and --destination-config if needed)",
+      address_of(from), address_of(to), topic.starts_with('-') ? "-- " : "", shell_word(pattern));
+}
 
 // The record that the mirror would go by. Throws FatalError if it forbids copying.
 std::optional<TopicRecord> usable_record(const MirrorClusters& clusters, const SelectedTopic& topic) {
@@ -14,9 +28,13 @@ std::optional<TopicRecord> usable_record(const MirrorClusters& clusters, const S
   if (!record) return std::nullopt;
   if (record->destination_topic_id != topic.destination_id && record->state != TopicRecord::State::recopying)
     return std::nullopt;
-  if (record->is_promoted())
-    throw FatalError("it was promoted: exclude it, or run `mirrorpid reverse` and mirror in the other direction");
-  if (!record->is_copied()) throw FatalError("`mirrorpid reverse` has not finished with it: repeat that command");
+  if (record->is_promoted()) {
+    if (!clusters.config.topic_prefix.empty()) throw FatalError("it was promoted: exclude it");
+    throw FatalError("it was promoted: exclude it, or mirror in the other direction after " +
+                     reverse_command(clusters.destination, clusters.source, topic.name));
+  }
+  if (!record->is_copied())
+    throw FatalError("`mirrorpid reverse` has not finished with it: repeat that command with the same arguments");
   if (record->source_cluster_id != clusters.source.metadata().cluster_id) {
     if (!record->is_synced()) throw FatalError("it is being promoted as the copy of another cluster");
     return std::nullopt;
@@ -61,8 +79,10 @@ Async<> inspect(MirrorClusters& clusters, const SelectedTopic& topic, Report& re
         topic.destination_partitions, topic.partitions));
   const auto source = co_await clusters.source.describe_config(topic.name);
   if (record && !record->is_synced())
-    report.add(Severity::warning, "a promotion is unfinished: repeat `mirrorpid promote`, or undo it with --cancel",
-               topic.name);
+    report.add(
+        Severity::warning,
+        "a promotion is unfinished: repeat `mirrorpid promote` with the same arguments, or add --cancel to undo it",
+        topic.name);
   else if (is_fenced(source))
     report.add(Severity::warning, "it is fenced at the source, so it gets no new records", topic.name);
 
@@ -71,9 +91,12 @@ Async<> inspect(MirrorClusters& clusters, const SelectedTopic& topic, Report& re
   std::optional shape = kafka::TopicShape{topic.partitions};
   if (topic.destination_partitions > 0) {
     const auto current = co_await clusters.destination.describe_config(topic.destination_name);
-    if (is_fenced(current))
-      throw FatalError(
-          "it is fenced, as `mirrorpid promote` leaves a source: run `mirrorpid reverse` to make it a copy");
+    if (is_fenced(current)) {
+      const std::string fenced = "it is fenced, as a promotion leaves its source: ";
+      if (!clusters.config.topic_prefix.empty()) throw FatalError(fenced + "use another prefix");
+      throw FatalError(fenced + "make it a copy with " +
+                       reverse_command(clusters.source, clusters.destination, topic.name));
+    }
     co_await compare_tails(clusters, topic, source, record, report);
     configs = config_changes(configs, current);
     shape.reset();
