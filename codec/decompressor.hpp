@@ -7,7 +7,7 @@
 
 namespace codec {
 
-// Decompresses the payload of a batch piece by piece. README.md lists the variants it reads and the memory it needs.
+// Decompresses the payload of a batch piece by piece. docs/architecture.md lists its variants and memory use.
 class Decompressor {
  public:
   Decompressor() = default;

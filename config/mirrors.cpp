@@ -60,7 +60,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
                          "memory_max", "session_timeout", "follow_log_start", "seeding", "acls", "quotas"});
   const auto name = section.read_required("name", mirror.name, parse_mirror_name);
   if (name && !names.insert(name->value).second)
-    reader.complain(name->place, "name " + in_quotes(name->written) + " is already that of another mirror");
+    reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror");
   if (const Entry* source = section.require("source")) {
     const Section cluster(reader, *source->value, source->key->place, {"bootstrap_servers", "client", "client_file"});
     read_servers(reader, cluster, mirror.source);

@@ -57,7 +57,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not taken its changed configuration."
           description: >-
-            The one before goes on, but the next start reads the file. The log says what is wrong with it:
+            The previous one stays in use, but the next start reads the file. The log says what is wrong with it:
             "configuration not taken".
 
       # Whether data arrives
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "Batches of {{ $labels.source }} are refused: {{ $labels.reason }}."
           description: >-
-            They are not in the destination. The log names topic, partition and producer; mapping/README.md says what
+            They are not in the destination. The log names topic, partition and producer; docs/producer-ids.md says what
             each reason means.
       - alert: MirrorpidFaults
         expr: >-
@@ -170,7 +170,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of the mirror {{ $labels.mirror }} are not copied any more."
           description: >-
-            They do not go on by themselves. `troubled` in /api/v1/status of {{ $labels.instance }} names each with its
+            They do not resume by themselves. `troubled` in /api/v1/status of {{ $labels.instance }} names each with its
             reason and what to do; restart the mirror after that.
       - alert: MirrorpidPartitionsWaiting
         expr: sum by (job, instance, mirror) (mirrorpid_mirror_partitions{state="waiting"}) > 0
@@ -188,7 +188,7 @@ groups:
         annotations:
           summary: "The mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind."
           description: >-
-            So much would be lost with the source now. If mirrorpid_mirror_lag_offsets shrinks it is catching up. Else
+            A failover now would lose this much. If mirrorpid_mirror_lag_offsets shrinks it is catching up. Otherwise
             look at `rate_max`, at the brokers, and start another instance of the same group.
       - alert: MirrorpidGroupsBehind
         expr: max by (job, instance, mirror) (mirrorpid_mirror_group_behind_seconds) > 300
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "The mirror {{ $labels.mirror }} cannot do its work."
           description: >-
-            `problem` in /api/v1/status of {{ $labels.instance }} says why: a cluster that does not answer, a
+            `problem` in /api/v1/status of {{ $labels.instance }} says why: an unreachable cluster, a
             permission that is missing, or no topic that matches.
       - alert: MirrorpidRecordsExpired
         expr: sum by (job, instance, mirror) (increase(mirrorpid_mirror_expired_offsets_total[10m])) > 0
@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: "The source of {{ $labels.mirror }} deletes records before they are copied."
           description: >-
-            They are missing at the destination for ever. Raise `retention.ms` or `retention.bytes` of the topics that
+            They will never reach the destination. Raise `retention.ms` or `retention.bytes` of the topics that
             the log names until the mirror has caught up.
 
   - name: mirrorpid-state
@@ -237,7 +237,7 @@ groups:
           summary: "The state topic may lose records: {{ $labels.instance }} assigns no new salts."
           description: >-
             Its `cleanup.policy` must be `compact` alone. The log says what is wrong and what to do; see
-            mapping/state/README.md.
+            docs/state-topic.md.
       - alert: MirrorpidStateNotWritten
         expr: rate(mirrorpid_state_writes_failed_total[5m]) > 0 or mirrorpid_state_oldest_write_seconds > 5
         for: 5m

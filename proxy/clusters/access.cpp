@@ -53,11 +53,11 @@ std::string Access::principal() const {
   if (!login_) return "User:" + user_of(tls_ ? SSL_CTX_get0_certificate(tls_.get()) : nullptr);
   if (login_->credentials) {
     const auto subject = login_->credentials->subject();
-    return subject.empty() ? "the one of its token" : "User:" + subject;
+    return subject.empty() ? "the principal of its token" : "User:" + subject;
   }
   if (login_->mechanism != "OAUTHBEARER") return "User:" + login_->username;
   const auto token = read_token(login_->token_file);
-  return token && !token->subject.empty() ? "User:" + token->subject : "the one of its token";
+  return token && !token->subject.empty() ? "User:" + token->subject : "the principal of its token";
 }
 
 }  // namespace proxy

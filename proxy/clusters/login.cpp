@@ -184,7 +184,7 @@ Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge)
   const auto& count = told['i'];
   std::from_chars(count.data(), count.data() + count.size(), iterations);
   if (!told['r'].starts_with(nonce_) || salt.empty() || iterations <= 0 || iterations > iterations_max)
-    return Failure{"the broker's answer is none of " + login_.mechanism};
+    return Failure{"the broker's response is not valid for " + login_.mechanism};
   if (iterations < iterations_min)
     return failure("the broker requests an iteration count of {}, but {} needs at least {}", iterations,
                    login_.mechanism, iterations_min);
@@ -205,7 +205,7 @@ Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge)
 Result<> SaslDialog::check_last(std::string_view answer) const {
   if (login_.mechanism.starts_with(scram)) {
     if (attributes_of(answer)['v'] == server_signature_) return {};
-    return Failure{"the broker does not know the password that it asks for: is it the right cluster?"};
+    return Failure{"the broker's SCRAM signature is invalid: is it the right cluster?"};
   }
   if (answer.empty()) return {};
   return Failure{"the token was refused: " + std::string(answer)};

@@ -54,7 +54,7 @@ Result<> try_property(const config::Cluster& cluster, rd_kafka_conf_t* conf, con
   if (rd_kafka_conf_set(conf, name.c_str(), value.c_str(), nullptr, 0) == RD_KAFKA_CONF_OK) return {};
   const bool is_unknown = rd_kafka_conf_set(conf, name.c_str(), "", nullptr, 0) == RD_KAFKA_CONF_UNKNOWN;
   return failure("{}: {} {} {}", cluster.client_key, name,
-                 is_unknown ? "is no property of librdkafka" : "has a value that librdkafka does not take; version",
+                 is_unknown ? "is not a librdkafka property" : "has a value that librdkafka rejects; version",
                  rd_kafka_version_str());
 }
 
@@ -114,7 +114,7 @@ Result<KafkaClient> make_client(rd_kafka_type_t type, KafkaConf conf) {
   char why[512] = "";
   KafkaClient client(conf.login ? auth::new_client_with_login(type, conf.get(), conf.login, why)
                                 : rd_kafka_new(type, conf.get(), why, sizeof why));
-  if (!client) return Failure{std::string("librdkafka does not take these properties together: ") + why};
+  if (!client) return Failure{std::string("librdkafka rejects these properties together: ") + why};
   static_cast<void>(conf.release());                                                // the client's now
   rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(client.get()));  // fails where there are none
   return client;

@@ -45,12 +45,13 @@ Decoded decode_one(ProducerId pid) {
   }
   if (OwnId::is_one(pid.value)) {
     const auto region = OwnId::region_of(pid.value);
-    return {"mirror",
-            region,
-            {},
-            fmt::format("`mirrorpid mirror` wrote this, from the source with region {} (0x{:08x}); who wrote it there "
-                        "stands at the same offset of the source's topic",
-                        region.value, region.value)};
+    return {
+        "mirror",
+        region,
+        {},
+        fmt::format("`mirrorpid mirror` wrote this, from the source with region {} (0x{:08x}); the original producer "
+                    "is at the same offset of the source's topic",
+                    region.value, region.value)};
   }
   return {"unmapped", {}, pid, "as a cluster hands it out; no proxy has mapped it"};
 }

@@ -207,7 +207,7 @@ int mirror(MirrorCommand command) {
     }
   }
   sigdelset(&signals, SIGHUP);
-  end_at_once_when_asked_again(signals, "what was under way is looked at again next time", is_asked_to_end ? 1 : 2);
+  end_at_once_when_asked_again(signals, "writes in flight are checked at the next start", is_asked_to_end ? 1 : 2);
   mirror.stop();
   const auto status = mirror.status();
   const auto stopped = std::ranges::count_if(

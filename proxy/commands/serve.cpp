@@ -76,7 +76,7 @@ void warn_of_shared_regions(const config::Config& config, const Server& server) 
     if (salted[region].contains(first))
       log::warn(
           "put the owner of this region before the others in the configuration: if the state topic is ever lost "
-          "and made anew, the first one owns it, and producers would meet",
+          "and recreated, the first one owns it, and producer IDs would collide",
           {{"region", std::to_string(region)}, {"owner", owner}, {"first", first}});
   }
 }
@@ -163,7 +163,7 @@ Judged judge_again(const std::string& path) {
   if (can_be_read_again(path))
     judged = judge_configuration(path);
   else
-    judged.problems.push_back(path + " is no file");
+    judged.problems.push_back(path + " is not a regular file");
   for (const auto& warning : judged.warnings) log::warn(warning);
   return judged;
 }
@@ -179,7 +179,7 @@ void note_taken(Service& service, const std::vector<std::string>& problems) {
   ++(problems.empty() ? service.reloads : service.reloads_failed);
   service.is_latest_refused = !problems.empty();
   for (const auto& problem : problems)
-    log::error("configuration not taken, the one before goes on", {{"reason", problem}});
+    log::error("configuration not taken, keeping the previous one", {{"reason", problem}});
 }
 
 // False: it may go well another time.
@@ -201,7 +201,7 @@ bool reload(Service& service, const std::string& path, Door& door, Watch& watch)
     auto open = door.knock_again(judged.config, is_signal_pending);
     const auto done = service.reload(std::move(judged.config), std::move(open), is_cancelled);
     if (!done && is_outdated) {
-      log::info("configuration not taken: there is another one by now");
+      log::info("configuration not taken: superseded by a newer one");
       return true;
     }
     if (!done) judged.problems.push_back(done.error().reason);

@@ -2,7 +2,8 @@
 
     python3 -m tests.bench.measure [--quick] [--only TEXT]
 
-Prints the table of README.md. Needs a release build: cmake --preset release && cmake --build --preset release -- mirrorpid traffic
+Prints the proxy's tables of docs/benchmarks.md.
+Needs a release build: cmake --preset release && cmake --build --preset release -- mirrorpid traffic
 """
 
 import argparse

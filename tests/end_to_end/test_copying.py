@@ -334,7 +334,7 @@ class Copying:
         produce(self.destination, topic, [(b"k", b"not the source's")] * 2)
         code, out = copying.run("verify", self.source, self.destination, topic)
         self.assertEqual(code, 3, out)
-        self.assertIn(f"{topic}-0 offset 3: offsets up to 4 are at the destination alone", out)
+        self.assertIn(f"{topic}-0 offset 3: offsets up to 4 exist only at the destination", out)
 
     def test_what_would_be_done_is_told_and_not_done(self):
         topic = f"planned-{self.versions[0]}"

@@ -26,7 +26,7 @@ from tests.support.authority import Authority
 from tests.support.process import temporary_directory, wait_until
 
 TIMEOUT = 120
-# As docs/mirror.md lists them: operations by what they are about.
+# As docs/permissions.md lists them: operations by what they are about.
 AT_SOURCE = {TOPIC: [READ, DESCRIBE_CONFIGS], GROUP: [READ]}
 AT_DESTINATION = {TOPIC: [READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS], GROUP: [READ]}
 MARKERS = {CLUSTER: [ALTER]}

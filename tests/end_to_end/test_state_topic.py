@@ -441,7 +441,7 @@ class Following(StateTopicCase):
             proxy.extra["log"] = {"level": "info"}
             proxy.replace_config()
             wait_until(lambda: "configuration taken" in proxy.log(), START_SECONDS, "the correction")
-            self.assertIn("there is another one by now", proxy.log())
+            self.assertIn("superseded by a newer one", proxy.log())
             self.assertEqual(self.readiness(proxy), 200)
 
     def test_a_topic_that_is_deleted_ends_the_proxy(self):

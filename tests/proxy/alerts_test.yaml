@@ -19,7 +19,7 @@ tests:
             exp_annotations:
               summary: 2 partitions of the mirror eu are not copied any more.
               description: >-
-                They do not go on by themselves. `troubled` in /api/v1/status of a names each with its reason and what
+                They do not resume by themselves. `troubled` in /api/v1/status of a names each with its reason and what
                 to do; restart the mirror after that.
 
   - name: a restart is no outage, and a proxy that does not come back is one

@@ -140,7 +140,7 @@ class Sources(ReloadCase):
     def test_a_file_that_has_gone_changes_nothing_and_is_told(self):
         before = self.session()
         (self.proxy.directory / "mirrorpid.yaml").unlink()
-        wait_for_log(self.proxy, "configuration not taken", "is no file")
+        wait_for_log(self.proxy, "configuration not taken", "is not a regular file")
         self.ask(*before)
 
     def test_what_cannot_change_is_refused_with_the_reason(self):
@@ -228,7 +228,7 @@ class Piped(unittest.TestCase):
         shell = ("bash", "-c", 'exec "$0" "$1" "$2" <(cat "$3")')
         with ScriptedBroker() as broker, proxy_for(broker, wrapper=shell) as proxy:
             proxy.process.send_signal(signal.SIGHUP)
-            wait_for_log(proxy, "configuration not taken", "is no file")
+            wait_for_log(proxy, "configuration not taken", "is not a regular file")
 
 
 class Removed(ReloadCase):

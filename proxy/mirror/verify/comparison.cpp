@@ -111,7 +111,7 @@ class PartitionComparer {
     const auto source_end = co_await offset_of(source_, OffsetSpec::last_stable);
     if (copy_bounds_.end > source_end)
       result_.add_difference(source_end,
-                             fmt::format("offsets up to {} are at the destination alone", copy_bounds_.end - 1));
+                             fmt::format("offsets up to {} exist only at the destination", copy_bounds_.end - 1));
   }
 
   // A cutover leaves markers on one side only: those of fenced transactions, and the one that `failover` appends.

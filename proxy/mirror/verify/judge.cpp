@@ -28,10 +28,10 @@ void Judge::on_both(const RecordDigest& original, const RecordDigest& copy) {
   add_evidence(Side::source, original);
   add_evidence(Side::copy, copy);
   if (original.timestamp != copy.timestamp)
-    result_.add_difference(original.offset, fmt::format("has time {} at the source and {} at the destination",
+    result_.add_difference(original.offset, fmt::format("has timestamp {} at the source and {} at the destination",
                                                         original.timestamp, copy.timestamp));
   else if (original.content != copy.content)
-    result_.add_difference(original.offset, "has other contents at the destination");
+    result_.add_difference(original.offset, "has different contents at the destination");
   else
     ++result_.records;
 }
