@@ -8,7 +8,7 @@ import sys
 import time
 import unittest
 
-from tests.end_to_end import kafka
+from tests.end_to_end import kafka, kafka_jars
 from tests.support import kafka_batch, mirrorpid
 
 VERSION = "4.4.0"
@@ -82,6 +82,7 @@ def main() -> int:
     say(f"Starting two Kafka {VERSION} brokers. The first run downloads them with Maven.")
     a, b = kafka.Cluster(VERSION), kafka.Cluster(VERSION)
     try:
+        kafka_jars.get(VERSION)
         kafka.start_all([a, b])
         with contextlib.closing(a), contextlib.closing(b):
             demonstrate(a, b)
