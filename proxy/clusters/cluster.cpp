@@ -203,7 +203,7 @@ std::string explain_unreachable(const config::Destination& destination, std::chr
   for (std::size_t i = 0; i < attempts.size(); ++i) {
     const auto result = attempts[i].get();
     text += (text.empty() ? "" : "; ") + to_string(destination.bootstrap_servers[i]) + ": " +
-            (result ? "can be connected to, but does not answer as a Kafka listener with these settings "
+            (result ? "can be connected to, but does not respond as a Kafka listener with these settings "
                       "(destination.client and destination.tls)"
                     : result.error().reason);
   }

@@ -105,7 +105,7 @@ preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes&
     if (!unchecked.empty())
       report.add(Severity::warning, "the destination's brokers and ACLs were not checked: " + unchecked);
   } else {
-    report.add(Severity::failure, "the destination does not answer: " + listed.error().reason + "; " +
+    report.add(Severity::failure, "the destination does not respond: " + listed.error().reason + "; " +
                                       explain_unreachable(config.destination, connect_timeout));
   }
   return {std::move(report.findings)};

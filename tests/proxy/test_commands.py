@@ -293,7 +293,7 @@ class Check(CommandCase):
         path.write_text(path.read_text().replace("127.0.0.1:9", f"127.0.0.1:{ports.free_ports()}"))
         code, _, err = run("check", "--connect", "--config", path)
         self.assertEqual(code, 1)
-        self.assertIn("does not answer", err)
+        self.assertIn("does not respond", err)
 
 
     def test_every_property_that_librdkafka_does_not_take_is_named_at_its_place(self):
