@@ -9,8 +9,8 @@ namespace proxy::kafka {
 // The error codes that the mirror tells apart. Brokers may send any other.
 enum class Code : std::int16_t {
   authentication_failed = -4,  // raised by the client: the broker refused the credentials, or TLS verification failed
-  unsupported_api = -3,  // raised by the client: the broker lacks the API or the version
-  no_response = -2,      // raised by the client: the request may or may not have taken effect
+  unsupported_api = -3,        // raised by the client: the broker lacks the API or the version
+  no_response = -2,            // raised by the client: the request may or may not have taken effect
   none = 0,
   offset_out_of_range = 1,
   corrupt_message = 2,
