@@ -78,7 +78,7 @@ void read_kerberos(const Settings& settings, Security& security) {
   KerberosClient client;
   // In librdkafka, 0 turns off kinit and so the use of the keytab.
   if (settings.get(relogin_key) != "0") client.keytab = settings.get(prefix + "keytab");
-  security.librdkafka[relogin_key] = "0";
+  security.librdkafka.insert_or_assign(relogin_key, std::string("0"));
   client.ticket_cache = settings.get(prefix + "ticket.cache");
   if (!client.keytab.empty())
     client.principal = settings.get(prefix + "principal", "kafkaclient");

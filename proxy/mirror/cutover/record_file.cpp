@@ -10,7 +10,6 @@
 
 #include "codec/cursor.hpp"
 #include "codec/varint.hpp"
-#include "proxy/base/finally.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy::cutover {
@@ -46,8 +45,7 @@ RecordFile::RecordFile(std::string path) : path_(std::move(path)), temporary_(pa
   if (fs::exists(path_) && !fs::is_regular_file(path_))
     throw FatalError("--save-diverged: " + path_ + " is not a regular file");
   const int descriptor = mkstemp(temporary_.data());
-  require(descriptor >= 0);
-  file_ = fdopen(descriptor, "w");
+  if (descriptor >= 0) file_ = fdopen(descriptor, "w");
   require(file_ != nullptr);
 }
 
@@ -93,9 +91,7 @@ std::string RecordFile::finish() {
   for (int suffix = 1; is_taken(); ++suffix) name = path_ + "." + std::to_string(suffix);
   require(std::rename(temporary_.c_str(), name.c_str()) == 0);
   const int folder = open(fs::absolute(name).parent_path().c_str(), O_RDONLY | O_DIRECTORY);
-  require(folder >= 0);
-  const Finally closing([folder] { close(folder); });
-  require(fsync(folder) == 0);
+  require(folder >= 0 && fsync(folder) == 0 && close(folder) == 0);
   return name;
 }
 

@@ -33,6 +33,7 @@ Async<> Run::repeat(std::string name, std::string description, std::function<Asy
   const Finally notify([this] { finished_.notify(); });
   log::info(description, {{"step", name}});
   last_error_ = "no response";
+  // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): it is read after an exception
   for (auto next_line = scheduler_.now() + 3s;;) {
     try {
       co_return co_await attempt();
