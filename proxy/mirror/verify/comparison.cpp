@@ -68,6 +68,8 @@ Async<> check_topic_id(const Log& log, mapping::TopicId expected) {
         fmt::format("{} was recreated at the {} during the comparison", log.partition.topic, log.role));
 }
 
+constexpr const char* lost_in_failover = "was not copied before the promotion";
+
 class PartitionComparer {
  public:
   PartitionComparer(const Log& source, const Log& copy, const ComparedTopic& topic, ReadBudget& budget)
@@ -120,7 +122,13 @@ class PartitionComparer {
         topic_.is_promoted() || (topic_.record != nullptr && topic_.record->reversed_at != Cutover());
     if (has_cutover && copy_bounds_.end >= source_bounds_.start) {
       LogScanner rest(source_, share_, copy_bounds_.end, source_bounds_.stable_end);
-      const auto record = co_await rest.find_record();
+      auto record = co_await rest.find_record();
+      if (!record) co_return;
+      while (record && topic_.is_promoted()) {  // these will never be copied, so each counts
+        result_.add_difference(rest.record()->offset, lost_in_failover);
+        rest.skip_record();
+        record = co_await rest.find_record();
+      }
       if (!record) co_return;
     }
     result_.add_difference(copy_bounds_.end, fmt::format("offsets up to {} {}", source_bounds_.stable_end - 1,
@@ -167,7 +175,11 @@ class PartitionComparer {
     const auto* copied = copy.record();
     if ((!original && !source.is_at_end()) || (!copied && !copy.is_at_end())) return;
     if (original && copied && original->offset == copied->offset) {
-      judge_.on_both(*original, *copied);
+      const bool is_same = original->timestamp == copied->timestamp && original->content == copied->content;
+      if (!is_same && original->offset >= result_.promoted_at.value_or(INT64_MAX))
+        result_.add_difference(original->offset, lost_in_failover);
+      else
+        judge_.on_both(*original, *copied);
       source.skip_record();
       copy.skip_record();
     } else if (original && (!copied || original->offset < copied->offset)) {

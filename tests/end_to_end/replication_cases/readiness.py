@@ -306,7 +306,7 @@ class Cases(Case):
         self.once()
         logs.produce(self.source, self.topic, logs.numbered(5, "lost"))
         self.finish(self._spawn("failover", "--yes"))
-        self.assertIn("not copied before the promotion", self.verify(exit_code=3))
+        self.assertRegex(self.verify(exit_code=3), "(?s)not copied before the promotion.*5 differences")
         logs.produce(self.destination, self.topic, logs.numbered(20))
         self.assertIn("5 differences", self.verify(exit_code=3))
 
