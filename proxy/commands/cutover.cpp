@@ -40,7 +40,7 @@ Outcome carry_out(EventLoop& loop, cutover::Run& run, cutover::Operation& operat
     return report.has_diverged() && !command.recopies ? Outcome::diverged : outcome;
   };
   loop.run(operation.plan());
-  output.print_plan();
+  output.print_plan(command);
   if (!report.problems.empty()) return Outcome::refused;
   if (report.plan.empty()) return unless_diverged(Outcome::unchanged);
   if (command.is_dry_run) return unless_diverged(Outcome::planned);

@@ -32,7 +32,7 @@ std::string describe(const cutover::PartitionReport& partition) {
 Lines topic_lines(const Report& report) {
   Lines lines;
   for (const auto& [name, topic] : report.topics) {
-    lines.push_back(name + ": " + topic.state);
+    lines.push_back(name + ": " + topic.state + (topic.state == "promoted" ? " (offsets as of the cutover)" : ""));
     for (std::size_t i = 0; i < topic.partitions.size(); ++i)
       if (topic.partitions[i].end_offset >= 0)
         lines.push_back(fmt::format("  {}-{} {}", name, i, describe(topic.partitions[i])));
@@ -43,8 +43,9 @@ Lines topic_lines(const Report& report) {
   return lines;
 }
 
-Lines plan_lines(const Report& report) {
+Lines plan_lines(const std::string& clusters, const Report& report) {
   auto lines = topic_lines(report);
+  lines.insert(lines.begin(), clusters);
   for (const auto& warning : report.warnings) lines.push_back("warning: " + warning);
   if (!report.problems.empty() || report.plan.empty()) return lines;
   lines.emplace_back("plan:");
@@ -89,15 +90,19 @@ boost::json::array to_json(const std::map<std::string, cutover::TopicReport>& to
 
 }  // namespace
 
-void CutoverOutput::print_plan() {
-  if (format_ == Format::text) write_lines(stdout, plan_lines(report_));
+void CutoverOutput::print_plan(const MirrorCommand& clusters) {
+  const auto& source = clusters.mirror.source.bootstrap_servers;
+  clusters_ = fmt::format("{}: {}the destination is {}", command_,
+                          source.empty() ? "" : "the source is " + to_string(source.front()) + ", ",
+                          to_string(clusters.destination.bootstrap_servers.front()));
+  if (format_ == Format::text) write_lines(stdout, plan_lines(clusters_, report_));
   warnings_printed_ = report_.warnings.size();
   topics_printed_ = topic_lines(report_);
 }
 
 bool CutoverOutput::ask() {
   if (format_ == Format::json || (isatty(STDERR_FILENO) == 1 && isatty(STDOUT_FILENO) != 1))
-    write_lines(stderr, plan_lines(report_));
+    write_lines(stderr, plan_lines(clusters_, report_));
   std::fputs("Continue? [y/N] ", stderr);
   std::array<char, 16> answer{};
   std::cin.getline(answer.data(), answer.size());

@@ -12,7 +12,7 @@ class CutoverOutput {
   CutoverOutput(std::string command, Format format, const cutover::Report& report)
       : command_(std::move(command)), format_(format), report_(report) {}
 
-  void print_plan();
+  void print_plan(const MirrorCommand& clusters);
   // Prints the plan to standard error if print_plan() has not shown it there, and reads the answer.
   bool ask();
   // Returns the exit code.
@@ -21,6 +21,7 @@ class CutoverOutput {
  private:
   std::string command_;
   Format format_;
+  std::string clusters_;  // a line that names them
   const cutover::Report& report_;
   std::size_t warnings_printed_ = 0;
   std::vector<std::string> topics_printed_;

@@ -35,8 +35,8 @@ class Failover final : public Operation {
     for (const auto& entry : report_.topics)
       if (!std::ranges::all_of(entry.second.partitions, [](const PartitionReport& one) { return one.lag.has_value(); }))
         report_.warn("the lag of topic " + entry.first + " is unknown");
-    if (pending_.empty()) co_return;
     co_await check_instances();
+    if (pending_.empty()) co_return;
     report_.plan = {"end the mirroring of " + count_of(pending_.size(), "topic") +
                         " without waiting for the source. This cannot be cancelled",
                     "append one marker to each partition, which shuts out late writes of mirrors",
@@ -65,7 +65,8 @@ class Failover final : public Operation {
     auto step = context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
     co_await step;
     co_await activate(context_.run, destination_, records_, claim, pending_);
-    report_.advice = "Point producers and consumers at the destination. When the source returns, run `reverse`.";
+    report_.advice = "Point producers and consumers at " + context_.destination_address() +
+                     ". When the source returns, run `reverse`.";
   }
 
  private:
@@ -84,7 +85,8 @@ class Failover final : public Operation {
     }
     auto selection = select_topics(config, all, destination_.metadata());
     for (const auto& pattern : selection.unmatched)
-      report_.problems.push_back("the destination has no mirrored topic that matches " + pattern);
+      report_.problems.push_back("the destination has no mirrored topic that matches " + pattern +
+                                 ". Check that it is the standby cluster");
     selected_ = std::move(selection.topics);
     return unrecorded;
   }
@@ -109,6 +111,10 @@ class Failover final : public Operation {
     const auto record = *current_record(records_, topic);
     const auto config = co_await destination_.describe_config(name);
     if (is_fenced(config) || record.state > State::promoted) report_.problems.push_back(former_source(name));
+    if (record.state == State::promoted)
+      report_.warn(
+          "topic " + name +
+          " has not been mirrored since its promotion. If applications have moved away from it since, it is stale");
     if (record.state >= State::promoted) co_return;
     if (record.state < State::mirroring)
       report_.warn("the first copy of topic " + name +
@@ -149,6 +155,16 @@ class Failover final : public Operation {
   Async<> ask_source(std::set<std::string>& older) {
     try {
       co_await context_.source.connect(kafka::Client::Use::read);
+      co_await context_.source.refresh_metadata();
+      TopicRecords others(context_.source, context_.config.name);
+      if (context_.source.metadata().topics.contains(TopicRecords::topic_name)) co_await others.refresh();
+      for (const auto& topic : selected_)
+        if (const auto record = current_record(records_, topic);
+            record->is_promoted() && is_superseded(*record, others.find(topic.name)))
+          report_.problems.push_back(
+              "topic " + topic.name +
+              " has since been promoted at the source, so the destination is stale. Run `reverse` first");
+      if (pending_.empty()) co_return;
       report_.warn("the source responds: `promote` would lose nothing");
       const auto group = records_.find(pending_.front().destination_name)->mirror.group;
       auto members = co_await older_instances(context_.source, group, pending_);

@@ -10,6 +10,8 @@ struct Context {
   const config::Cluster& destination_config;
   kafka::Client& source;
   kafka::Client& destination;
+
+  std::string destination_address() const { return to_string(destination_config.bootstrap_servers.front()); }
 };
 
 // Fills in the options that the command was not given from those of a topic's mirror.

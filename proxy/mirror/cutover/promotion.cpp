@@ -29,6 +29,9 @@ class Promotion final : public Operation {
         fence_(source_, [this](const SelectedTopic& topic) { return records().guard(topic.destination_name); }) {}
 
   Async<> plan() override {
+    report_.advice = "Nothing was changed. If the source is lost, use `mirrorpid failover`.";
+    co_await source_.connect(kafka::Client::Use::read);
+    report_.advice.clear();
     co_await connect();
     co_await step("preflight", "checking the copies", &Promotion::preflight);
   }
@@ -36,7 +39,7 @@ class Promotion final : public Operation {
   Async<> execute() override {
     const Finally describe([this] { report_records(report_, records(), selected_); });
     claim_.emplace(source_.scheduler(), records());
-    co_await step("survey", "reading the topic records", &Promotion::prepare_claim);
+    co_await step("survey", "checking that the plan still holds", &Promotion::prepare_claim);
     std::exception_ptr error;
     try {
       auto claiming = run_.final_step("claim", "taking the topics over from the mirrors",
@@ -188,6 +191,9 @@ class Promotion final : public Operation {
       throw FatalError("it was promoted to the destination, but has moved on from there. Run `reverse` first");
     if (record.state == State::committed && options_.commits) committed_.push_back(topic);
     const bool is_reversed = other && other->source_topic_id == topic.destination_id && !other->is_promoted();
+    if (is_reversed)
+      report_.advice = "The applications belong at " + context_.destination_address() +
+                       ". To fail back, promote with the source and the destination swapped.";
     if (is_reversed || record.cutover.offsets.empty()) co_return;
     const auto at_source = co_await source_.describe_config(topic.name);
     const Topics one(1, topic);
@@ -367,7 +373,7 @@ class Promotion final : public Operation {
     co_await activate(run_, destination_, records(), *claim_, committed_);
     if (fenced_at_)
       report_.writes_blocked_ms = (source_.scheduler().now() - *fenced_at_) / std::chrono::milliseconds(1);
-    report_.advice = "Point producers and consumers at the destination.";
+    report_.advice = "Point producers and consumers at " + context_.destination_address() + ".";
   }
 
   Async<> store_cutover(const SelectedTopic& topic) {

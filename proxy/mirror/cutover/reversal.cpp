@@ -48,7 +48,7 @@ class Reversal final : public Operation {
 
   Async<> execute() override {
     const auto confirmed = diverged_;
-    co_await step("survey", "reading the topic records", &Reversal::survey);
+    co_await step("survey", "checking that the plan still holds", &Reversal::survey);
     if (!report_.problems.empty()) throw FatalError("the topics have changed since the plan");
     for (const auto& topic : diverged_)
       if (options_.recopies && std::ranges::count(confirmed, topic.name, &SelectedTopic::name) == 0)
@@ -92,13 +92,13 @@ class Reversal final : public Operation {
 
   void describe_plan() {
     if (!intact_.empty())
-      report_.plan.push_back("make " + count_of(intact_.size(), "topic") +
-                             " at the destination a copy without recopying, and lift the fence");
+      report_.plan.push_back("make " + count_of(intact_.size(), "topic") + " at " + context_.destination_address() +
+                             " a copy without recopying, and lift the fence");
     if (!options_.diverged_file.empty() && !diverged_.empty())
       report_.plan.push_back("save the diverged records to " + options_.diverged_file);
     if (const auto count = diverged_.size() + condemned_.size(); options_.recopies && count > 0)
-      report_.plan.push_back("DELETE " + count_of(count, "diverged topic") +
-                             " at the destination, and copy everything again");
+      report_.plan.push_back("DELETE " + count_of(count, "diverged topic") + " at " + context_.destination_address() +
+                             ", and copy everything again");
     if (options_.recopies && !recreated_.empty())
       report_.plan.push_back("finish copying " + count_of(recreated_.size(), "topic"));
     if (options_.recopies && !diverged_.empty() && options_.diverged_file.empty())
@@ -107,10 +107,13 @@ class Reversal final : public Operation {
   }
 
   void advise() {
-    report_.advice = report_.has_diverged() ? "The diverged topics are unchanged. --save-diverged FILE saves their "
-                                              "records, and --recopy deletes the topics and copies them again."
-                                            : "Run `mirrorpid mirror` from the promoted cluster to the old one, and "
-                                              "keep producers away from the old one.";
+    if (report_.has_diverged())
+      report_.advice =
+          fmt::format("The diverged topics are unchanged. {}--recopy deletes them and copies them again.",
+                      options_.diverged_file.empty() ? "--save-diverged FILE saves their diverged records. " : "");
+    else
+      report_.advice = "Run a mirror to " + context_.destination_address() +
+                       ", unless one is running, and keep producers away from there.";
   }
 
   // ---- Finding out what each topic needs
@@ -136,7 +139,7 @@ class Reversal final : public Operation {
   std::string obstacle(const SelectedTopic& topic, const std::optional<TopicRecord>& promoted,
                        const std::optional<TopicRecord>& record) const {
     if (!promoted || promoted->destination_topic_id != topic.id || !promoted->is_promoted())
-      return "it was not promoted to the --from cluster. Check --from and --to, or run `promote` or `failover` first";
+      return "it was not promoted to this command's source. Check the direction, and name only promoted topics";
     if (promoted->state == State::committed) return "its promotion is unfinished. Repeat `promote` or `failover`";
     if (promoted->source_topic != topic.name) return prefix_problem;
     if (promoted->source_cluster_id != destination_.metadata().cluster_id)
@@ -166,7 +169,9 @@ class Reversal final : public Operation {
     bool is_copy = record && record->is_copied();
     if (is_copy && record->state == State::mirroring) is_copy = co_await is_still_copy(topic, *record);
     if (is_copy || topic.destination_partitions == 0) {
-      if (is_recreated(topic)) recreated_.push_back(topic);
+      if (!is_recreated(topic) || !options_.recopies) co_return;
+      const bool is_done = co_await is_recopied(topic, record);
+      if (!is_done) recreated_.push_back(topic);
       co_return;
     }
     const auto config = co_await destination_.describe_config(topic.name);
@@ -204,6 +209,23 @@ class Reversal final : public Operation {
     } catch (const DivergedError&) {
       co_return false;
     }
+  }
+
+  // Whether the new topic has caught up. Joining the group again would only disturb a running mirror.
+  Async<bool> is_recopied(const SelectedTopic& topic, const std::optional<TopicRecord>& record) {
+    if (!record || record->state < State::mirroring || topic.destination_partitions < topic.partitions) co_return false;
+    std::vector<Async<std::int64_t>> sources, copies;
+    const auto partitions = partitions_of({topic});
+    sources.reserve(partitions.size());
+    copies.reserve(partitions.size());
+    for (const auto& partition : partitions)
+      sources.push_back(source_.offset(partition, kafka::OffsetSpec::last_stable));
+    const auto targets = co_await gather(std::move(sources));
+    co_await source_.scheduler().sleep(std::chrono::seconds(1));
+    for (const auto& partition : partitions)
+      copies.push_back(destination_.offset(partition, kafka::OffsetSpec::high_watermark));
+    const auto ends = co_await gather(std::move(copies));
+    co_return std::ranges::equal(ends, targets, std::greater_equal());
   }
 
   bool is_recreated(const SelectedTopic& topic) const {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
+#include "proxy/mirror/cutover/claim.hpp"
 #include "proxy/mirror/readiness/topic_check.hpp"
 
 namespace proxy::readiness {
@@ -137,6 +138,12 @@ class Assessor {
 
   Async<> load_source_records() { source_records_ = co_await load_current_records(source_, config_.name); }
 
+  bool is_promoted_back(const std::string& source_topic) const {
+    const auto* here = record_of(records_, config_.topic_prefix + source_topic);
+    const auto* there = record_of(source_records_, source_topic);
+    return here != nullptr && there != nullptr && cutover::is_superseded(*here, *there);
+  }
+
   bool is_copied_back(const std::string& source_topic) const {
     const auto* record = record_of(source_records_, source_topic);
     return record != nullptr && record->is_copied() && record->source_cluster_id == destination_.metadata().cluster_id;
@@ -253,7 +260,8 @@ class Assessor {
     if (!access.scram_users.empty())
       result_.notes.add("scram_users", "", "SCRAM users are missing at the destination",
                         "Create them with kafka-configs.sh: passwords cannot be copied.");
-    for (const auto& remark : access.unchecked) result_.notes.add("unchecked", "", remark);
+    for (const auto& remark : access.unchecked)
+      if (config.quotas || !remark.starts_with("quotas: ")) result_.notes.add("unchecked", "", remark);
   }
 
   // Topics are often promoted a few at a time, which says nothing against the rest.
@@ -264,21 +272,27 @@ class Assessor {
       if (!is_promoted(entry)) continue;
       if (is_copied_back(entry.first))
         returning_.push_back(entry.first);
+      else if (is_promoted_back(entry.first))
+        findings.add("promoted", entry.first,
+                     "promoted back: the source has the live topic, and the destination is stale",
+                     "To make the destination a copy again, run `mirrorpid reverse` with the same options.");
       else
-        findings.add("promoted", entry.first, "already promoted: the destination topic is no longer a copy",
-                     "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped.");
+        findings.add(
+            "promoted", entry.first, "already promoted: the destination topic is no longer a copy",
+            "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.");
     }
     for (const auto& topic : returning_)
-      findings.add("reversed", topic, "it is mirrored in the other direction", "Swap --from and --to for its status.");
+      findings.add("reversed", topic, "it is mirrored in the other direction",
+                   "Swap the source and the destination for its status.");
   }
 
   // ---- Without the source
 
   void recall_topics(const std::string& failure) {
     result_.is_source_reachable = false;
-    result_.reasons.add(
-        "source_unreachable", "", "the source is unreachable: " + failure,
-        "Check --from and the network. If the source is lost, `mirrorpid failover` promotes the copies as they are.");
+    result_.reasons.add("source_unreachable", "", "the source is unreachable: " + failure,
+                        "Check its address and the network. If it is lost, `mirrorpid failover` promotes the remaining "
+                        "copies as they are.");
     result_.notes.add("last_known", "",
                       "the lag is the last one that a mirror reported. Later records, topics without a copy, group "
                       "offsets and ACLs are not checked");

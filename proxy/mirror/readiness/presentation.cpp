@@ -14,6 +14,8 @@ std::string wrap_text(std::string_view lead, std::string_view text, std::size_t 
   std::string lines;
   for (std::string_view rest = printable; !rest.empty();) {
     auto size = rest.size() <= room ? rest.size() : rest.rfind(' ', room);
+    // A suggested command gets a line of its own, however long, so that it can be pasted.
+    if (const auto command = rest.find("kafka-acls.sh "); command < size) size = command == 0 ? rest.size() : command;
     if (size == std::string_view::npos)
       for (size = room; (static_cast<unsigned char>(rest[size]) & 0xc0U) == 0x80;) --size;
     lines += fmt::format("{:<{}}{}\n", lines.empty() ? lead : "", lead.size(), rest.substr(0, size));

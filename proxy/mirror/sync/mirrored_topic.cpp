@@ -158,7 +158,10 @@ Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& rec
     settings_.reset();
     record_.reset();
     if (record.is_promoted()) co_return State::promoted;
-    throw FatalError("`mirrorpid reverse` has not finished with it. If that no longer runs, repeat it");
+    constexpr auto reason = "`mirrorpid reverse` has not finished with it. If that no longer runs, repeat it";
+    if (!clusters_.is_service) throw FatalError(reason);
+    state_ = State::pending;
+    throw RetriableError(reason);
   }
   if (record.source_cluster_id != clusters_.source.metadata().cluster_id)
     throw FatalError("it is being promoted as the copy of another cluster");
