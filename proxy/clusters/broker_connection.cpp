@@ -101,8 +101,12 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive(Se
   auto done = co_await read(prefix, deadline);
   if (!done) co_return done.error();
   const auto size = codec::Cursor(prefix).integer<std::int32_t>();
+  if (constexpr std::int32_t tls_alert = 0x1503; options_.tls == nullptr && size >> 16 == tls_alert)
+    co_return fail(authentication_failure("the listener expects TLS: set security.protocol in the cluster's client "
+                                          "file (--source-config, --destination-config or client_file)")
+                       .reason);
   if (size < response_size_min || size > options_.response_size_max)
-    co_return fail(fmt::format("an answer of {} bytes: no Kafka broker, or more than is taken", size));
+    co_return fail(fmt::format("a response of {} bytes: not from a Kafka broker, or too large", size));
 
   Response response;
   response.bytes.resize(static_cast<std::size_t>(size));

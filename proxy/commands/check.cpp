@@ -178,6 +178,10 @@ int check(const std::string& config_path, bool connect, Format format) {
     if (format == Format::text) print(fmt::format("destination node {}: {}", node_id, to_string(address)));
     found.push_back({{"id", node_id}, {"address", to_string(address)}});
   }
+  if (format == Format::text && connect && connected.problems.empty())
+    for (const auto& mirror : config->mirrors)
+      print(fmt::format("mirror {}: checked its source {}", mirror.name,
+                        to_string(mirror.source.bootstrap_servers.front())));
   if (format == Format::json) {
     json::object all{{"file", config_path}, {"sources", sources}};
     all["findings"] = findings;

@@ -28,7 +28,9 @@ void apply_client_files(config::Config& config, Judged& judged) {
   for (auto* cluster : clusters) {
     const auto report = apply_client_file(*cluster);
     judged.warnings.insert(judged.warnings.end(), report.notes.begin(), report.notes.end());
-    judged.problems.insert(judged.problems.end(), report.problems.begin(), report.problems.end());
+    const auto* hint = cluster->client_file.starts_with('/') ? "" : ", relative to the working directory";
+    for (const auto& problem : report.problems)
+      judged.problems.push_back(fmt::format("{} ({}_file{})", problem, cluster->client_key, hint));
   }
   const auto& destination = config.destination;
   if (destination.client_file.empty() || config.sources.empty() || destination.tls) return;

@@ -27,6 +27,11 @@ const char* action_for(const SelectedTopic& topic) {
   return topic.destination_partitions < topic.partitions ? "add partitions" : "is there";
 }
 
+const char* action_text(const SelectedTopic& topic) {
+  if (topic.destination_partitions == 0) return "would be created";
+  return topic.destination_partitions < topic.partitions ? "would get more partitions" : "exists";
+}
+
 std::string disk_text(const Estimate& estimate) {
   const auto bytes = estimate.disk_bytes;
   return (bytes < 1e9 ? fmt::format("{:.1f} MB", bytes / 1e6) : fmt::format("{:.1f} GB", bytes / 1e9)) +
@@ -68,17 +73,15 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
     const auto& estimate = estimates[i];
     print(fmt::format(
         "{}: {} at the destination, {} partitions, {} offsets to copy, about {:.0f} of them by markers{}{}; {}, {}",
-        topics[i].name, action_for(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
+        topics[i].name, action_text(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
         estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : "",
         estimate.is_seeded ? ", would be seeded" : "", duration_text(estimate.seconds), disk_text(estimate)));
   }
   std::fflush(stdout);  // keeps the order where both streams go to one file
   if (total.markers > 0) complain(fmt::format("warning: {}", marker_limits));
   print("at the peak about " + disk_text(total));
-  print(
-      fmt::format("{} topics, {} offsets, about {:.0f} markers: {}, if brokers are as fast as the ones "
-                  "that this was measured with",
-                  topics.size(), total.offsets, total.markers, duration_text(total.seconds)));
+  print(fmt::format("{} topics, {} offsets, about {:.0f} markers: {}, on brokers as fast as the benchmark's",
+                    topics.size(), total.offsets, total.markers, duration_text(total.seconds)));
 }
 
 }  // namespace

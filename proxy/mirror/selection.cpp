@@ -58,7 +58,8 @@ bool matches(const std::vector<std::string>& patterns, const std::string& name, 
 }
 
 std::string Selection::unmatched_message() const {
-  return fmt::format("the source has no topic to copy that matches {}", fmt::join(unmatched, ", "));
+  return fmt::format("the source has no topic to copy that matches {} (brokers hide topics without a Describe ACL)",
+                     fmt::join(unmatched, ", "));
 }
 
 Selection select_topics(const config::Mirror& config, const kafka::Metadata& source,

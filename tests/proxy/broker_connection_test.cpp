@@ -56,10 +56,14 @@ TEST_CASE("a broker that closes before its answer is whole is said to have close
   CHECK(refusal(head(100).data(), Then::closes) == BrokerConnection::closed);
 }
 
+TEST_CASE("a TLS alert on a plaintext connection names the cause") {
+  CHECK(refusal(head(0x15030300).data()).find("expects TLS") != std::string::npos);
+}
+
 TEST_CASE("an answer of an impossible size is refused before any of it is awaited") {
   for (const std::int32_t size : {-1, 0, 3, (128 << 20) + 1, 0x7fffffff})
     CHECK(refusal(head(size).data()) ==
-          "an answer of " + std::to_string(size) + " bytes: no Kafka broker, or more than is taken");
+          "a response of " + std::to_string(size) + " bytes: not from a Kafka broker, or too large");
 }
 
 TEST_CASE("an answer to another request, and one that cannot be read, are refused") {

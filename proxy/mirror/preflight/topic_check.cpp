@@ -18,7 +18,7 @@ std::string reverse_command(const kafka::Client& from, const kafka::Client& to, 
   std::string pattern;
   for (const char letter : topic) pattern += letter == '.' ? "\\." : std::string(1, letter);
   return fmt::format(
-      "`mirrorpid reverse --from {} --to {} {}{}` (with --source-config and --destination-config if needed)",
+      "`mirrorpid reverse --from {} --to {} {}{}` (add the client files: --source-config is that of its --from)",
       address_of(from), address_of(to), topic.starts_with('-') ? "-- " : "", shell_word(pattern));
 }
 
@@ -26,6 +26,9 @@ std::string reverse_command(const kafka::Client& from, const kafka::Client& to, 
 std::optional<TopicRecord> usable_record(const MirrorClusters& clusters, const SelectedTopic& topic) {
   auto record = clusters.records.find(topic.destination_name);
   if (!record) return std::nullopt;
+  if (record->is_promoted() && record->destination_topic_id != topic.destination_id &&
+      record->source_topic_id == topic.id && record->source_cluster_id == clusters.source.metadata().cluster_id)
+    throw FatalError("it was promoted and then deleted: exclude it, or discard the promotion with `promote --cancel`");
   if (record->destination_topic_id != topic.destination_id && record->state != TopicRecord::State::recopying)
     return std::nullopt;
   if (record->is_promoted()) {
