@@ -32,19 +32,25 @@ Async<bool> has_finished(kafka::Client& destination, TopicPartition partition, c
   co_return !broker;
 }
 
+// Throws while a replica is offline. A broker that is recovering its logs begins to follow with the settings from
+// before the recovery, and would append the marker without rolling.
 Async<> await_setting(MirrorClusters& clusters, const SelectedTopic& topic, const char* key, double value) {
   const auto has_value = [&](const kafka::TopicConfig& config) {
     return std::strtod(config.value(key).c_str(), nullptr) == value;
   };
+  const auto metadata = co_await clusters.destination.topic(topic.destination_name, kafka::Freshness::refreshed);
+  std::set<std::int32_t> nodes;
+  for (const auto& replicas : metadata.replicas) nodes.insert(replicas.begin(), replicas.end());
   for (int attempt = 0; attempt < 100; ++attempt) {
     std::vector<Async<kafka::TopicConfig>> pending;
-    for (const auto& broker : clusters.destination.metadata().brokers)
-      pending.push_back(clusters.destination.describe_config_at(broker.first, topic.destination_name));
+    pending.reserve(nodes.size());
+    for (const auto node : nodes)
+      pending.push_back(clusters.destination.describe_config_at(node, topic.destination_name));
     const auto configs = co_await gather(std::move(pending));
     if (std::ranges::all_of(configs, has_value)) co_return;
     co_await clusters.scheduler.sleep(std::chrono::milliseconds(100));
   }
-  throw RetriableError(fmt::format("seeding needs {}={}, which not every destination broker reports", key, value));
+  throw RetriableError(fmt::format("seeding needs {}={}, which not every replica reports", key, value));
 }
 
 }  // namespace
