@@ -43,9 +43,9 @@ def _send(cluster: Cluster, api: str, version: int, request: Message, node: int 
         return connection.call(api, version, request)
 
 
-def call(cluster: Cluster, api: str, version: int, request: Message) -> Message:
+def call(cluster: Cluster, api: str, version: int, request: Message, node: int | None = None) -> Message:
     """Sends a request to the first running node. An error code anywhere in the response raises."""
-    return _checked(api, _send(cluster, api, version, request))
+    return _checked(api, _send(cluster, api, version, request, node))
 
 
 def coordinator(cluster: Cluster, key: str, key_type: int = 0) -> int:

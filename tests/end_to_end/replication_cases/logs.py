@@ -46,7 +46,8 @@ def create_topics(
 
 def append(cluster: Cluster, topic: str, batch: bytes, partition: int = 0, transactional_id: str | None = None) -> None:
     data = [{"name": topic, "partition_data": [{"index": partition, "records": batch}]}]
-    admin.call(cluster, "Produce", 9, {"transactional_id": transactional_id, "topic_data": data})
+    leader = cluster.leaders(topic)[partition] if len(cluster.nodes) > 1 else None
+    admin.call(cluster, "Produce", 9, {"transactional_id": transactional_id, "topic_data": data}, leader)
 
 
 def produce(cluster: Cluster, topic: str, records: Sequence[KeyValue], partition: int = 0, **options: Any) -> None:

@@ -1,6 +1,7 @@
 """The first copy of a compacted topic fills its holes with padding, which the destination's cleaner removes."""
 
 import contextlib
+import json
 
 from tests.end_to_end import admin, compacted_topics
 from tests.end_to_end.mirror_runs import end_offsets
@@ -44,6 +45,23 @@ class Cases(Case):
     def test_each_of_three_replicas_is_clean_when_seeding_ends(self):
         self.use(self.source, *clusters.shared("replicated"))
         self.seed_with_and_without_compression()
+
+    @long_only
+    def test_the_marker_that_rolls_the_segment_waits_for_an_offline_replica(self):
+        self.use(self.source, *clusters.shared("replicated"))
+        compacted_topics.create(self.source, self.topic)
+        self.destination.create_topic(self.topic, compacted_topics.PARTITIONS, replication_factor=3)
+        self.destination.stop(3)
+        self.addCleanup(self.destination.start, 3)
+        mirror = self.start(*ALWAYS)
+        self.wait_warning(mirror, self.topic, "broker 3 is offline")
+        record = compacted_topics.topic_record(self.destination, self.topic)
+        self.assertEqual(mirror.terminate(), 0)
+        # As if the broker had failed just after the writing phase.
+        rolling = json.dumps(record | {"state": "rolling"}).encode()
+        logs.produce(self.destination, "__mirrorpid_topics", [(self.topic.encode(), rolling)])
+        self.wait_warning(self.start(), self.topic, "broker 3 is offline")
+        self.assertEqual(logs.end_offset(self.destination, self.topic), record["seed_ends"][0])
 
     def kill_at_response(self, api, state, min_end_offset=0):
         """Runs a mirror until the broker has executed such a request in this state of the topic record."""
