@@ -79,6 +79,7 @@ std::string help_text(const Command& command, const std::string& path) {
     text += "\nArguments:\n" + help_entry("PID...", "Producer IDs, decimal or hexadecimal with 0x", option_indent);
   text += "\nOptions:\n";
   for (const auto& [names, value, description] : command.options)
+    // NOLINTNEXTLINE(performance-inefficient-string-concatenation): runs once, on a few short words
     text += help_entry(names + (value.empty() ? "" : " " + value), description, option_indent);
   text += help_entry("-h,--help", "Print this help", option_indent);
   text += "\nExamples:\n";
