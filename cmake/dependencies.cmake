@@ -16,21 +16,15 @@ pkg_check_modules(curl REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2)
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET krb5 krb5-gssapi)
 
-# Older versions cannot authenticate with SCRAM to Kafka 4.
-pkg_check_modules(rdkafka QUIET IMPORTED_TARGET rdkafka>=2.6.1)
-if(rdkafka_FOUND)
-  message(STATUS "Using the system's librdkafka ${rdkafka_VERSION}")
-else()
-  include(${CMAKE_CURRENT_LIST_DIR}/librdkafka.cmake)
-  message(STATUS "Using the pinned librdkafka ${librdkafka_version}")
-  add_library(PkgConfig::rdkafka STATIC IMPORTED)
-  set_target_properties(PkgConfig::rdkafka PROPERTIES IMPORTED_LOCATION ${librdkafka_prefix}/librdkafka.a)
-  target_include_directories(PkgConfig::rdkafka INTERFACE ${librdkafka_prefix}/include)
-  target_link_libraries(PkgConfig::rdkafka INTERFACE
-    OpenSSL::SSL PkgConfig::sasl PkgConfig::zstd PkgConfig::lz4 PkgConfig::zlib Threads::Threads ${CMAKE_DL_LIBS})
-  # Configures again if the cache was cleared.
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${librdkafka_prefix}/librdkafka.a)
-endif()
+# Not the system's: Debian 12's fails at SCRAM with Kafka 4, and Debian 13's corrupts memory when a topic is recreated.
+include(${CMAKE_CURRENT_LIST_DIR}/librdkafka.cmake)
+add_library(rdkafka STATIC IMPORTED)
+set_target_properties(rdkafka PROPERTIES IMPORTED_LOCATION ${librdkafka_prefix}/librdkafka.a)
+target_include_directories(rdkafka INTERFACE ${librdkafka_prefix}/include)
+target_link_libraries(rdkafka INTERFACE
+  OpenSSL::SSL PkgConfig::sasl PkgConfig::zstd PkgConfig::lz4 PkgConfig::zlib Threads::Threads ${CMAKE_DL_LIBS})
+# Configures again if the cache was cleared.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${librdkafka_prefix}/librdkafka.a)
 
 # Debian 12 calls the target yaml-cpp, Debian 13 yaml-cpp::yaml-cpp.
 if(NOT TARGET yaml-cpp::yaml-cpp)

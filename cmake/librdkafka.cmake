@@ -1,6 +1,7 @@
-# Builds a pinned, static librdkafka for systems whose own is too old, once per user and system release, and sets
-# `librdkafka_prefix`. `cmake -P cmake/librdkafka.cmake` fills the cache without configuring the project.
+# Builds a pinned, static librdkafka once per user and system release, and sets `librdkafka_prefix`.
+# `cmake -P cmake/librdkafka.cmake` fills the cache without configuring the project.
 cmake_minimum_required(VERSION 3.25)
+include(${CMAKE_CURRENT_LIST_DIR}/librdkafka_fixes.cmake)
 
 set(LIBRDKAFKA_ARCHIVE "$ENV{LIBRDKAFKA_ARCHIVE}" CACHE FILEPATH "librdkafka's source archive, for an offline build")
 
@@ -74,6 +75,7 @@ function(build_librdkafka prefix)
   file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${work})
 
   set(source ${work}/librdkafka-${librdkafka_version})
+  fix_librdkafka(${source})
   set(generator "${CMAKE_GENERATOR}")
   if(NOT generator)
     set(generator Ninja)
@@ -101,7 +103,8 @@ block(PROPAGATE librdkafka_prefix)
     set(cache ${CMAKE_BINARY_DIR})
   endif()
   cmake_host_system_information(RESULT system QUERY DISTRIB_ID DISTRIB_VERSION_ID OS_PLATFORM)
-  string(SHA256 key "${system};${librdkafka_sha256};${librdkafka_options}")
+  file(SHA256 ${CMAKE_CURRENT_LIST_DIR}/librdkafka_fixes.cmake fixes)
+  string(SHA256 key "${system};${librdkafka_sha256};${librdkafka_options};${fixes}")
   string(SUBSTRING ${key} 0 12 key)
   set(librdkafka_prefix ${cache}/librdkafka/${librdkafka_version}-${key})
 endblock()

@@ -10,9 +10,7 @@ install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(FILES config/first.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME example.yaml)
 install(FILES ${package}/sysusers.conf DESTINATION lib/sysusers.d RENAME mirrorpid.conf)
-if(librdkafka_prefix)
-  install(FILES ${librdkafka_prefix}/LICENSES.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses RENAME librdkafka.txt)
-endif()
+install(FILES ${librdkafka_prefix}/LICENSES.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses RENAME librdkafka.txt)
 
 set(CPACK_GENERATOR DEB)  # scripts/package/tarball.py creates the tarball
 set(CPACK_PACKAGE_VENDOR mirrorpid)

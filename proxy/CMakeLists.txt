@@ -1,7 +1,7 @@
 # The mirror's logic. It uses no sockets, so the simulation links it alone and it compiles without Asio.
 file(GLOB replication_sources CONFIGURE_DEPENDS mirror/replication/*.cpp)
 add_library(replication base/scheduler.cpp clusters/client/error.cpp mirror/record_digest.cpp ${replication_sources})
-target_link_libraries(replication PUBLIC dev codec mapping OpenSSL::Crypto PkgConfig::rdkafka fmt::fmt)
+target_link_libraries(replication PUBLIC dev codec mapping OpenSSL::Crypto rdkafka fmt::fmt)
 target_precompile_headers(replication PRIVATE
   <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <fmt/format.h> <chrono> <functional> <list> <map> <memory> <set>)
 
@@ -34,7 +34,7 @@ add_library(proxy
   server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/verbatim_mirror.cpp)
 target_link_libraries(proxy PUBLIC replication dev codec mapping config Boost::headers Boost::json Threads::Threads OpenSSL::SSL
-                                   PkgConfig::cares PkgConfig::rdkafka fmt::fmt
+                                   PkgConfig::cares rdkafka fmt::fmt
                                    PkgConfig::curl PkgConfig::sasl PkgConfig::kerberos)
 target_compile_definitions(proxy PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 

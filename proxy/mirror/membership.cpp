@@ -27,14 +27,6 @@ Membership::Membership(const config::Mirror& config, const std::string& group, L
     : config_(config), group_(group), lease_(lease), calls_(std::move(calls)) {}
 
 Result<> Membership::start(std::chrono::milliseconds metadata_interval) {
-  metadata_interval_ = metadata_interval;
-  auto opened = open();
-  if (opened) thread_ = std::thread([this] { run(); });
-  return opened;
-}
-
-// Replaces the consumer, if there is one.
-Result<> Membership::open() {
   auto conf = make_conf(config_.source);
   if (!conf) return conf.error();
   set(*conf, "group.id", group_);
@@ -42,7 +34,7 @@ Result<> Membership::open() {
   set(*conf, "enable.auto.commit", "false");
   set(*conf, "auto.offset.reset", "earliest");
   set(*conf, "partition.assignment.strategy", "cooperative-sticky");
-  set(*conf, "topic.metadata.refresh.interval.ms", std::to_string(metadata_interval_.count()));
+  set(*conf, "topic.metadata.refresh.interval.ms", std::to_string(metadata_interval.count()));
   set(*conf, "session.timeout.ms", std::to_string(config_.session_timeout.count()));
   set(*conf, "heartbeat.interval.ms", std::to_string(config_.session_timeout.count() / 6));
   rd_kafka_conf_set_opaque(conf->get(), this);
@@ -52,17 +44,10 @@ Result<> Membership::open() {
       });
   auto consumer = make_client(RD_KAFKA_CONSUMER, std::move(*conf));
   if (!consumer) return consumer.error();
-  if (consumer_) {
-    leave();
-    calls_.lost();
-    if (!owned_.empty()) calls_.revoked({owned_.begin(), owned_.end()});
-    owned_.clear();
-    subscribed_.clear();
-    committed_at_ = {};
-  }
   consumer_ = std::move(*consumer);
   rd_kafka_poll_set_consumer(consumer_.get());
   commits_.reset(rd_kafka_queue_new(consumer_.get()));
+  thread_ = std::thread([this] { run(); });
   return {};
 }
 
@@ -79,19 +64,10 @@ void Membership::subscribe(std::set<std::string> topics) {
 void Membership::run() {
   constexpr int poll_ms = 100;
   auto next_commit = std::chrono::steady_clock::now();
-  // A consumer of librdkafka 2.8 that has reported a recreated topic as unknown is not assigned it again.
-  bool has_missed_topic = false;
-  auto next_replacement = next_commit;
   while (!is_stopping_) {
-    if (has_missed_topic && std::chrono::steady_clock::now() >= next_replacement) {
-      has_missed_topic = !open();
-      next_replacement = std::chrono::steady_clock::now() + std::chrono::seconds(30);  // each is a rebalance
-    }
     subscribe_now();
     const KafkaMessage message(rd_kafka_consumer_poll(consumer_.get(), poll_ms));
     if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-      has_missed_topic |=
-          message->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART || message->err == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC;
       const std::string reason = rd_kafka_message_errstr(message.get());
       failures_.write(log::Level::debug, "the mirror's group", {{"mirror", config_.name}, {"reason", reason}});
       const std::lock_guard lock(mutex_);
@@ -175,7 +151,6 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
       problem_.clear();
     }
     error.reset(rd_kafka_incremental_assign(consumer_.get(), none.get()));
-    owned_.insert(changed.begin(), changed.end());
     calls_.assigned(changed);
   } else {
     if (rd_kafka_assignment_lost(consumer_.get()) == 1) {
@@ -183,7 +158,6 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
       calls_.lost();
     }
     calls_.revoked(changed);
-    for (const auto& partition : changed) owned_.erase(partition);
     constexpr int patience_ms = 1000;
     take_commits(patience_ms);
     commit();

@@ -52,7 +52,6 @@ class Membership {
   std::string problem() const;
 
  private:
-  Result<> open();
   void run();
   void leave();
   void subscribe_now();
@@ -64,8 +63,6 @@ class Membership {
   const std::string group_;
   Lease& lease_;
   Calls calls_;
-  std::chrono::milliseconds metadata_interval_{};
-  std::set<TopicPartition> owned_;
   KafkaClient consumer_;
   KafkaQueue commits_;
   Lease::Duration committed_at_{};  // when the commit under way was sent; 0: none is

@@ -60,6 +60,7 @@ def pinned_librdkafka() -> dict[str, object]:
         "SPDXID": "SPDXRef-librdkafka", "name": "librdkafka", "versionInfo": pin["version"],
         "licenseConcluded": "NOASSERTION", "licenseDeclared": "BSD-2-Clause",
         "downloadLocation": pin["url"].replace("${librdkafka_version}", pin["version"]),
+        "sourceInfo": "patched by cmake/librdkafka_fixes.cmake",
         "checksums": [{"algorithm": "SHA256", "checksumValue": pin["sha256"]}],
         "externalRefs": [{
             "referenceCategory": "PACKAGE-MANAGER", "referenceType": "purl",
@@ -87,9 +88,8 @@ def bill(program, version, bundled):
     shared = sorted(map(os.path.realpath, bundled)) or libraries(program)
     owned = owners([*shared, *HEADER_ONLY])
     static = {owned[path][0] for path in HEADER_ONLY if path in owned}
-    if not any(os.path.basename(path).startswith("librdkafka.") for path in shared):
-        packages["librdkafka"] = unknown | pinned_librdkafka()
-        static.add("librdkafka")
+    packages["librdkafka"] = unknown | pinned_librdkafka()
+    static.add("librdkafka")
     for name in (os.path.basename(path) for path in shared if path not in owned):
         packages[name] = {"SPDXID": spdx_id(name), "name": name, "sourceInfo": f"not from dpkg: {name}", **unknown}
     for path, (name, source, installed, architecture) in owned.items():

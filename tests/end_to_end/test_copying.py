@@ -204,6 +204,35 @@ class Copying:
         self.wait_copied(topic)
         self.assert_same(topic)
 
+    def test_a_new_topic_is_copied_after_others_were_recreated_and_deleted(self):
+        """Needs the fix to librdkafka's metadata cache in cmake/librdkafka_fixes.cmake."""
+        prefix = f"churn-{self.versions[0]}"
+        topics = [f"{prefix}-{number}" for number in range(6)]
+
+        def create(topic, count):
+            self.source.create_topic(topic)
+            produce(self.source, topic, [(b"k", b"v")] * count)
+
+        for topic in topics:
+            create(topic, 1)
+        mirror = self.start(f"{prefix}-.*")
+        for topic in topics:
+            self.wait_copied(topic)
+        for topic in topics:
+            self.source.delete_topic(topic)
+            create(topic, 2)
+        for topic in topics:
+            wait_until(lambda: f"stopped {topic}-0: " in mirror.log(), TIMEOUT, "the stop")
+            self.destination.delete_topic(topic)
+        for topic in topics:
+            self.wait_copied(topic)
+        self.source.delete_topic(topics.pop())
+        topics.append(f"{prefix}-new")
+        create(topics[-1], 3)
+        self.wait_copied(topics[-1])
+        self.assert_same(*topics)
+        self.assertEqual(mirror.terminate(), 0, mirror.log())
+
     def test_a_copy_that_has_become_an_original_keeps_its_configuration(self):
         """The source's could delete what nobody else has."""
         original, copy = (f"{name}-{self.versions[0]}" for name in ("became-original", "still-a-copy"))
