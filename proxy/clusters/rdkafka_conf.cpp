@@ -2,7 +2,9 @@
 
 #include <netdb.h>
 
+#include <array>
 #include <cassert>
+#include <cstdlib>
 
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/kerberos.hpp"
@@ -58,6 +60,13 @@ Result<> try_property(const config::Cluster& cluster, rd_kafka_conf_t* conf, con
                  rd_kafka_version_str());
 }
 
+long number_in(const KafkaConf& conf, const char* name) {
+  std::array<char, 32> text{};
+  auto size = text.size();
+  rd_kafka_conf_get(conf.get(), name, text.data(), &size);
+  return std::strtol(text.data(), nullptr, 10);
+}
+
 }  // namespace
 
 std::vector<std::pair<std::size_t, std::string>> refused_properties(const config::Cluster& cluster) {
@@ -91,6 +100,10 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   set("allow.auto.create.topics", "false");
   for (const auto& [name, value] : cluster.client)
     if (!auth::is_translated_property(name)) set(name, value);
+  // Java accepts a backoff above its maximum, which librdkafka rejects.
+  if (const auto backoff = number_in(conf, "reconnect.backoff.ms");
+      backoff > number_in(conf, "reconnect.backoff.max.ms"))
+    set("reconnect.backoff.max.ms", std::to_string(backoff));
   for (const auto& [name, value] : security->librdkafka) set(name, value);
   if (const auto& tls = security->tls; tls && tls->checks_certificate && tls->trusts_intermediates)
     rd_kafka_conf_set_ssl_cert_verify_cb(conf.get(), accept_trusted_intermediate);

@@ -101,6 +101,7 @@ class ClientFiles:
             "windows": "\ufeff# Notepad\r\n" + baseline.replace("\n", "\r\n"),
             "application": baseline + "key.deserializer=a.B\nacks=all\nclient.dns.lookup=use_all_dns_ips\n"
             f"basic.auth.user.info=a:{MARK}\nauto.offset.reset=none\ngroup.protocol=consumer\nsession.timeout.ms=45000",
+            "long-backoff": baseline + "reconnect.backoff.ms=11000\n",
             "tls-versions": baseline + "ssl.protocol=TLSv1.3\nssl.enabled.protocols=TLSv1.2,TLSv1.3\n",
             "tls-1.3": baseline + "ssl.enabled.protocols=TLSv1.3\n",
             "ciphers": baseline + "ssl.cipher.suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384\n",
