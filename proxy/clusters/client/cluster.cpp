@@ -46,13 +46,18 @@ TopicMetadata read_topic(const codec::MessageValue& fields, const TopicMetadata&
   return topic;
 }
 
+std::string client_file_for(const config::Cluster& config, const std::string& role) {
+  if (config.client.empty() && !config.tls) return "";
+  return config.client_file.empty() ? role + ".properties" : config.client_file;
+}
+
 }  // namespace
 
 Cluster::Cluster(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits)
     : loop_(loop),
       role_(std::move(role)),
       bootstrap_servers_(config.bootstrap_servers),
-      has_client_settings_(!config.client.empty() || config.tls),
+      client_file_(client_file_for(config, role_)),
       budget_(loop, limits.memory_max, limits.rate_max),
       refresh_(loop, [this] { return send_refresh(); }, 50ms) {
   auto access = Access::make(config);
@@ -75,7 +80,7 @@ std::string Cluster::grant_command(const std::string& arguments) const {
   std::string servers;
   for (const auto& address : bootstrap_servers_) servers += (servers.empty() ? "" : ",") + to_string(address);
   return fmt::format("kafka-acls.sh --bootstrap-server {}{} --add --allow-principal {} {}", shell_word(servers),
-                     has_client_settings_ ? " --command-config admin.properties" : "", shell_word(principal()),
+                     client_file_.empty() ? "" : " --command-config admin.properties", shell_word(principal()),
                      arguments);
 }
 

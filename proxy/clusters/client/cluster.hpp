@@ -48,6 +48,8 @@ class Cluster {
   std::string grant_command(const std::string& arguments) const;
   std::string principal() const { return access_->principal(); }
   const std::string& role() const { return role_; }
+  // For suggested commands. A placeholder if the settings are not from a file, and empty if there are none.
+  const std::string& client_file() const { return client_file_; }
 
  private:
   struct Known {
@@ -66,7 +68,7 @@ class Cluster {
   EventLoop& loop_;
   std::string role_;
   std::vector<config::HostPort> bootstrap_servers_;
-  bool has_client_settings_;
+  std::string client_file_;
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
   Metadata metadata_;

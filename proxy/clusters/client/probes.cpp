@@ -130,6 +130,10 @@ std::string role_of(const Client& client) {
   return client.cluster().role();
 }
 
+std::string client_file_of(const Client& client) {
+  return client.cluster().client_file();
+}
+
 std::string grant_command(const Client& client, const std::string& arguments) {
   return client.cluster().grant_command(arguments);
 }

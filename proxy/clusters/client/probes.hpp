@@ -1,21 +1,10 @@
 #pragma once
-#include "proxy/clusters/client/client.hpp"
+#include "proxy/clusters/client/security_requests.hpp"
 
 // Requests that find out what a client can reach and what it may do. None of them changes or creates anything.
 namespace proxy::kafka {
 
-// The values are Kafka's codes of ACL operations.
-enum class Permission {
-  read = 3,
-  write,
-  create,
-  remove,
-  alter,
-  describe,
-  cluster_action,
-  describe_configs,
-  alter_configs
-};
+using Permission = Acl::Operation;
 
 struct Permissions {
   std::set<Permission> allowed = {};
@@ -37,8 +26,9 @@ Async<> probe_group_description(Client& client, std::string group);
 // Throws unless the broker is reachable and accepts the client's TLS settings and credentials.
 Async<> probe_broker(Client& client, std::int32_t node);
 
-// Cluster::role() and Cluster::grant_command(), for code that is compiled without Asio.
+// Cluster::role(), client_file() and grant_command(), for code that is compiled without Asio.
 std::string role_of(const Client& client);
+std::string client_file_of(const Client& client);
 std::string grant_command(const Client& client, const std::string& arguments);
 
 }  // namespace proxy::kafka

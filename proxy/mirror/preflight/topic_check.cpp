@@ -3,23 +3,28 @@
 #include <fmt/format.h>
 
 #include "proxy/base/shell.hpp"
+#include "proxy/clusters/client/probes.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 #include "proxy/mirror/verify/existing_copy.hpp"
 
 namespace proxy::preflight {
 namespace {
 
-std::string address_of(const kafka::Client& client) {
-  return shell_word(to_string(client.metadata().brokers.at(client.metadata().controller)));
+std::string connection_options(const kafka::Client& client, std::string_view address_flag, std::string_view file_flag) {
+  const auto address = to_string(client.metadata().brokers.at(client.metadata().controller));
+  const auto file = kafka::client_file_of(client);
+  auto options = fmt::format("{} {}", address_flag, shell_word(address));
+  if (!file.empty()) options += fmt::format(" {} {}", file_flag, shell_word(file));
+  return options;
 }
 
 // The dots of the topic are escaped, so that the command cannot select other topics.
 std::string reverse_command(const kafka::Client& from, const kafka::Client& to, const std::string& topic) {
   std::string pattern;
   for (const char letter : topic) pattern += letter == '.' ? "\\." : std::string(1, letter);
-  return fmt::format(
-      "`mirrorpid reverse --from {} --to {} {}{}` (add the client files: --source-config is that of its --from)",
-      address_of(from), address_of(to), topic.starts_with('-') ? "-- " : "", shell_word(pattern));
+  return fmt::format("`mirrorpid reverse {} {} {}{}`", connection_options(from, "--from", "--source-config"),
+                     connection_options(to, "--to", "--destination-config"), topic.starts_with('-') ? "-- " : "",
+                     shell_word(pattern));
 }
 
 // The record that the mirror would go by. Throws FatalError if it forbids copying.

@@ -38,6 +38,17 @@ def the_commands_of_the_manual_run_in_order(drill):
 
 
 @scenario()
+def the_reverse_command_that_a_dry_run_suggests_works_as_printed(drill):
+    drill.mirrored()
+    drill.call("promote")
+    drill.turn()
+    report = drill.call("mirror", "--dry-run", exit_code=1).text()
+    words = shlex.split(re.search(r"`mirrorpid (reverse --from [^`]*)`", report)[1])
+    drill.finish(drill.spawn(mirrorpid.program(), *words, "--yes"))
+    drill.assert_mirroring()
+
+
+@scenario()
 def commands_show_their_plan_and_ask(drill):
     def answer(name, text, exit_code):
         command = drill.spawn("bash", "-c", 'exec "$@" < <(printf %s "$0")', text, *drill.words(name))
