@@ -113,3 +113,19 @@ class FromKafka24(OldSource, MirrorRunTest):
             self.assert_exits(mirror, 1)
             self.assertEqual(mirror.log().count("needs DescribeProducers version 0 or later"), 1)
             self.assertFalse(any(end_offsets(self.destination, topic).values()))
+
+    def test_a_replicated_topic_is_promoted_only_without_the_fence(self):
+        self.source = self.enterContext(ZooKeeperCluster(self.version))
+        self.source.add(2)  # the first broker stays the controller
+        topic = "replicated"
+        self.source.create_topic(topic, replication_factor=2)
+        produce(self.source, topic, records(10))
+        limit = admin.configs(self.source, topic)["max.message.bytes"]
+        with self.mirror(topic, "--once") as mirror:
+            self.assert_exits(mirror, 0)
+        code, output = copying.run("promote", self.source, self.destination, topic, "--yes")
+        self.assertEqual(code, 3, output)
+        self.assertIn("--no-fence", output)
+        code, output = copying.run("promote", self.source, self.destination, topic, "--yes", "--no-fence")
+        self.assertEqual(code, 0, output)
+        self.assertEqual(admin.configs(self.source, topic)["max.message.bytes"], limit)

@@ -74,6 +74,12 @@ def a_held_request_arrives_late(drill, api, name):
         # Without a seal, the broker accepts the last marker again if its successor drew the same epochs.
         drill.assertIn(after.pop("ends")[0] - before.pop("ends")[0], (0, 1))
     drill.assertEqual(after, before)
+    if name == "promote":
+        drill.turn()
+        drill.write()
+        drill.call("reverse")
+        drill.assert_mirroring()
+        drill.assert_not_recopied()
 
 
 @scenario()
