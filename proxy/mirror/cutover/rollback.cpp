@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
+#include "proxy/clusters/client/probes.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
@@ -99,7 +100,8 @@ class Cancellation final : public Operation {
     for (const auto& topic : topics_) {
       const auto record = find(topic);
       if (!record || record->is_synced()) continue;
-      if (record->is_promoted() && topic.destination_partitions > 0)
+      const bool is_final = co_await is_past_commit(topic, *record);
+      if (is_final && record->is_promoted())
         promoted.push_back("topic " + topic.name +
                            " is past the commit point. To go back, run `reverse` and promote in the other direction");
       else if (record->source_cluster_id != context_.source.metadata().cluster_id)
@@ -122,8 +124,8 @@ class Cancellation final : public Operation {
     for (const auto& topic : cancelled_) {
       const auto record = find(topic);
       if (!record || record->is_synced()) continue;
-      if (!record->is_copied() && topic.destination_partitions > 0)
-        throw FatalError("topic " + topic.name + " has been promoted meanwhile");
+      const bool is_final = co_await is_past_commit(topic, *record);
+      if (is_final) throw FatalError("topic " + topic.name + " has been promoted or recreated meanwhile");
       (changes[topic.destination_name] = {record, *record}).desired.state = State::cancelling;
     }
     Claim claim(context_.source.scheduler(), records_);
@@ -138,6 +140,14 @@ class Cancellation final : public Operation {
   }
 
  private:
+  // A listing also omits the topics that may not be described, so only a request by name proves a deletion.
+  Async<bool> is_past_commit(const SelectedTopic& topic, const TopicRecord& record) {
+    if (record.is_copied()) co_return false;
+    if (topic.destination_partitions > 0) co_return true;
+    const auto permissions = co_await kafka::topic_permissions(context_.destination, topic.destination_name);
+    co_return permissions.exists || permissions.is_hidden;
+  }
+
   // Deleting the copy leaves its source fenced, and is the way to discard a promotion.
   std::optional<TopicRecord> find(const SelectedTopic& topic) const {
     const auto record = records_.find(topic.destination_name);
