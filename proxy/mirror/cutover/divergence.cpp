@@ -21,6 +21,11 @@ Async<std::int64_t> next_record(LogCursor& cursor, std::int64_t from) {
   }
 }
 
+bool are_at_same_record(const LogCursor& left, const LogCursor& right) {
+  const auto &a = left.entry()->record, &b = right.entry()->record;
+  return a.timestamp == b.timestamp && a.content == b.content;
+}
+
 // If the logs differ in [from, to): the offset after the last common record before the difference, or else `from`.
 Async<std::optional<std::int64_t>> first_difference(LogView former, LogView promoted, std::int64_t from,
                                                     std::int64_t to) {
@@ -31,8 +36,7 @@ Async<std::optional<std::int64_t>> first_difference(LogView former, LogView prom
   for (auto common_end = from; std::min(left_at, right_at) < to;) {
     const auto offset = std::min(left_at, right_at);
     if (left_at == right_at) {
-      const auto &a = left.entry()->record, &b = right.entry()->record;
-      if (a.timestamp != b.timestamp || a.content != b.content) co_return common_end;
+      if (!are_at_same_record(left, right)) co_return common_end;
       common_end = offset + 1;
     } else if (!former.is_compacted && !promoted.is_compacted) {
       co_return common_end;
@@ -54,12 +58,33 @@ Async<std::int64_t> common_end(LogView former, LogView promoted, std::int64_t st
   co_return end;
 }
 
+// The offset after the leading records of the range that were copied back and that the promoted log has not lost. In a
+// compacted log, only a later common record shows that a missing one was compacted rather than truncated.
+Async<std::int64_t> skip_copied(LogView former, DivergedRange range, mapping::Region copier, LogView promoted,
+                                std::int64_t promoted_start, std::int64_t promoted_end) {
+  LogCursor left(former, range.from, range.to);
+  LogCursor right(promoted, std::max(range.from, promoted_start), std::min(range.to, promoted_end));
+  for (std::int64_t right_at = -1;;) {
+    const auto offset = co_await next_record(left, range.from);
+    if (offset >= range.to) break;
+    const std::int64_t producer = left.batch()->producer_id;
+    if (!OwnId::is_one(producer) || OwnId::region_of(producer) != copier) break;
+    if (offset >= promoted_start) {
+      if (right_at < offset) right_at = co_await next_record(right, offset);
+      if (right_at != offset && promoted.is_compacted) continue;
+      if (right_at != offset || !are_at_same_record(left, right)) break;
+    }
+    range.from = offset + 1;
+  }
+  co_return range.from;
+}
+
 }  // namespace
 
 Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t end, std::optional<LogView> promoted,
                                                     std::int64_t cutover, std::optional<mapping::Region> copier) {
   const auto start = co_await former.log.list_offset(former.leader, OffsetSpec::log_start);
-  DivergedRange range{0, end};
+  DivergedRange range{start, end};
   bool has_room = false;  // the promoted log has no record in the range either
   if (promoted) {
     auto pending = promoted->log.list_offset(promoted->leader, OffsetSpec::log_start);
@@ -73,15 +98,15 @@ Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t
       const auto first = co_await next_record(cursor, range.from);
       has_room = first >= end;
     }
+    range.from = std::max(range.from, start);
+    if (copier) range.from = co_await skip_copied(former, range, *copier, *promoted, promoted_start, promoted_end);
   }
-  range.from = std::max(range.from, start);
-  range.records = co_await read_committed(former, range, copier, nullptr);
+  range.records = co_await read_committed(former, range, nullptr);
   if (range.records == 0 && has_room) co_return std::nullopt;
   co_return range;
 }
 
-Async<std::int64_t> read_committed(LogView log, DivergedRange range, std::optional<mapping::Region> copier,
-                                   VisitRecord visit) {
+Async<std::int64_t> read_committed(LogView log, DivergedRange range, VisitRecord visit) {
   std::int64_t count = 0;
   for (auto offset = range.from; offset < range.to;) {
     const kafka::FetchRequest request{offset};
@@ -92,8 +117,6 @@ Async<std::int64_t> read_committed(LogView log, DivergedRange range, std::option
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
       const auto kind = filter.classify(batch);
       if (kind != CommittedFilter::Kind::committed && kind != CommittedFilter::Kind::corrupt) continue;
-      const std::int64_t producer = codec::load<codec::RecordBatchHeader>(batch).producer_id;
-      if (OwnId::is_one(producer) && OwnId::region_of(producer) == copier) continue;
       codec::RecordReader reader(batch);
       for (auto record = reader.next(); record && record->offset < range.to; record = reader.next()) {
         if (record->offset < offset) continue;

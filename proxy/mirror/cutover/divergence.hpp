@@ -9,14 +9,13 @@ namespace proxy::cutover {
 //
 // Below the cutover offset the logs were the same, and what compaction or retention has removed is taken on trust. The
 // last records there are compared all the same, because a crash can truncate a log that then grows again. Without a
-// promoted partition, the whole log has diverged.
+// promoted partition, the whole log has diverged. Records that a mirror with the region `copier` has copied back are
+// left out as far as `promoted` still has them.
 Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t end, std::optional<LogView> promoted,
                                                     std::int64_t cutover, std::optional<mapping::Region> copier);
 
 using VisitRecord = std::function<void(const codec::RecordHead&, codec::RecordReader&)>;
-// Visits the committed records in the range, and returns their number. It skips those that a mirror has
-// copied back from the promoted cluster, whose region is `copier`.
-Async<std::int64_t> read_committed(LogView log, DivergedRange range, std::optional<mapping::Region> copier,
-                                   VisitRecord visit);
+// Visits the committed records in the range, and returns their number.
+Async<std::int64_t> read_committed(LogView log, DivergedRange range, VisitRecord visit);
 
 }  // namespace proxy::cutover

@@ -156,6 +156,10 @@ class Reversal final : public Operation {
     const auto promoted = promotions_.find(topic.name);
     const auto stored = records().find(topic.name), record = current_record(records(), topic);
     if (!promoted && topic.destination_partitions == 0) co_return;  // created since the promotion: a mirror copies it
+    if (topic.destination_partitions == 0 && promoted->is_copied() &&
+        promoted->source_cluster_id == destination_.metadata().cluster_id && promoted->source_topic == topic.name)
+      co_return report_.warn("topic " + topic.name +
+                             " is left out: it was not promoted, and its original is deleted or may not be described");
     if (const auto problem = obstacle(topic, promoted, record); !problem.empty()) {
       report_.problems.push_back("topic " + topic.name + ": " + problem);
       co_return;
@@ -172,6 +176,8 @@ class Reversal final : public Operation {
       if (!is_recreated(topic) || !options_.recopies) co_return;
       const bool is_done = co_await is_recopied(topic, record);
       if (!is_done) recreated_.push_back(topic);
+      if (topic.destination_partitions == 0)
+        report_.warn("topic " + topic.name + " was deleted at the destination, and --recopy creates it again");
       co_return;
     }
     const auto config = co_await destination_.describe_config(topic.name);
@@ -327,9 +333,9 @@ class Reversal final : public Operation {
       KafkaLog<> log(destination_, partition);
       const auto leader = co_await log.leader(Freshness::refreshed);
       const LogView view{source_.scheduler(), log, leader, is_compacted(config), "destination"};
-      auto reading = read_committed(
-          view, *range, copier(partition.topic),
-          [&](const codec::RecordHead& head, codec::RecordReader& reader) { file.append(partition, head, reader); });
+      auto reading = read_committed(view, *range, [&](const codec::RecordHead& head, codec::RecordReader& reader) {
+        file.append(partition, head, reader);
+      });
       range->records = co_await reading;
     }
     report_.diverged_file = file.finish();
