@@ -5,6 +5,8 @@
 #include <cstring>
 
 #include "codec/frame.hpp"
+#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 #include "proxy/mirror/verify/log_scanner.hpp"
 
@@ -102,8 +104,8 @@ class PartitionComparer {
     if (topic_.is_promoted()) {
       const auto& cutover = topic_.record->cutover.offsets;
       const bool is_sealed = !cutover.empty() || topic_.record->state == TopicRecord::State::promoted;
-      result_.promoted_at =
-          is_sealed ? proxy::offset_of(cutover, copy_.partition.partition) : source_bounds_.stable_end;
+      const auto offset = is_sealed ? proxy::offset_of(cutover, copy_.partition.partition) : -1;
+      result_.promoted_at = offset >= 0 ? offset : source_bounds_.stable_end;
     }
     if (!result_.promoted_at || copy_bounds_.stable_end < source_bounds_.stable_end)
       report_open_transaction(copy_, copy_bounds_);
@@ -185,6 +187,8 @@ class PartitionComparer {
     } else if (original && (!copied || original->offset < copied->offset)) {
       if (original->offset < copy.start())
         judge_.before_copy_start(*original, now());
+      else if (original->offset >= result_.promoted_at.value_or(INT64_MAX) && !is_copied_back(source.producer_id()))
+        result_.add_difference(original->offset, lost_in_failover);
       else
         judge_.only_on(Side::source, *original);
       source.skip_record();
@@ -199,6 +203,10 @@ class PartitionComparer {
       }
       copy.skip_record();
     }
+  }
+
+  bool is_copied_back(std::int64_t producer_id) const {
+    return OwnId::is_one(producer_id) && OwnId::region_of(producer_id) == region_of(copy_.client.metadata().cluster_id);
   }
 
   std::size_t keys_allowed() const {

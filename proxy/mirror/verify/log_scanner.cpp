@@ -68,6 +68,10 @@ void LogScanner::accept(std::span<const std::byte> batch) {
   is_whole_ = header.base_offset == batch_from_ && position_ <= to_;
 }
 
+std::int64_t LogScanner::producer_id() const {
+  return codec::load<codec::RecordBatchHeader>(batch_).producer_id;
+}
+
 void LogScanner::skip_batch() {
   batch_ = {};
   reader_.reset();

@@ -34,6 +34,8 @@ class LogScanner {
   // The current batch if it lies within the range and none of its records was read, else empty.
   std::span<const std::byte> whole_batch() const { return is_whole_ ? batch_ : std::span<const std::byte>(); }
   void skip_batch();
+  // Of the current batch.
+  std::int64_t producer_id() const;
   // The current record. Null after the last one of the batch: advance() again.
   const RecordDigest* record();
   void skip_record() { record_.reset(); }
