@@ -65,20 +65,31 @@ class Activation {
     if (unsealed) std::rethrow_exception(unsealed);
   }
 
+  // Applications may write after a partial result, so it is stored: a repetition must not seal those partitions again.
   Async<> seal_topic(const std::string& topic, std::int32_t partitions, const TopicRecord& record) {
-    if (!record.cutover.offsets.empty()) co_return;
-    std::vector<std::int64_t> offsets(static_cast<std::size_t>(partitions));
-    auto sealing = for_each(std::views::iota(0, partitions),
-                            [&](std::int32_t index) { return seal_partition({topic, index}, record, offsets); });
-    co_await sealing;
-    auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = offsets; });
-    co_await storing;
+    if (is_sealed(record)) co_return;
+    auto offsets = record.cutover.offsets;
+    offsets.resize(std::max(offsets.size(), static_cast<std::size_t>(partitions)), -1);
+    std::exception_ptr error;
+    try {
+      auto sealing = for_each(std::views::iota(0, partitions),
+                              [&](std::int32_t index) { return seal_partition({topic, index}, record, offsets); });
+      co_await sealing;
+    } catch (const std::exception&) {
+      error = std::current_exception();
+    }
+    if (offsets != record.cutover.offsets) {
+      auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = offsets; });
+      co_await storing;
+    }
+    if (error) std::rethrow_exception(error);
   }
 
   Async<> seal_partition(TopicPartition partition, const TopicRecord& record, std::vector<std::int64_t>& offsets) {
+    auto& offset = offsets[static_cast<std::size_t>(partition.partition)];
+    if (offset >= 0) co_return;
     auto pending = seal(destination_, partition, record, records_.guard(partition.topic), run_.report);
-    const auto end = co_await pending;
-    offsets[static_cast<std::size_t>(partition.partition)] = end;
+    offset = co_await pending;
   }
 
   // The first record of an application must already get the real timestamp type and compression.
@@ -92,7 +103,7 @@ class Activation {
   }
 
   Async<> release(std::string topic) {
-    if (claim_.owned(topic).cutover.offsets.empty()) co_return;
+    if (!is_sealed(claim_.owned(topic))) co_return;
     auto storing = claim_.update(topic, [](TopicRecord& record) {
       record.state = State::promoted;
       record.owner.clear();
@@ -115,6 +126,10 @@ Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Cl
   auto step = run.final_step("activate", "restoring settings and write access at the destination",
                              [&] { return activation.attempt(); });
   co_await step;
+}
+
+bool is_sealed(const TopicRecord& record) {
+  return !record.cutover.offsets.empty() && std::ranges::min(record.cutover.offsets) >= 0;
 }
 
 void report_records(Report& report, const TopicRecords& records, const Topics& topics) {

@@ -9,5 +9,7 @@ Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Cl
 
 // Copies the states and cutover offsets of the records, as last read, into the report.
 void report_records(Report& report, const TopicRecords& records, const Topics& topics);
+// Whether every partition has its cutover offset.
+bool is_sealed(const TopicRecord& record);
 
 }  // namespace proxy::cutover

@@ -103,6 +103,7 @@ class Promotion final : public Operation {
     co_await read_records(records());
     report_records(report_, records(), selected_);
     co_await each(selected_, &Promotion::examine);
+    warn_of_copies_without_source();
     if (!moving_.empty()) {
       const auto older = co_await older_instances(source_, clusters_->group, moving_);
       if (!older.empty()) report_.problems.push_back(older_instances_problem(older));
@@ -114,6 +115,20 @@ class Promotion final : public Operation {
       report_.plan.push_back(
           "end the mirroring of " + count_of(count, "topic") +
           ", and restore the real settings and write access at the destination. This cannot be cancelled");
+  }
+
+  void warn_of_copies_without_source() {
+    const auto& config = context_.config;
+    for (const auto& [name, record] : records().all()) {
+      if (!record || !record->is_copied() || record->source_cluster_id != source_.metadata().cluster_id) continue;
+      const auto& original = record->source_topic;
+      if (source_.metadata().topics.contains(original) || !destination_.metadata().topics.contains(name)) continue;
+      if (name == config.topic_prefix + original && matches(config.topics, original) &&
+          !matches(config.exclude, original, true))
+        report_.warn(
+            "topic " + name +
+            " is left out: its source is deleted or may not be described. `failover` promotes the copy as it is");
+    }
   }
 
   void plan_preparation(std::size_t groups) {
@@ -194,7 +209,7 @@ class Promotion final : public Operation {
     if (is_reversed)
       report_.advice = "The applications belong at " + context_.destination_address() +
                        ". To fail back, promote with the source and the destination swapped.";
-    if (is_reversed || record.cutover.offsets.empty()) co_return;
+    if (is_reversed || !is_sealed(record)) co_return;
     const auto at_source = co_await source_.describe_config(topic.name);
     const Topics one(1, topic);
     const auto ends = co_await fence_.stable_ends(one);

@@ -54,11 +54,14 @@ Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, c
     }
     high = co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
   }
+  // If another tool began the copy, its producer ids cannot be told from those of applications.
+  auto first = Writer::mirror;
+  if (record.is_adopted && low < high) first = co_await writer_at(view, low);
   // Applications may have moved before the command ran. The search gallops backwards, and then bisects.
   for (std::int64_t stride = 1; low < high; stride = std::min(high, 2 * stride)) {
     const auto middle = std::max(high - stride, low + (high - low) / 2);
     const auto writer = co_await writer_at(view, middle);
-    const bool is_foreign = writer == Writer::application && !record.is_adopted;
+    const bool is_foreign = writer == Writer::application && first != Writer::application;
     if (is_foreign) report.warn("topic " + partition.topic + " already has records that no mirror wrote");
     if (is_foreign || writer == Writer::seal)
       high = middle;
