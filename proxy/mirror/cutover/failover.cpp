@@ -35,6 +35,7 @@ class Failover final : public Operation {
     for (const auto& entry : report_.topics)
       if (!std::ranges::all_of(entry.second.partitions, [](const PartitionReport& one) { return one.lag.has_value(); }))
         report_.warn("the lag of topic " + entry.first + " is unknown");
+    for (const auto& topic : pending_) warn_of_stopped_partitions(topic.destination_name);
     co_await check_instances();
     if (pending_.empty()) co_return;
     report_.plan = {"end the mirroring of " + count_of(pending_.size(), "topic") +
@@ -138,6 +139,12 @@ class Failover final : public Operation {
     } catch (const std::runtime_error& error) {
       report_.warn(std::string("the last known lag is unavailable: ") + error.what());
     }
+  }
+
+  void warn_of_stopped_partitions(const std::string& topic) {
+    for (auto at = last_known_.lower_bound({topic, 0}); at != last_known_.end() && at->first.topic == topic; ++at)
+      if (at->second.source_end < 0 && !at->second.problem.empty())
+        report_.warn("the mirror had stopped " + to_string(at->first) + ": " + at->second.finding());
   }
 
   Async<> check_instances() {

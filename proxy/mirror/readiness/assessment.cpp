@@ -230,7 +230,8 @@ class Assessor {
             "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
       else
         result_.reasons.add("group_behind", one.group, "the group's latest offsets are not at the destination",
-                            "Run `mirrorpid mirror` with --groups. The group must have no members at the destination.");
+                            "Run `mirrorpid mirror` with --groups. It skips stopped partitions, and groups with "
+                            "members at the destination.");
     }
     for (const auto& group : found.unchecked)
       result_.reasons.add("unchecked", group, "a cluster has no API for the offsets of share groups",
@@ -313,7 +314,11 @@ class Assessor {
     const auto found = reports_.find(copy);
     const auto known = found == reports_.end() ? LastKnown() : found->second;
     if (!result_.is_source_reachable) add_older_instances(result_, known.older_instances);
-    if (!known.problem.empty()) result_.reasons.add("blocked", to_string(partition), "last reported: " + known.problem);
+    if (!known.problem.empty())
+      result_.reasons.add("blocked", to_string(partition), "last reported: " + known.finding());
+    if (auto& state = result_.topics.at(partition.topic).state;
+        state == "mirroring" && !known.problem.empty() && known.source_end < 0)
+      state = "blocked";
     try {
       lag.destination_end = co_await destination_.offset(copy, kafka::OffsetSpec::high_watermark);
     } catch (const kafka::Error& error) {

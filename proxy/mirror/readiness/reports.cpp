@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "proxy/base/log.hpp"
+#include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
 namespace {
@@ -36,6 +37,10 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
 }
 
 }  // namespace
+
+std::string LastKnown::finding() const {
+  return problem.substr(0, problem.find(DivergedError("").what()));
+}
 
 // Readers read the whole topic while an operator waits, so its segments are small and its size is limited.
 InternalTopic report_topic(kafka::Client& destination, std::string mirror) {

@@ -6,12 +6,14 @@
 namespace proxy {
 
 struct LastKnown {
-  std::int64_t timestamp = 0;    // `source_end` was the high watermark at this time or later
-  std::int64_t source_end = -1;  // -1: the partition has no report, and only `older_instances` is known
+  std::int64_t timestamp = 0;                     // `source_end` was the high watermark at this time or later
+  std::int64_t source_end = -1;                   // -1: the partition has stopped with unknown lag, or has no report
   std::vector<std::string> older_instances = {};  // members of the mirror's group that ignore topic records
   std::int64_t reached_timestamp = 0;             // as in PartitionStatus
   std::string problem = {};                       // why the partition was blocked or stopped
 
+  // The problem without the advice to delete the copy, which is wrong once the source is lost.
+  std::string finding() const;
   bool operator==(const LastKnown&) const = default;
 };
 

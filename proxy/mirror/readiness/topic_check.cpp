@@ -15,7 +15,8 @@ using kafka::OffsetSpec;
 using State = TopicRecord::State;
 
 constexpr std::chrono::milliseconds transaction_age_max = 5min;
-constexpr const char* start_mirror = "Start `mirrorpid mirror`. If it is running, its log has the reason.";
+constexpr const char* start_mirror =
+    "Start `mirrorpid mirror`. A running one notices new topics and partitions within 30 s, or logs why it cannot.";
 
 void add_state_reason(Findings& reasons, const std::string& topic, State state) {
   const auto unfinished = [&](const char* message, const char* remedy) {
