@@ -10,6 +10,7 @@ import unittest
 
 from tests.end_to_end.cutover import (
     applications,
+    damage,
     divergence,
     failback,
     fencing,
@@ -22,7 +23,7 @@ from tests.end_to_end.cutover import (
 from tests.end_to_end.versions import IS_LONG
 
 # Scenarios start in this order, so the slowest come first.
-MODULES = [applications, usage, failback, late_mirrors, fencing, divergence, races, kills]
+MODULES = [applications, usage, failback, late_mirrors, fencing, divergence, damage, races, kills]
 
 
 class FromKafka39(suite.Suite, modules=MODULES, a=("3.9.2", 1), b=("4.4.0", 3)):
@@ -32,6 +33,9 @@ class FromKafka39(suite.Suite, modules=MODULES, a=("3.9.2", 1), b=("4.4.0", 3)):
 if IS_LONG:
 
     class FromKafka44(suite.Suite, modules=[applications, failback, late_mirrors], a=("4.4.0", 1), b=("3.9.2", 3)):
+        pass
+
+    class FromThreeBrokers(suite.Suite, modules=[fencing, races, kills], a=("4.4.0", 3), b=("3.9.2", 1)):
         pass
 
 

@@ -42,7 +42,7 @@ def the_reverse_command_that_a_dry_run_suggests_works_as_printed(drill):
     drill.mirrored()
     drill.call("promote")
     drill.turn()
-    report = drill.call("mirror", "--dry-run", exit_code=1).text()
+    report = drill.call("mirror", "--dry-run", exit_code=3).text()
     words = shlex.split(re.search(r"`mirrorpid (reverse --from [^`]*)`", report)[1])
     drill.finish(drill.spawn(mirrorpid.program(), *words, "--yes"))
     drill.assert_mirroring()
