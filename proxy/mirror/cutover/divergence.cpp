@@ -26,34 +26,37 @@ bool are_at_same_record(const LogCursor& left, const LogCursor& right) {
   return a.timestamp == b.timestamp && a.content == b.content;
 }
 
-// If the logs differ in [from, to): the offset after the last common record before the difference, or else `from`.
-Async<std::optional<std::int64_t>> first_difference(LogView former, LogView promoted, std::int64_t from,
-                                                    std::int64_t to) {
+struct Agreement {
+  std::int64_t end;  // after the last common record before any difference, or else the start of the range
+  bool has_difference;
+};
+
+Async<Agreement> compare_range(LogView former, LogView promoted, std::int64_t from, std::int64_t to) {
   LogCursor left(former, from, to), right(promoted, from, to);
   auto pending = next_record(right, from);
   auto left_at = co_await next_record(left, from);
   auto right_at = co_await pending;
-  for (auto common_end = from; std::min(left_at, right_at) < to;) {
+  auto common_end = from;
+  while (std::min(left_at, right_at) < to) {
     const auto offset = std::min(left_at, right_at);
     if (left_at == right_at) {
-      if (!are_at_same_record(left, right)) co_return common_end;
+      if (!are_at_same_record(left, right)) break;
       common_end = offset + 1;
     } else if (!former.is_compacted && !promoted.is_compacted) {
-      co_return common_end;
+      break;
     }
     if (left_at == offset) left_at = co_await next_record(left, from);
     if (right_at == offset) right_at = co_await next_record(right, from);
   }
-  co_return std::nullopt;
+  co_return Agreement{common_end, std::min(left_at, right_at) < to};
 }
 
-// The offset up to which the logs agree, looking back from `end` but not below `start`.
+// The offset up to which the logs agree, looking back from `end` to a common record or to `start`.
 Async<std::int64_t> common_end(LogView former, LogView promoted, std::int64_t start, std::int64_t end) {
   for (std::int64_t window = 16; start < end; window *= 16) {
     const auto from = std::max(start, end - window);
-    const auto difference = co_await first_difference(former, promoted, from, end);
-    if (!difference) break;
-    if (*difference > from || from == start) co_return *difference;
+    const auto agreement = co_await compare_range(former, promoted, from, end);
+    if (agreement.end > from || from == start) co_return agreement.has_difference ? agreement.end : end;
   }
   co_return end;
 }
