@@ -106,6 +106,7 @@ class PartitionComparer {
       const bool is_sealed = !cutover.empty() || topic_.record->state == TopicRecord::State::promoted;
       const auto offset = is_sealed ? proxy::offset_of(cutover, copy_.partition.partition) : -1;
       result_.promoted_at = offset >= 0 ? offset : source_bounds_.stable_end;
+      if (offset < 0) result_.add_difference(result_.to, "the promotion is unfinished: repeat `promote` or `failover`");
     }
     if (!result_.promoted_at || copy_bounds_.stable_end < source_bounds_.stable_end)
       report_open_transaction(copy_, copy_bounds_);
@@ -185,10 +186,10 @@ class PartitionComparer {
       source.skip_record();
       copy.skip_record();
     } else if (original && (!copied || original->offset < copied->offset)) {
-      if (original->offset < copy.start())
-        judge_.before_copy_start(*original, now());
-      else if (original->offset >= result_.promoted_at.value_or(INT64_MAX) && !is_copied_back(source.producer_id()))
+      if (original->offset >= result_.promoted_at.value_or(INT64_MAX) && !is_copied_back(source.producer_id()))
         result_.add_difference(original->offset, lost_in_failover);
+      else if (original->offset < copy.start())
+        judge_.before_copy_start(*original, now());
       else
         judge_.only_on(Side::source, *original);
       source.skip_record();
