@@ -44,8 +44,10 @@ void Reporter::observe_partitions(bool renews) {
     auto& report = (next++)->second;
     if (status.source_end < 0 && status.state != PartitionStatus::State::stopped) return;
     auto known = report.known;
-    known.source_end =
-        status.source_end < 0 || status.has_diverged() ? -1 : std::max(status.source_end, status.position);
+    if (status.has_diverged())
+      known.source_end = -1;
+    else if (status.source_end >= 0)
+      known.source_end = std::max(status.source_end, status.position);
     known.reached_timestamp = status.reached_timestamp;
     known.problem = status.reason;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
