@@ -99,6 +99,10 @@ int compare_topics(EventLoop& loop, kafka::Client& source, kafka::Client& destin
                    const std::vector<SelectedTopic>& selected, const MirrorCommand& command) {
   const auto format = command.format;
   const auto records = loop.run(load_current_records(destination, command.mirror.name));
+  const auto unlisted = unlisted_sources(command.mirror, records, source.metadata(), destination.metadata());
+  if (const auto hidden = loop.run(hidden_topics(source, unlisted)); !hidden.empty())
+    throw std::runtime_error("topic " + hidden.front() +
+                             " has a copy, but may not be described at the source. Grant that, or exclude it");
   JobPool<ComparedTopic> descriptions(loop, selected.size(), [&](std::size_t i) {
     return verification::describe_topic(source, destination, selected[i]);
   });

@@ -1,10 +1,11 @@
 // `failover`: promotes copies as they are, without their source.
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "proxy/base/finally.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/instances.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/mirror/readiness/recorded_topics.hpp"
 #include "proxy/mirror/readiness/reports.hpp"
 #include "proxy/mirror/sync/topic_config.hpp"
 
@@ -37,6 +38,7 @@ class Failover final : public Operation {
         report_.warn("the lag of topic " + entry.first + " is unknown");
     for (const auto& topic : pending_) warn_of_stopped_partitions(topic.destination_name);
     co_await check_instances();
+    co_await find_hidden_copies();
     if (pending_.empty()) co_return;
     report_.plan = {"end the mirroring of " + count_of(pending_.size(), "topic") +
                         " without waiting for the source. This cannot be cancelled",
@@ -66,6 +68,7 @@ class Failover final : public Operation {
     auto step = context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
     co_await step;
     co_await activate(context_.run, destination_, records_, claim, pending_);
+    if (!hidden_.empty()) throw FatalError(hidden_problem());
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
   }
@@ -90,6 +93,23 @@ class Failover final : public Operation {
                                  ". Check that it is the standby cluster");
     selected_ = std::move(selection.topics);
     return unrecorded;
+  }
+
+  // They make the command fail, but only after the other topics have failed over.
+  Async<> find_hidden_copies() {
+    std::vector<std::string> unlisted;
+    for (const auto& topic : select_recorded(context_.config, records_.all(), destination_.metadata())) {
+      const auto* record = record_of(records_.all(), topic.destination_name);
+      if (topic.destination_partitions == 0 && record != nullptr && record->state < State::promoted)
+        unlisted.push_back(topic.destination_name);
+    }
+    hidden_ = co_await hidden_topics(destination_, unlisted);
+    if (!hidden_.empty()) (pending_.empty() ? report_.problems : report_.warnings).push_back(hidden_problem());
+  }
+
+  std::string hidden_problem() const {
+    return fmt::format("these copies may not be described, and are left out: {}. Grant that, or exclude them",
+                       fmt::join(hidden_, ", "));
   }
 
   Async<> explain_unrecorded(const SelectedTopic& topic) {
@@ -201,6 +221,7 @@ class Failover final : public Operation {
   kafka::Client& destination_;
   TopicRecords records_;
   Topics selected_, pending_;
+  std::vector<std::string> hidden_;
   std::map<TopicPartition, LastKnown> last_known_;
 };
 

@@ -8,6 +8,7 @@
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/cutover/rollback.hpp"
+#include "proxy/mirror/readiness/recorded_topics.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/verify/discovery.hpp"
 
@@ -103,7 +104,7 @@ class Promotion final : public Operation {
     co_await read_records(records());
     report_records(report_, records(), selected_);
     co_await each(selected_, &Promotion::examine);
-    warn_of_copies_without_source();
+    co_await check_unlisted_sources();
     if (!moving_.empty()) {
       const auto older = co_await older_instances(source_, clusters_->group, moving_);
       if (!older.empty()) report_.problems.push_back(older_instances_problem(older));
@@ -117,17 +118,15 @@ class Promotion final : public Operation {
           ", and restore the real settings and write access at the destination. This cannot be cancelled");
   }
 
-  void warn_of_copies_without_source() {
-    const auto& config = context_.config;
-    for (const auto& [name, record] : records().all()) {
-      if (!record || !record->is_copied() || record->source_cluster_id != source_.metadata().cluster_id) continue;
-      const auto& original = record->source_topic;
-      if (source_.metadata().topics.contains(original) || !destination_.metadata().topics.contains(name)) continue;
-      if (name == config.topic_prefix + original && matches(config.topics, original) &&
-          !matches(config.exclude, original, true))
-        report_.warn(
-            "topic " + name +
-            " is left out: its source is deleted or may not be described. `failover` promotes the copy as it is");
+  Async<> check_unlisted_sources() {
+    const auto unlisted =
+        unlisted_sources(context_.config, records().all(), source_.metadata(), destination_.metadata());
+    const auto hidden = co_await hidden_topics(source_, unlisted);
+    for (const auto& name : unlisted) {
+      if (std::ranges::count(hidden, name) > 0)
+        report_.problems.push_back("topic " + name + " may not be described at the source. Grant that, or exclude it");
+      else
+        report_.warn("topic " + name + " is left out: it was deleted at the source. `failover` promotes its copy");
     }
   }
 

@@ -1,6 +1,7 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
 #include <fmt/format.h>
 
+#include "proxy/clusters/client/probes.hpp"
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/divergence.hpp"
@@ -156,10 +157,15 @@ class Reversal final : public Operation {
     const auto promoted = promotions_.find(topic.name);
     const auto stored = records().find(topic.name), record = current_record(records(), topic);
     if (!promoted && topic.destination_partitions == 0) co_return;  // created since the promotion: a mirror copies it
-    if (topic.destination_partitions == 0 && promoted->is_copied() &&
-        promoted->source_cluster_id == destination_.metadata().cluster_id && promoted->source_topic == topic.name)
-      co_return report_.warn("topic " + topic.name +
-                             " is left out: it was not promoted, and its original is deleted or may not be described");
+    if (topic.destination_partitions == 0 && promoted->source_cluster_id == destination_.metadata().cluster_id &&
+        promoted->source_topic == topic.name) {
+      const auto permissions = co_await kafka::topic_permissions(destination_, topic.name);
+      if (permissions.is_hidden)
+        co_return report_.problems.push_back("topic " + topic.name +
+                                             " may not be described at the destination. Grant that, or exclude it");
+      if (promoted->is_copied())
+        co_return report_.warn("topic " + topic.name + " is left out: it is the copy of a deleted topic");
+    }
     if (const auto problem = obstacle(topic, promoted, record); !problem.empty()) {
       report_.problems.push_back("topic " + topic.name + ": " + problem);
       co_return;

@@ -118,6 +118,7 @@ class Assessor {
                           "Exclude it, or use another prefix.");
     auto pending = may_have_groups(source_);
     co_await unless_failing("the source's topic records", load_source_records());
+    co_await unless_failing("unlisted topics", check_unlisted_sources());
     has_groups_ = co_await pending;
     const auto cohorts = add_topics(selection.topics);
     if (cohorts.empty()) co_return;
@@ -134,6 +135,14 @@ class Assessor {
     } catch (const std::runtime_error& error) {
       result_.reasons.add("unchecked", subject, error.what());
     }
+  }
+
+  Async<> check_unlisted_sources() {
+    const auto unlisted = unlisted_sources(config_, records_, source_.metadata(), destination_.metadata());
+    const auto hidden = co_await hidden_topics(source_, unlisted);
+    for (const auto& name : hidden)
+      result_.reasons.add("unchecked", name, "it has a copy, but may not be described at the source",
+                          "Grant that, or exclude it.");
   }
 
   Async<> load_source_records() { source_records_ = co_await load_current_records(source_, config_.name); }

@@ -1,5 +1,7 @@
 #include "proxy/mirror/readiness/recorded_topics.hpp"
 
+#include "proxy/clusters/client/probes.hpp"
+
 namespace proxy {
 
 Async<CurrentRecords> load_current_records(kafka::Client& client, std::string mirror) {
@@ -38,6 +40,28 @@ std::vector<SelectedTopic> select_recorded(const config::Mirror& config, const C
     }
   }
   return selected;
+}
+
+std::vector<std::string> unlisted_sources(const config::Mirror& config, const CurrentRecords& records,
+                                          const kafka::Metadata& source, const kafka::Metadata& destination) {
+  std::vector<std::string> names;
+  for (const auto& topic : select_recorded(config, records, destination)) {
+    const auto* record = record_of(records, topic.destination_name);
+    if (record == nullptr || !record->is_copied() || record->source_cluster_id != source.cluster_id) continue;
+    if (topic.destination_partitions > 0 && !source.topics.contains(topic.name)) names.push_back(topic.name);
+  }
+  return names;
+}
+
+Async<std::vector<std::string>> hidden_topics(kafka::Client& client, std::vector<std::string> topics) {
+  std::vector<Async<kafka::Permissions>> pending;
+  pending.reserve(topics.size());
+  for (const auto& topic : topics) pending.push_back(kafka::topic_permissions(client, topic));
+  const auto permissions = co_await gather(std::move(pending));
+  std::vector<std::string> hidden;
+  for (std::size_t i = 0; i < topics.size(); ++i)
+    if (permissions[i].is_hidden) hidden.push_back(topics[i]);
+  co_return hidden;
 }
 
 Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, kafka::Client& destination) {

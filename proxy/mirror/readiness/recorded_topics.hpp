@@ -18,6 +18,12 @@ const TopicRecord* record_of(const CurrentRecords& records, const std::string& t
 std::vector<SelectedTopic> select_recorded(const config::Mirror& config, const CurrentRecords& records,
                                            const kafka::Metadata& destination);
 
+// The sources, in this cluster, of the selected copies, as far as its metadata does not list them.
+std::vector<std::string> unlisted_sources(const config::Mirror& config, const CurrentRecords& records,
+                                          const kafka::Metadata& source, const kafka::Metadata& destination);
+// Those of the topics that the client may not describe. A listing omits them just as it omits deleted ones.
+Async<std::vector<std::string>> hidden_topics(kafka::Client& client, std::vector<std::string> topics);
+
 // For a mirror that cannot reach its source: its status if every one of its topics has been promoted.
 Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, kafka::Client& destination);
 

@@ -2,9 +2,14 @@
 
 import json
 
-from tests.end_to_end import secured
-from tests.end_to_end.cutover.site import DENIED
+from tests.end_to_end import admin, secured
 from tests.end_to_end.cutover.suite import scenario
+from tests.end_to_end.replication_cases import logs
+from tests.support import kafka_batch
+
+
+def topic_record(drill):
+    return json.loads({record.key: record.value for record in drill.b.read("__mirrorpid_topics")}[drill.topic.encode()])
 
 
 def adopted(drill):
@@ -12,8 +17,22 @@ def adopted(drill):
     drill.mirrored()
     drill.b.produce("__mirrorpid_topics", [(drill.topic.encode(), None)])
     drill.once()
-    records = {record.key: record.value for record in drill.b.read("__mirrorpid_topics")}
-    drill.assertTrue(json.loads(records[drill.topic.encode()])["adopted"])
+    drill.assertTrue(topic_record(drill)["adopted"])
+
+
+def mirrored_with_sibling(drill):
+    """Returns the name of a second topic that the commands' pattern selects."""
+    sibling = f"{drill.topic}-sibling"
+    drill.selection += ".*"
+    drill.a.create_topic(sibling)
+    drill.mirrored()
+    return sibling
+
+
+def hide(drill, site, topic):
+    for user in ("User:promoter", "User:mirror"):
+        secured.allow(site, {secured.TOPIC: [secured.DESCRIBE]}, user, topic, secured.DENY)
+    site.create_topic(f"after-{drill.topic}")  # a broker that knows it has the ACLs too
 
 
 def assert_fails_over_at(drill, offsets):
@@ -25,12 +44,45 @@ def assert_fails_over_at(drill, offsets):
 def cancel_does_not_take_a_hidden_topic_for_deleted(drill):
     drill.mirrored()
     drill.call("promote")
-    hiding = {secured.TOPIC: [secured.DESCRIBE, secured.WRITE]}
-    secured.allow(drill.b, hiding, name=drill.topic, permission=secured.DENY)
-    drill.wait(lambda: drill.b.probe(drill.topic) == DENIED, "the ACLs")
+    hide(drill, drill.b, drill.topic)
     drill.selection += ".*"
     with drill.unchanged():
-        drill.finish(drill.start("promote", "--cancel"), 1, 3)
+        drill.call("promote", "--cancel", exit_code=3)
+
+
+@scenario()
+def a_hidden_source_is_neither_ready_nor_promoted_nor_reversed(drill):
+    hide(drill, drill.a, mirrored_with_sibling(drill))
+    for name, code in (("status", 3), ("verify", 1), ("promote", 3)):
+        drill.assertRegex(drill.call(name, exit_code=code).text(), "sibling.*may not be described")
+    drill.call("failover")
+    drill.turn()
+    drill.assertRegex(drill.call("reverse", exit_code=3).output(), "sibling.*may not be described")
+
+
+@scenario()
+def failover_names_a_hidden_copy_and_moves_the_others(drill):
+    hide(drill, drill.b, mirrored_with_sibling(drill))
+    drill.assertRegex(drill.call("failover", exit_code=1).text(), "may not be described.*sibling")
+    drill.assert_failed_over()
+
+
+@scenario()
+def reverse_looks_past_the_holes_of_a_compacted_log_for_a_difference(drill):
+    drill.mirrored({"cleanup.policy": "compact"}, partitions=1)
+    drill.a.produce(drill.topic, logs.numbered(30))
+    drill.call("failover")
+    drill.b.produce(drill.topic, [(b"other", b"")])
+    with admin.transaction(drill.b, drill.topic, commits=False) as transaction:
+        drill.b.produce(drill.topic, logs.numbered(30), **transaction)
+    last = drill.b.produce(drill.topic, [(b"last", b"")])
+    drill.wait(lambda: drill.b.read(drill.topic)[-1].offset == last, "the abort marker")
+    # With the cutover at A's end, B looks as if it was truncated and has grown again.
+    record = topic_record(drill)
+    record["cutover"]["offsets"] = drill.a.ends(drill.topic)
+    drill.b.produce("__mirrorpid_topics", [(drill.topic.encode(), json.dumps(record).encode())])
+    drill.turn()
+    drill.assertIn("diverged from offset 5", drill.call("reverse", exit_code=3).output())
 
 
 @scenario("delete", long=["compact"])
@@ -50,11 +102,13 @@ def copied_records_that_the_promoted_topic_lost_are_saved(drill, policy):
 
 
 @scenario()
-def verify_does_not_take_a_record_lost_in_a_failover_for_compacted(drill):
-    drill.mirrored({"cleanup.policy": "compact"})
-    drill.a.produce(drill.topic, [(b"key", b"lost")])
+def verify_does_not_take_a_record_lost_in_a_failover_for_removed(drill):
+    drill.mirrored({"cleanup.policy": "compact,delete"})
+    lost = drill.a.append(drill.topic, kafka_batch.build([(b"key", b"lost")], timestamp=1))
     drill.call("failover")
     drill.b.produce(drill.topic, [(b"key", b"later")])
+    drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
+    drill.assertEqual(drill.b.delete_records(drill.topic, lost + 1), 0)
     drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
 
 
@@ -75,6 +129,7 @@ def failover_with_an_offline_partition_seals_the_others_once(drill):
         offset = drill.b.produce(drill.topic, [(b"application", b"")])
     finally:
         drill.b.start(3)
+    drill.assertIn("unfinished", drill.call("verify", exit_code=3).output())
     assert_fails_over_at(drill, drill.a.ends(drill.topic))
     drill.assertEqual(drill.b.ends(drill.topic)[0], offset + 1)
 
@@ -93,10 +148,7 @@ def failover_reports_no_lag_for_a_copy_whose_source_was_recreated(drill):
 
 @scenario()
 def the_copy_of_a_deleted_topic_is_named_and_left_out(drill):
-    deleted = f"{drill.topic}-deleted"
-    drill.selection += ".*"
-    drill.a.create_topic(deleted)
-    drill.mirrored()
+    deleted = mirrored_with_sibling(drill)
     drill.a.delete_topic(deleted)
     drill.assertIn(f"{deleted} is left out", drill.call("promote").output())
     drill.turn()
