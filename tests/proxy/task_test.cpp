@@ -62,7 +62,13 @@ TEST_CASE("what a task throws is kept for whoever asks") {
   event.happen();
   CHECK(task.is_done());
   CHECK(task.has_failed());
-  CHECK_THROWS_WITH(task.check(), "broken");
+  std::string message;
+  try {
+    task.check();
+  } catch (const std::exception& error) {
+    message = error.what();
+  }
+  CHECK(message == "broken");
 }
 
 TEST_CASE("a task that still waits ends with its owner, and so do those that it awaits") {
