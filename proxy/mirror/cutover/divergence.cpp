@@ -53,12 +53,12 @@ Async<Agreement> compare_range(LogView former, LogView promoted, std::int64_t fr
 
 // The offset up to which the logs agree, looking back from `end` to a common record or to `start`.
 Async<std::int64_t> common_end(LogView former, LogView promoted, std::int64_t start, std::int64_t end) {
-  for (std::int64_t window = 16; start < end; window *= 16) {
+  if (start >= end) co_return end;
+  for (std::int64_t window = 16;; window *= 16) {
     const auto from = std::max(start, end - window);
     const auto agreement = co_await compare_range(former, promoted, from, end);
     if (agreement.end > from || from == start) co_return agreement.has_difference ? agreement.end : end;
   }
-  co_return end;
 }
 
 // The offset after the leading records of the range that were copied back and that the promoted log has not lost. In a
