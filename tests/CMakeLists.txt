@@ -5,8 +5,10 @@ include(Catch)
 function(discover_tests program prefix)
   target_link_libraries(${program} PRIVATE Catch2::Catch2WithMain)
   target_compile_definitions(${program} PRIVATE TEST_VECTORS="${PROJECT_SOURCE_DIR}/tests/vectors")
+  # Catch2 2 splits a name at a semicolon, and succeeds if a name matches no test.
   catch_discover_tests(${program} TEST_PREFIX "${prefix}: "
-                       PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "skipped: ")
+                       PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "skipped: "
+                                  FAIL_REGULAR_EXPRESSION "No test cases matched")
 endfunction()
 
 # The tests of one folder link that folder alone, so that a forbidden dependency fails to link.

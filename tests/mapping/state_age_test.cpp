@@ -56,7 +56,7 @@ TEST_CASE("a record past 3/4 E is claimed again for the same slot") {
   CHECK(recorded_at(log) == noon + e * 3 / 4);
 }
 
-TEST_CASE("such a claim must hold without the old record; while another stands before it the identity waits") {
+TEST_CASE("such a claim must hold without the old record: while another stands before it the identity waits") {
   PlainLog log(1);
   PlainProxy proxy(log, {a, b, d}, noon, counting());
   proxy.settle();
@@ -149,7 +149,7 @@ TEST_CASE("a deletion that fails is tried again") {
   CHECK(log.salts().empty());
 }
 
-TEST_CASE("what holds a natural slot of a source that came later stays for good; that source's identity takes a salt") {
+TEST_CASE("what holds a natural slot of a source that came later stays for good: that source's identity takes a salt") {
   PlainLog log(1);
   {
     PlainProxy before(log, {a, b}, noon, counting());

@@ -90,7 +90,7 @@ TEST_CASE("an end that was reached before the claim was acknowledged does not co
   CHECK(decoded<SaltRecord>(std::get<Write>(commands[1])).key == key_of(b, 5));
 }
 
-TEST_CASE("of two claims for a slot the first in the log holds; the other is deleted and another slot taken") {
+TEST_CASE("of two claims for a slot the first in the log holds: the other is deleted and another slot taken") {
   PlainLog log(1);
   auto one = ready(log, {a, b, d});
   auto other = ready(log, {a, b, d});

@@ -118,7 +118,7 @@ TEST_CASE("another number of partitions, or another region of a source, is a pro
   CHECK(other.state().problems()[0].find("never changes") != std::string::npos);
 }
 
-TEST_CASE("unknown types are skipped and counted; what cannot be decoded or breaks the protocol is told and left out") {
+TEST_CASE("unknown types are skipped and counted: what cannot be decoded or breaks the protocol is told and left out") {
   PlainLog log(2);
   PlainProxy proxy(log, {a, b}, noon);
   proxy.settle();

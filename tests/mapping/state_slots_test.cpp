@@ -188,7 +188,7 @@ TEST_CASE("after a restart no slot changes hands, in whatever order the traffic 
   CHECK(log.salts() == salts);
 }
 
-TEST_CASE("a chained value passes; on a registered source's natural slot it is the same producer, and shared") {
+TEST_CASE("a chained value passes: on a registered source's natural slot it is the same producer, and shared") {
   PlainLog log(1);
   PlainProxy proxy(log, {a, b}, noon);
   proxy.settle();

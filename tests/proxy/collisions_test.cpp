@@ -92,7 +92,7 @@ TEST_CASE("the owner's producers are mapped at once, and no topic id is asked fo
   CHECK(session.collisions.questions().empty());
 }
 
-TEST_CASE("a batch without a salt is made refusable and deferred; with one it is mapped to its slot") {
+TEST_CASE("a batch without a salt is made refusable and deferred: with one it is mapped to its slot") {
   Shared shared;
   Session session(shared, other);
   const auto deferred = session.send(5, by_id);
@@ -260,7 +260,7 @@ TEST_CASE("no more batches wait than are kept in order") {
   CHECK_FALSE(waiting.add({{1, 3}, {6}}, {0, 0}, start));
 }
 
-TEST_CASE("a batch that nobody answers is lost while it has no salt; a later one passes") {
+TEST_CASE("a batch that nobody answers is lost while it has no salt: a later one passes") {
   const auto version = GENERATE(by_name, by_id);
   Shared shared;
   Session session(shared, other);
