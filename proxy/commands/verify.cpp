@@ -102,7 +102,7 @@ int compare_topics(EventLoop& loop, kafka::Client& source, kafka::Client& destin
   const auto unlisted = unlisted_sources(command.mirror, records, source.metadata(), destination.metadata());
   if (const auto hidden = loop.run(hidden_topics(source, unlisted)); !hidden.empty())
     throw std::runtime_error("topic " + hidden.front() +
-                             " has a copy, but may not be described at the source. Grant that, or exclude it");
+                             " has a copy, but may not be described at the source. Grant Describe, or exclude it");
   JobPool<ComparedTopic> descriptions(loop, selected.size(), [&](std::size_t i) {
     return verification::describe_topic(source, destination, selected[i]);
   });

@@ -108,7 +108,7 @@ class Failover final : public Operation {
   }
 
   std::string hidden_problem() const {
-    return fmt::format("these copies may not be described, and are left out: {}. Grant that, or exclude them",
+    return fmt::format("these copies may not be described, and are left out: {}. Grant Describe, or exclude them",
                        fmt::join(hidden_, ", "));
   }
 

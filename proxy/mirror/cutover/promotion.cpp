@@ -124,7 +124,8 @@ class Promotion final : public Operation {
     const auto hidden = co_await hidden_topics(source_, unlisted);
     for (const auto& name : unlisted) {
       if (std::ranges::count(hidden, name) > 0)
-        report_.problems.push_back("topic " + name + " may not be described at the source. Grant that, or exclude it");
+        report_.problems.push_back("topic " + name +
+                                   " may not be described at the source. Grant Describe, or exclude it");
       else
         report_.warn("topic " + name + " is left out: it was deleted at the source. `failover` promotes its copy");
     }

@@ -162,7 +162,7 @@ class Reversal final : public Operation {
       const auto permissions = co_await kafka::topic_permissions(destination_, topic.name);
       if (permissions.is_hidden)
         co_return report_.problems.push_back("topic " + topic.name +
-                                             " may not be described at the destination. Grant that, or exclude it");
+                                             " may not be described at the destination. Grant Describe, or exclude it");
       if (promoted->is_copied())
         co_return report_.warn("topic " + topic.name + " is left out: it is the copy of a deleted topic");
     }

@@ -142,7 +142,7 @@ class Assessor {
     const auto hidden = co_await hidden_topics(source_, unlisted);
     for (const auto& name : hidden)
       result_.reasons.add("unchecked", name, "it has a copy, but may not be described at the source",
-                          "Grant that, or exclude it.");
+                          "Grant Describe, or exclude it.");
   }
 
   Async<> load_source_records() { source_records_ = co_await load_current_records(source_, config_.name); }
