@@ -16,7 +16,8 @@ pkg_check_modules(curl REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2)
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET krb5 krb5-gssapi)
 
-# Not the system's: Debian 12's fails at SCRAM with Kafka 4, and Debian 13's corrupts memory when a topic is recreated.
+# Not the system's: Debian 12's fails at SCRAM with Kafka 4, Debian 13's corrupts memory when a topic is recreated, and
+# the sticky assignor needs a fix.
 include(${CMAKE_CURRENT_LIST_DIR}/librdkafka.cmake)
 add_library(rdkafka STATIC IMPORTED)
 set_target_properties(rdkafka PROPERTIES IMPORTED_LOCATION ${librdkafka_prefix}/librdkafka.a)

@@ -5,17 +5,23 @@ include(${CMAKE_CURRENT_LIST_DIR}/librdkafka_fixes.cmake)
 
 set(LIBRDKAFKA_ARCHIVE "$ENV{LIBRDKAFKA_ARCHIVE}" CACHE FILEPATH "librdkafka's source archive, for an offline build")
 
-set(librdkafka_version 2.8.0)
-# Debian 13's source package contains the upstream archive unchanged, so one checksum covers both.
-set(librdkafka_sha256 5bd1c46f63265f31c6bfcedcde78703f77d28238eadf23821c2b43fc30be3e25)
-set(librdkafka_url https://github.com/confluentinc/librdkafka/archive/refs/tags/v${librdkafka_version}.tar.gz)
+set(librdkafka_version 2.14.2)
+# The checksum is that of the archive in Debian's source package: a `git archive` of upstream's commit 6516057. The
+# archive on upstream's release page has another top directory, and so another checksum.
+set(librdkafka_sha256 4d53568c13717b167d12c7b2a0fe12aeb5d6bfe02de53df5b68f86d870a81b33)
+set(librdkafka_directory confluentinc-librdkafka-6516057)
+set(librdkafka_url https://deb.debian.org/debian/pool/main/libr/librdkafka/librdkafka_${librdkafka_version}.orig.tar.gz)
+# For when the pool has dropped this version. Debian's snapshots name a file by its SHA-1.
+set(librdkafka_other_urls
+  https://snapshot.debian.org/file/c17925a33649621fbef639c995a3d98ec53ccfff
+  https://api.github.com/repos/confluentinc/librdkafka/tarball/v${librdkafka_version})
 # Without curl, because mirrorpid fetches OAuth tokens itself.
 set(librdkafka_options
   -DCMAKE_BUILD_TYPE=None "-DCMAKE_C_FLAGS=-O2 -g1 -std=gnu17 -fstack-protector-strong -D_FORTIFY_SOURCE=2"
   -DRDKAFKA_BUILD_STATIC=ON -DRDKAFKA_BUILD_EXAMPLES=OFF -DRDKAFKA_BUILD_TESTS=OFF
   -DWITH_SSL=ON -DWITH_SASL=ON -DWITH_ZLIB=ON -DWITH_ZSTD=ON -DENABLE_LZ4_EXT=ON -DWITH_CURL=OFF)
 
-# Tries the system's package mirrors through apt, which knows their proxies, and then the upstream release.
+# Tries the system's package mirrors through apt, which knows their proxies, and then the URLs above.
 function(download_librdkafka archive)
   set(apt_helper /usr/lib/apt/apt-helper)
   set(errors "")
@@ -37,12 +43,20 @@ function(download_librdkafka archive)
       string(APPEND errors "${error}")
     endforeach()
   endif()
-  file(DOWNLOAD ${librdkafka_url} ${archive} TLS_VERIFY ON INACTIVITY_TIMEOUT 60 TIMEOUT 600 STATUS result)
-  list(POP_FRONT result status)
-  if(NOT status EQUAL 0)
-    message(FATAL_ERROR "Cannot download librdkafka: ${result}\n${errors}"
-                        "Copy ${librdkafka_url} to this machine and configure with -DLIBRDKAFKA_ARCHIVE=FILE.")
-  endif()
+  foreach(url IN LISTS librdkafka_url librdkafka_other_urls)
+    file(DOWNLOAD ${url} ${archive} TLS_VERIFY ON INACTIVITY_TIMEOUT 60 TIMEOUT 600 STATUS result)
+    list(POP_FRONT result status)
+    if(status EQUAL 0)
+      file(SHA256 ${archive} checksum)
+      if(checksum STREQUAL librdkafka_sha256)
+        return()
+      endif()
+      set(result "the SHA-256 checksum is ${checksum}, expected ${librdkafka_sha256}")
+    endif()
+    string(APPEND errors "${url}: ${result}\n")
+  endforeach()
+  message(FATAL_ERROR "Cannot download librdkafka:\n${errors}"
+                      "Copy ${librdkafka_url} to this machine and configure with -DLIBRDKAFKA_ARCHIVE=FILE.")
 endfunction()
 
 function(run_librdkafka_step)
@@ -74,7 +88,7 @@ function(build_librdkafka prefix)
   endif()
   file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${work})
 
-  set(source ${work}/librdkafka-${librdkafka_version})
+  set(source ${work}/${librdkafka_directory})
   fix_librdkafka(${source})
   set(generator "${CMAKE_GENERATOR}")
   if(NOT generator)

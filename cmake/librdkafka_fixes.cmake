@@ -1,4 +1,4 @@
-# Fixes for three crashes of the pinned librdkafka. Upstream has fixed all of them by 2.14.2.
+# The fix for a crash of the pinned librdkafka.
 
 function(replace_in_file file old new)
   file(READ ${file} text)
@@ -11,11 +11,10 @@ function(replace_in_file file old new)
 endfunction()
 
 function(fix_librdkafka source)
-  # A recreated topic leaves a freed entry in the metadata cache's index by topic id (upstream issue 4964).
-  replace_in_file(${source}/src/rdkafka_metadata_cache.c "} else if (old && " "} if (old && old != old_by_id && ")
-  # Metadata with a topic error can name a partition that the client does not have (upstream issue 4907).
-  replace_in_file(${source}/src/rdkafka_topic.c
-                  "else if (leader_epoch < rktp->" "else if (rktp && leader_epoch < rktp->")
-  # A consumer that leaves its group without a coordinator logs through a null broker.
-  replace_in_file(${source}/src/rdkafka_cgrp.c [[(rkb->rkb_rk, CGRP, "LEAVEGROUP"]] [[(rk, CGRP, "LEAVEGROUP"]])
+  # The sticky assignor records its moves so that two members do not swap partitions of one topic. It uses freed
+  # entries of that record once a partition moves twice, as happens when members subscribe to different topics.
+  # Without the record the assignment is as balanced, and at worst contains such a swap.
+  replace_in_file(${source}/src/rdkafka_sticky_assignor.c
+                  "PartitionMovements_movePartition(partitionMovements,"
+                  "if (0) PartitionMovements_movePartition(partitionMovements,")
 endfunction()

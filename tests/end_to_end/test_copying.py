@@ -205,7 +205,7 @@ class Copying:
         self.assert_same(topic)
 
     def test_a_new_topic_is_copied_after_others_were_recreated_and_deleted(self):
-        """Needs the fix to librdkafka's metadata cache in cmake/librdkafka_fixes.cmake."""
+        """A recreated topic must leave no freed entry in librdkafka's metadata cache."""
         prefix = f"churn-{self.versions[0]}"
         topics = [f"{prefix}-{number}" for number in range(6)]
 

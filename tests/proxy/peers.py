@@ -231,7 +231,7 @@ class ScriptedBroker:
 
     def _answer_watcher(self, peer):
         while True:
-            # librdkafka 2.8 writes the empty list of topics in the form of older versions, and three bytes remain.
+            # librdkafka writes the empty list of topics in the form of older versions, and three bytes remain.
             request = kafka_wire.parse_request(peer.frame()[4:], may_have_rest=True)
             if request.api == "ApiVersions":
                 peer.answer(request, {"api_keys": API_KEYS})
