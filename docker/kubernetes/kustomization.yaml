@@ -9,7 +9,7 @@ resources:
 images:
   - name: mirrorpid
     newName: registry.example/mirrorpid
-    newTag: 0.1.0
+    newTag: 0.3.0
 # The names get a hash of the contents: a changed configuration replaces the pods, one after the other.
 configMapGenerator:
   - name: mirrorpid-proxy
