@@ -1,7 +1,8 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what a1aca34 and 480e56f accept and print. The program may offer more, never less: add to
-them at a release, and do not change what is there.
+The files in released/ hold what a1aca34, 480e56f and a1d5cd7 accept and print. The program may offer more, never less:
+add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
+tests/end_to_end/replication_cases/released_interface.py.
 """
 
 import contextlib
@@ -94,7 +95,8 @@ class ReleasedCase(SessionCase):
 class Commands(ReleasedCase):
     def test_help_lists_every_flag(self):
         observed = set()
-        for command in ("serve", "check", "map", "decode", "state list", "demo", "health", "mirror", "verify"):
+        proxy_commands = ("serve", "check", "map", "decode", "state list", "demo", "health")
+        for command in (*proxy_commands, "mirror", "verify", "status", "promote", "failover", "reverse"):
             options = self.run_program(*command.split(), "--help").stdout
             observed |= {f"{command} {flag}" for flag in re.findall(r"(?:^ +|, ?)(--?[a-z][a-z-]*)", options, re.M)}
         self.assertEqual([], missing("flags", observed))
@@ -113,6 +115,23 @@ class Commands(ReleasedCase):
             with self.subTest(command=command):
                 result = self.run_program(*f"{command} {common}".split(), exit_code=2, cwd=RELEASED)
                 self.assertIn("absent cannot be read", result.stderr)
+
+    def test_the_flags_of_a1d5cd7_are_parsed(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        selection = "--exclude a,b --prefix eu. --groups a,b --group g --log-level warn --format text orders,payments"
+        direct = f"--from {source} --to {destination} --source-config absent --destination-config absent {selection}"
+        access, cutover = "--acls --quotas", "--acls --quotas --timeout 1d"
+        mirrors = [f"mirror {access} --rate 10MB --follow-log-start {switch}" for switch in ("on", "off")]
+        mirrors += [f"mirror --seeding {choice}" for choice in ("auto", "always", "never")]
+        others = ["verify", f"status {access}", f"failover {cutover} --force --yes", "failover --dry-run"]
+        others += [f"promote {cutover} {part} -y" for part in ("--prepare", "--commit", "--cancel", "--no-fence")]
+        others += ["promote --dry-run", "reverse --dry-run", f"reverse {cutover} --recopy --save-diverged file --yes"]
+        lines = [f"{command} {direct}" for command in mirrors + others]
+        lines += [f"{command} --config absent --mirror m" for command in others]
+        for line in lines:
+            with self.subTest(line=line):
+                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
+                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
 
     def test_map_and_decode_keep_their_json(self):
         self.assert_json("map", "map", "--cluster-id", CLUSTER_ID, "5", "-1")
@@ -188,6 +207,10 @@ class Configuration(ReleasedCase):
         text = (RELEASED / "480e56f.yaml").read_text()
         self.check(text)
         self.check(text.replace("key_password: secret", "key_password_file: password"))
+
+    def test_every_key_of_a1d5cd7_is_accepted(self):
+        (self.directory / "client.properties").write_text("security.protocol=PLAINTEXT\n")
+        self.check((RELEASED / "a1d5cd7.yaml").read_text())
 
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
