@@ -14,8 +14,10 @@ from tests.end_to_end.replication_cases import (
     fairness,
     group_offsets,
     log_changes,
+    membership,
     padding,
     readiness,
+    released_interface,
     reporting,
     request_counts,
     seeding,
@@ -40,11 +42,19 @@ class LogChanges(log_changes.Cases):
     pass
 
 
+class Membership(membership.Cases):
+    pass
+
+
 class Padding(padding.Cases):
     pass
 
 
 class Readiness(readiness.Cases):
+    pass
+
+
+class ReleasedInterface(released_interface.Cases):
     pass
 
 

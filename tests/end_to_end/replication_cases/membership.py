@@ -1,0 +1,79 @@
+"""How the instances of one group share partitions."""
+
+import itertools
+import re
+
+from tests.end_to_end.mirror_runs import end_offsets
+from tests.end_to_end.replication_cases import logs
+from tests.end_to_end.replication_cases.case import Case, long_only
+
+PARTITIONS = {"a": 1, "b": 3, "c": 7, "d": 2, "e": 12}  # by the topic's last letter
+EVERY_TOPIC = "".join(PARTITIONS)
+OVERLAPPING = ("ab", "bc", "cde", "ae")
+
+
+def count(mirror, event):
+    return sum(map(int, re.findall(rf"partitions {event}.* partitions=(\d+)", mirror.log())))
+
+
+def held(mirror):
+    return count(mirror, "taken over") - count(mirror, "handed over")
+
+
+class Cases(Case):
+    def setUp(self):
+        super().setUp()
+        self.mirrors = []
+        self.selected = set()
+        for letter, partitions in PARTITIONS.items():
+            logs.create_topics(self.source, [f"{self.topic}-{letter}"], partitions)
+
+    def wait_running(self, condition, what):
+        """Any instance may lead the group, so none may exit."""
+
+        def attempt():
+            self.assertEqual([one.exit_code for one in self.mirrors], [None] * len(self.mirrors), "exit codes")
+            return condition()
+
+        self.wait(attempt, what)
+
+    def join(self, letters):
+        """Starts an instance for these topics, and waits until it has a share and every partition has an owner."""
+        mirror = self.start("--exclude", f"{self.topic}-[^{letters}]")
+        self.mirrors.append(mirror)
+        self.selected |= set(letters)
+        total = sum(PARTITIONS[letter] for letter in self.selected)
+        self.wait_running(lambda: held(mirror) and sum(map(held, self.mirrors)) == total, f"a share of {letters}")
+
+    def assert_every_partition_is_copied(self):
+        for letter, partitions in PARTITIONS.items():
+            for partition in range(partitions):
+                logs.produce(self.source, f"{self.topic}-{letter}", logs.numbered(3), partition)
+        ends = {f"{self.topic}-{letter}": end_offsets(self.source, f"{self.topic}-{letter}") for letter in PARTITIONS}
+        self.wait_running(lambda: all(end_offsets(self.destination, one) == ends[one] for one in ends), "the copies")
+
+    def share_among(self, selections):
+        for letters in selections:
+            self.join(letters)
+        self.assert_every_partition_is_copied()
+
+    def test_four_mirrors_with_overlapping_topics_share_a_group(self):
+        """Needs the fix in cmake/librdkafka_fixes.cmake."""
+        self.share_among(["ab", "cde", "bc", "ae"])
+
+    @long_only
+    def test_mirrors_with_overlapping_topics_start_in_other_orders(self):
+        for number, order in enumerate(list(itertools.permutations(OVERLAPPING))[::5]):
+            self.mirror_group = f"mirror-{self.topic}-{number}"
+            self.share_among(order)
+            for mirror in self.mirrors:
+                mirror.kill()
+            self.mirrors, self.selected = [], set()
+
+    def test_a_third_instance_causes_only_the_handovers_that_it_needs(self):
+        self.join(EVERY_TOPIC)
+        self.join(EVERY_TOPIC)
+        before = sum(count(mirror, "handed over") for mirror in self.mirrors)
+        self.share_among([EVERY_TOPIC])
+        self.assertEqual(sum(count(mirror, "handed over") for mirror in self.mirrors) - before, 8)
+        self.assertEqual(sorted(map(held, self.mirrors)), [8, 8, 9])
