@@ -1,44 +1,52 @@
-"""The last release with the first mirror engine, for upgrade tests: $MIRRORPID_RELEASED, or a build from the git
-history that is kept in the cache directory."""
+"""Earlier programs, for upgrade tests: the file that an environment variable names, or a build from the git history
+that is kept in the cache directory."""
 
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+import typing
 import unittest
 
 from tests.end_to_end import kafka_jars
 from tests.support import debian
 from tests.support.mirrorpid import REPOSITORY
 
-COMMIT = "480e56fc690d6fc6d51b3c3fe5048993186eafa2"
+
+class Release(typing.NamedTuple):
+    commit: str
+    variable: str
+
+
+V0_1 = Release("480e56fc690d6fc6d51b3c3fe5048993186eafa2", "MIRRORPID_RELEASED")  # has the first mirror engine
+V0_2 = Release("a1d5cd7da275ed678e530fcebd10f1be03e7aa76", "MIRRORPID_RELEASED_0_2")
 _BUILD_TIMEOUT = 3600  # seconds
 
 
-def program():
+def program(release=V0_1):
     """The path of the program; SkipTest where the history does not have its commit."""
-    if given := os.environ.get("MIRRORPID_RELEASED"):
+    if given := os.environ.get(release.variable):
         return pathlib.Path(given)
-    directory = debian.cache() / "released" / COMMIT
+    directory = debian.cache() / "released" / release.commit
     directory.mkdir(parents=True, exist_ok=True)
     cached = directory / "mirrorpid"
     with kafka_jars.lock(directory / "lock"):
         if not cached.exists():
-            _build(cached)
+            _build(release, cached)
     return cached
 
 
-def _has_commit():
-    command = ["git", "-C", REPOSITORY, "cat-file", "-e", COMMIT]
+def _has_commit(commit):
+    command = ["git", "-C", REPOSITORY, "cat-file", "-e", commit]
     return shutil.which("git") and subprocess.run(command, capture_output=True, check=False).returncode == 0
 
 
-def _build(target):
-    if not _has_commit():
-        raise unittest.SkipTest(f"no git history with commit {COMMIT[:7]}: fetch it, or set MIRRORPID_RELEASED")
+def _build(release, target):
+    if not _has_commit(release.commit):
+        raise unittest.SkipTest(f"no git history with commit {release.commit[:7]}: fetch it, or set {release.variable}")
     with tempfile.TemporaryDirectory(dir=target.parent) as tree:
-        _run(REPOSITORY, "git", "archive", "--output", f"{tree}/source.tar", COMMIT)
+        _run(REPOSITORY, "git", "archive", "--output", f"{tree}/source.tar", release.commit)
         _run(tree, "tar", "-xf", "source.tar")
         # Newer compilers may warn about code that can no longer be changed.
         _run(tree, "cmake", "--preset", "demo", "-DWARNINGS_ARE_ERRORS=OFF")
