@@ -1,0 +1,41 @@
+#pragma once
+#include <cstdint>
+
+#include "proxy/base/scheduler.hpp"
+
+namespace memory {
+
+using Time = proxy::Scheduler::Time;
+using Duration = proxy::Scheduler::Duration;
+
+// Simulated time, which jumps to the next deadline, and the random numbers of one seed.
+class Clock : public proxy::Scheduler {
+ public:
+  explicit Clock(std::uint64_t seed) : state_(seed) {}
+
+  Time now() const override { return now_; }
+  // Starts on 1 March 2026.
+  std::int64_t timestamp() const override;
+  std::uint32_t random() override;
+  // Both bounds are included.
+  Duration between(Duration low, Duration high);
+
+  // Runs all coroutines until `task` has finished. Throws std::logic_error if none can run, or after a simulated day.
+  template <typename T>
+  T run(proxy::Async<T> task) {
+    const auto limit = now_ + std::chrono::hours(24);
+    for (auto next = run_due(); !task.is_done(); next = run_due()) jump(next, limit);
+    return task.result();
+  }
+  void run_for(Duration duration);
+
+ private:
+  static constexpr Time start{std::chrono::hours(1)};
+
+  void jump(Time to, Time limit);
+
+  std::uint64_t state_;
+  Time now_ = start;
+};
+
+}  // namespace memory

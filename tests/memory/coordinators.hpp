@@ -1,0 +1,67 @@
+#pragma once
+#include "tests/memory/options.hpp"
+
+// The state of groups and transactions. It is kept beside the internal topics, whose leaders are the coordinators and
+// whose logs stay empty.
+namespace memory {
+
+struct State;
+
+inline const std::string offsets_topic = "__consumer_offsets", transactions_topic = "__transaction_state";
+
+struct Groups {
+  struct Group {
+    kafka::GroupType type = kafka::GroupType::classic;
+    kafka::GroupOffsets offsets = {};
+    std::vector<kafka::GroupMember> members = {};
+  };
+
+  // Null if the group does not exist.
+  const Group* find(const std::string& id) const;
+  void forget_topic(const std::string& topic);
+
+  std::map<std::string, Group> by_id;
+};
+
+class Transactions {
+ public:
+  enum class Phase { complete, ongoing, prepare_commit, prepare_abort };
+
+  struct Transaction {
+    std::int64_t producer_id;
+    std::int16_t epoch = 0;
+    Phase phase = Phase::complete;
+    Time deadline = {};
+    std::set<kafka::TopicPartition> partitions = {};               // that are still to get a marker
+    std::map<std::string, kafka::GroupOffsets> offsets = {};       // by group
+    std::map<kafka::TopicPartition, std::int32_t> sequences = {};  // the producer's next ones
+    std::set<kafka::TopicPartition> refused = {};                  // markers that the coordinator has given up
+    std::int32_t refused_in_epoch = -1;                            // of the coordinator
+    bool has_timed_out = false;                                    // and its producer does not know yet
+  };
+
+  explicit Transactions(State& cluster) : cluster_(cluster) {}
+
+  std::int64_t next_producer_id() { return next_producer_id_++; }
+  // The id's ongoing transaction, which begins now if there is none. Null if the coordinator refuses.
+  Transaction* open(const std::string& id);
+  bool end(const std::string& id, bool commits);
+  // Sends the markers again that a partition could not take.
+  void resume();
+  // Aborts transactions at their deadlines, and repeats markers.
+  proxy::Async<> supervise();
+  void forget_topic(const std::string& topic);
+
+  std::map<std::string, Transaction> by_id;
+
+ private:
+  void send_markers(const std::string& id, Transaction& transaction);
+  Time next_deadline() const;
+
+  State& cluster_;
+  std::int64_t next_producer_id_ = 1000;
+  proxy::Signal changed_;
+  Time wakes_at_ = Time::max();
+};
+
+}  // namespace memory

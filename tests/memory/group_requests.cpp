@@ -1,0 +1,139 @@
+// The requests that go to the coordinators of groups and transactions.
+#include "tests/memory/handler.hpp"
+
+namespace memory {
+
+using kafka::Code;
+using kafka::GroupType;
+using kafka::Permission;
+
+bool Handler::coordinates(const std::string& internal_topic, const std::string& key) const {
+  const auto* partition = cluster_.coordinator(internal_topic, key).partition;
+  return partition != nullptr && partition->leader == node_;
+}
+
+const Groups::Group* Handler::described_group(const std::string& id) const {
+  require(Permission::describe, Resource::group, id);
+  if (!coordinates(offsets_topic, id)) refuse(code::not_coordinator);
+  return cluster_.groups.find(id);
+}
+
+// The first request makes the broker create the offsets topic, and fails.
+config::HostPort Handler::find_coordinator(const std::string& group) const {
+  require(Permission::describe, Resource::group, group);
+  const auto* partition = cluster_.coordinator(offsets_topic, group).partition;
+  cluster_.create_internal_topic(offsets_topic);
+  if (partition == nullptr) refuse(code::coordinator_not_available);
+  return cluster_.node(partition->leader).advertised;
+}
+
+std::vector<kafka::Group> Handler::list_groups() const {
+  const bool sees_all = may(Permission::describe, Resource::cluster);
+  std::vector<kafka::Group> groups;
+  for (const auto& [id, group] : cluster_.groups.by_id)
+    if (coordinates(offsets_topic, id) && (sees_all || may(Permission::describe, Resource::group, id)))
+      groups.push_back({id, group.type, group.members.empty()});
+  return groups;
+}
+
+std::shared_ptr<const kafka::GroupOffsets> Handler::group_offsets(const kafka::Group& group) const {
+  auto offsets = std::make_shared<kafka::GroupOffsets>();
+  const auto* found = described_group(group.id);
+  if (found == nullptr || (found->type == GroupType::share) != (group.type == GroupType::share)) return offsets;
+  for (const auto& entry : found->offsets)
+    if (entry.second.offset >= 0 && may(Permission::describe, Resource::topic, entry.first.topic))
+      offsets->insert(offsets->end(), entry);
+  return offsets;
+}
+
+std::map<kafka::TopicPartition, kafka::Error> Handler::commit_offsets(const kafka::Group& group,
+                                                                      const kafka::GroupOffsets& offsets) const {
+  constexpr std::size_t metadata_max = 4096;
+  require(Permission::read, Resource::group, group.id);
+  const bool is_share = group.type == GroupType::share;
+  const auto error_of_group = [&] {
+    if (!coordinates(offsets_topic, group.id)) return code::not_coordinator;
+    const auto* found = cluster_.groups.find(group.id);
+    if (found != nullptr && (found->type == GroupType::share) != is_share) return Code::group_id_not_found;
+    if (found != nullptr && !found->members.empty()) return is_share ? Code::non_empty_group : Code::unknown_member_id;
+    return cluster_.has_min_isr(cluster_.coordinator(offsets_topic, group.id)) ? Code::none
+                                                                               : code::coordinator_not_available;
+  }();
+  const auto error_of = [&](const TopicPartition& partition, const kafka::CommittedOffset& committed) {
+    if (!may(Permission::read, Resource::topic, partition.topic)) return Code::topic_authorization_failed;
+    if (cluster_.find(partition).partition == nullptr) return Code::unknown_topic_or_partition;
+    if (error_of_group != Code::none) return error_of_group;
+    return committed.metadata.size() > metadata_max ? Code::offset_metadata_too_large : Code::none;
+  };
+  std::map<TopicPartition, kafka::Error> errors;
+  for (const auto& [partition, committed] : offsets) {
+    if (const auto error = error_of(partition, committed); error != Code::none) {
+      errors.emplace(partition, kafka::broker_error(error));
+      continue;
+    }
+    auto& stored = cluster_.groups.by_id[group.id];
+    if (is_share) stored.type = GroupType::share;
+    stored.offsets[partition] = {committed.offset, is_share ? "" : committed.metadata};
+  }
+  // The socket implementation takes an error on every partition for one of the group.
+  if (!errors.empty() && errors.size() == offsets.size())
+    if (const auto first = errors.begin()->second.code(); first != Code::topic_authorization_failed) refuse(first);
+  return errors;
+}
+
+// A request for all of a group's offsets covers only the partitions that have a committed one.
+std::set<std::string> Handler::topics_with_pending_offsets(const std::string& group) const {
+  std::set<std::string> topics;
+  const auto* found = described_group(group);
+  if (found == nullptr) return topics;
+  for (const auto& [id, transaction] : cluster_.transactions.by_id) {
+    const auto pending = transaction.offsets.find(group);
+    if (pending == transaction.offsets.end()) continue;
+    for (const auto& [partition, offset] : pending->second)
+      if (found->offsets.contains(partition) && may(Permission::describe, Resource::topic, partition.topic))
+        topics.insert(partition.topic);
+  }
+  return topics;
+}
+
+std::vector<kafka::GroupMember> Handler::describe_classic_group(const std::string& group) const {
+  const auto* found = described_group(group);
+  if (found == nullptr || found->type != GroupType::classic) return {};
+  return found->members;
+}
+
+kafka::Subscription Handler::describe_consumer_group(const std::string& group) const {
+  const auto* found = described_group(group);
+  if (found == nullptr || found->type != GroupType::consumer) refuse(Code::group_id_not_found);
+  kafka::Subscription subscription;
+  for (const auto& member : found->members)
+    if (member.topics) subscription.topics.insert(member.topics->begin(), member.topics->end());
+  for (const auto& topic : subscription.topics) require(Permission::describe, Resource::topic, topic);
+  return subscription;
+}
+
+std::vector<std::string> Handler::list_transactions(const kafka::TransactionFilter& filter) const {
+  std::vector<std::string> ids;
+  for (const auto& [id, transaction] : cluster_.transactions.by_id)
+    if ((!filter.is_unfinished || transaction.phase != Transactions::Phase::complete) &&
+        (filter.producer_ids.empty() || filter.producer_ids.contains(transaction.producer_id)) &&
+        coordinates(transactions_topic, id) && may(Permission::describe, Resource::transactional_id, id))
+      ids.push_back(id);
+  return ids;
+}
+
+kafka::Transaction Handler::describe_transaction(const std::string& id) const {
+  require(Permission::describe, Resource::transactional_id, id);
+  if (!coordinates(transactions_topic, id)) refuse(code::not_coordinator);
+  kafka::Transaction described{id};
+  const auto found = cluster_.transactions.by_id.find(id);
+  if (found == cluster_.transactions.by_id.end()) return described;
+  described.is_ongoing = found->second.phase == Transactions::Phase::ongoing;
+  for (const auto& partition : found->second.partitions) described.topics.insert(partition.topic);
+  if (!found->second.offsets.empty()) described.topics.insert(offsets_topic);
+  std::erase_if(described.topics,
+                [this](const std::string& topic) { return !may(Permission::describe, Resource::topic, topic); });
+  return described;
+}
+
+}  // namespace memory

@@ -1,0 +1,114 @@
+// The requests that go to a partition's replicas.
+#include <algorithm>
+
+#include "codec/frame.hpp"
+#include "tests/memory/handler.hpp"
+
+namespace memory {
+
+using kafka::Code;
+using kafka::OffsetSpec;
+using kafka::Permission;
+
+State::Located Handler::hosted(const TopicPartition& partition, Role role, std::int32_t epoch) const {
+  const auto at = cluster_.locate(partition);
+  if (std::ranges::count(at.partition->replicas, node_) == 0) refuse(Code::not_leader_or_follower);
+  if (const auto current = at.partition->log.epoch(); epoch >= 0 && epoch != current)
+    refuse(epoch < current ? code::fenced_leader_epoch : code::unknown_leader_epoch);
+  if (at.partition->leader < 0 || (role == Role::leader && at.partition->leader != node_))
+    refuse(Code::not_leader_or_follower);
+  return at;
+}
+
+// Without an id, the request goes by the name.
+void Handler::require_topic_id(const std::string& topic, mapping::TopicId id) const {
+  const auto found = cluster_.topics.find(topic);
+  if (id != mapping::TopicId() && (found == cluster_.topics.end() || found->second.id != id))
+    refuse(Code::unknown_topic_id);
+}
+
+std::int64_t Handler::list_offset(const TopicPartition& partition, kafka::Leader leader, OffsetSpec spec) const {
+  require(Permission::describe, Resource::topic, partition.topic);
+  const auto role = spec == OffsetSpec::log_end ? Role::replica : Role::leader;
+  const auto& log = hosted(partition, role, leader.epoch).partition->log;
+  switch (spec) {
+    case OffsetSpec::log_start:
+    case OffsetSpec::local_log_start: return log.start();
+    case OffsetSpec::high_watermark: return log.high_watermark();
+    case OffsetSpec::last_stable: return log.last_stable();
+    case OffsetSpec::log_end: break;
+  }
+  return log.end();
+}
+
+kafka::EpochEnd Handler::epoch_end(const TopicPartition& partition, kafka::Leader leader, std::int32_t epoch) const {
+  if (!may(Permission::cluster_action, Resource::cluster))
+    require(Permission::describe, Resource::topic, partition.topic);
+  const auto& log = hosted(partition, Role::leader, leader.epoch).partition->log;
+  return log.has_forgotten_epoch() && epoch == log.epoch() ? kafka::EpochEnd() : log.epoch_end(epoch);
+}
+
+kafka::Fetched Handler::fetch(const TopicPartition& partition, kafka::Leader leader,
+                              const kafka::FetchRequest& request) const {
+  require_topic_id(partition.topic, leader.topic_id);
+  require(Permission::read, Resource::topic, partition.topic);
+  auto fetched = hosted(partition, Role::replica, leader.epoch).partition->log.fetch(request);
+  fetched.is_by_topic_id = leader.topic_id != mapping::TopicId();
+  return fetched;
+}
+
+std::vector<kafka::ProducerState> Handler::describe_producers(const TopicPartition& partition) const {
+  require(Permission::read, Resource::topic, partition.topic);
+  return hosted(partition, Role::replica).partition->log.producers();
+}
+
+std::int64_t Handler::log_size(const TopicPartition& partition) const {
+  require(Permission::describe, Resource::cluster);
+  const auto* found = cluster_.find(partition).partition;
+  if (found == nullptr || std::ranges::count(found->replicas, node_) == 0)
+    throw kafka::Error(Code::no_response, "missing from the response");
+  return found->log.size();
+}
+
+kafka::Produced Handler::produce(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const {
+  if (batch.size() >= sizeof(Header) && codec::load<Header>(batch).is_transactional())
+    refuse(code::transactional_id_authorization_failed);  // the request names no transactional id
+  // Produce has topic ids since the release that brought TwoPhaseCommit.
+  if (features().has_two_phase_commit_acls) require_topic_id(partition.topic, leader.topic_id);
+  require(Permission::write, Resource::topic, partition.topic);
+  if (partition.topic == offsets_topic || partition.topic == transactions_topic) refuse(Code::invalid_topic);
+  const auto at = hosted(partition, Role::leader);
+  if (!cluster_.has_min_isr(at)) refuse(Code::not_enough_replicas);
+  const auto appended =
+      at.partition->log.append(batch, cluster_.settings(*at.topic, node_), cluster_.clock.timestamp());
+  check(appended.error);
+  cluster_.replicate(at);
+  return appended.produced;
+}
+
+// Each marker is appended on its own, and the response has the result of the last.
+kafka::Nothing Handler::write_markers(const TopicPartition& partition, kafka::Markers markers) const {
+  if (!may(Permission::alter, Resource::cluster)) require(Permission::cluster_action, Resource::cluster);
+  if (std::ranges::count(cluster_.locate(partition).partition->replicas, node_) == 0)
+    refuse(Code::unknown_topic_or_partition);
+  const auto at = hosted(partition, Role::leader);
+  auto error = Code::none;
+  for (std::int32_t i = 0; i < markers.count; ++i)
+    error = cluster_.append_marker(
+        at, {markers.producer_id, markers.producer_epoch, markers.coordinator_epoch + i * markers.step, false});
+  check(error);
+  return {};
+}
+
+kafka::Nothing Handler::delete_records(const TopicPartition& partition, std::int64_t before) const {
+  require(Permission::remove, Resource::topic, partition.topic);
+  const auto at = hosted(partition, Role::leader);
+  auto& log = at.partition->log;
+  if (!cluster_.settings(*at.topic, node_).deletes) refuse(Code::policy_violation);
+  if (before < -1 || before > log.high_watermark()) refuse(Code::offset_out_of_range);
+  log.delete_before(before == -1 ? log.high_watermark() : before);
+  at.partition->changed.notify();
+  return {};
+}
+
+}  // namespace memory

@@ -1,0 +1,267 @@
+// The network, and the client's seam on top of it.
+#include "tests/memory/network.hpp"
+
+#include "proxy/base/finally.hpp"
+#include "tests/memory/connection.hpp"
+
+namespace memory {
+namespace {
+
+using kafka::Leader;
+using kafka::Nothing;
+using kafka::SendGuard;
+using kafka::TopicPartition;
+using proxy::Async;
+
+using Link = std::shared_ptr<Connection>;
+
+// A call of a Handler, with copies of its arguments.
+template <typename Method, typename... Arguments>
+auto call(Method method, Arguments... arguments) {
+  return [method, ... copies = std::move(arguments)](const Handler& handler) { return (handler.*method)(copies...); };
+}
+
+// A Fetch at the end of a log, which the broker holds until there is something to report.
+struct TailFetch {
+  TopicPartition partition;
+  Leader leader;
+  kafka::FetchRequest request;
+
+  kafka::Fetched operator()(const Handler& handler) const { return handler.fetch(partition, leader, request); }
+  bool has_news(const kafka::Fetched& fetched, const kafka::Fetched& first) const {
+    return request.offset < fetched.last_stable_offset || fetched.diverging_epoch ||
+           fetched.high_watermark != first.high_watermark || fetched.log_start_offset != first.log_start_offset;
+  }
+};
+
+template <typename Serve>
+using ResultOf = std::invoke_result_t<Serve, const Handler&>;
+
+// One request and its response. `serve` runs at the broker.
+template <typename Serve>
+Async<ResultOf<Serve>> exchange(Link link, Serve serve) {
+  auto& clock = link->network().clock();
+  const auto trip = link->send();
+  std::optional<ResultOf<Serve>> result;
+  std::exception_ptr error;
+  if (trip.arrives()) {
+    co_await clock.sleep_until(trip.arrival);
+    try {
+      const auto peer = link->connect();
+      result.emplace(serve(link->handler(peer)));
+      if constexpr (std::is_same_v<Serve, TailFetch>) {
+        const auto deadline = clock.now() + kafka::idle_fetch_interval;
+        const auto first = *result;
+        while (trip.fault == Fault::none && !serve.has_news(*result, first) && clock.now() < deadline) {
+          auto& changed = peer.cluster->locate(serve.partition).partition->changed;
+          co_await clock.wait(changed, deadline);
+          result.emplace(serve(link->handler(peer)));
+        }
+      }
+    } catch (const kafka::Error&) {
+      error = std::current_exception();
+    }
+  }
+  if (trip.fault != Fault::none) {
+    co_await clock.sleep_until(trip.breaks_at);
+    throw link->failure(trip.fault);
+  }
+  co_await clock.sleep_until(link->respond());
+  if (error) std::rethrow_exception(error);
+  co_return std::move(*result);
+}
+
+template <typename T>
+Async<> outlive(Async<T> request) {
+  co_await request;
+}
+
+// Until it is sent, the guard or a cancellation withdraws the request. Afterwards nothing does.
+template <typename Serve>
+Async<ResultOf<Serve>> exchange_guarded(Link link, SendGuard guard, Serve serve) {
+  auto& network = link->network();
+  co_await network.clock().yield();
+  if (guard && !guard()) throw kafka::not_sent();
+  auto request = memory::exchange(link, std::move(serve));
+  const proxy::Finally keep([&] {
+    if (!request.is_done()) network.adopt(outlive(std::move(request)));
+  });
+  co_return co_await request;
+}
+
+class MemoryBroker final : public kafka::Broker {
+ public:
+  MemoryBroker(std::shared_ptr<const Process> process, config::HostPort address, const std::string& cluster_id)
+      : process_(std::move(process)), address_(std::move(address)), cluster_id_(cluster_id) {}
+
+  Async<kafka::Features> features() override { return read("ApiVersions", &Handler::features); }
+  Async<Nothing> require_apis(kafka::Use) override { return read("ApiVersions", &Handler::require_apis); }
+  Async<kafka::Metadata> metadata(std::optional<std::set<std::string>> topics) override {
+    return read("Metadata", &Handler::metadata, std::move(topics));
+  }
+  Async<kafka::TopicConfig> describe_broker_config(std::int32_t node) override {
+    return read("DescribeConfigs", &Handler::describe_broker_config, node);
+  }
+
+  Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, kafka::OffsetSpec spec) override {
+    return read("ListOffsets", &Handler::list_offset, partition, leader, spec);
+  }
+  Async<kafka::EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) override {
+    return read("OffsetForLeaderEpoch", &Handler::epoch_end, partition, leader, epoch);
+  }
+  Async<kafka::Fetched> fetch(TopicPartition partition, Leader leader, kafka::FetchRequest request) override {
+    auto connection = link("Fetch", static_cast<int>(request.mode));
+    if (request.mode == kafka::FetchMode::tail)
+      return memory::exchange(std::move(connection), TailFetch{std::move(partition), leader, request});
+    return memory::exchange(std::move(connection), call(&Handler::fetch, std::move(partition), leader, request));
+  }
+  Async<std::vector<kafka::ProducerState>> describe_producers(const TopicPartition& partition) override {
+    return read("DescribeProducers", &Handler::describe_producers, partition);
+  }
+  Async<std::int64_t> log_size(const TopicPartition& partition) override {
+    return read("DescribeLogDirs", &Handler::log_size, partition);
+  }
+  Async<kafka::Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                                 kafka::BatchKind kind, SendGuard guard) override {
+    return exchange_guarded(link("Produce", static_cast<int>(kind)), std::move(guard),
+                            call(&Handler::produce, partition, leader, Bytes(batch.begin(), batch.end())));
+  }
+  Async<Nothing> write_markers(const TopicPartition& partition, kafka::Markers markers, SendGuard guard) override {
+    return write("WriteTxnMarkers", std::move(guard), &Handler::write_markers, partition, markers);
+  }
+  Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override {
+    return write("DeleteRecords", std::move(guard), &Handler::delete_records, partition, before);
+  }
+
+  Async<kafka::TopicConfig> describe_config(const std::string& topic) override {
+    return read("DescribeConfigs", &Handler::describe_config, topic);
+  }
+  Async<std::int16_t> create_topic(const std::string& topic, kafka::TopicShape shape, kafka::Configs configs,
+                                   kafka::AdminMode mode) override {
+    return write("CreateTopics", nullptr, &Handler::create_topic, topic, shape, std::move(configs), mode);
+  }
+  Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override {
+    return write("CreatePartitions", std::move(guard), &Handler::create_partitions, topic, total);
+  }
+  Async<Nothing> alter_config(const std::string& topic, kafka::ConfigChanges changes, kafka::AdminMode mode,
+                              SendGuard guard) override {
+    return write("IncrementalAlterConfigs", std::move(guard), &Handler::alter_config, topic, std::move(changes), mode);
+  }
+  Async<Nothing> delete_topic(const std::string&, mapping::TopicId id, SendGuard guard) override {
+    return write("DeleteTopics", std::move(guard), &Handler::delete_topic, id);
+  }
+
+  Async<config::HostPort> find_coordinator(const std::string& group) override {
+    return read("FindCoordinator", &Handler::find_coordinator, group);
+  }
+  Async<std::vector<kafka::Group>> list_groups() override { return read("ListGroups", &Handler::list_groups); }
+  Async<std::shared_ptr<const kafka::GroupOffsets>> group_offsets(const kafka::Group& group) override {
+    return read(group.type == kafka::GroupType::share ? "DescribeShareGroupOffsets" : "OffsetFetch",
+                &Handler::group_offsets, group);
+  }
+  Async<std::map<TopicPartition, kafka::Error>> commit_offsets(const kafka::Group& group, kafka::GroupOffsets offsets,
+                                                               SendGuard guard) override {
+    return write(group.type == kafka::GroupType::share ? "AlterShareGroupOffsets" : "OffsetCommit", std::move(guard),
+                 &Handler::commit_offsets, group, std::move(offsets));
+  }
+  Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) override {
+    return read("OffsetFetch", &Handler::topics_with_pending_offsets, group);
+  }
+  Async<std::vector<kafka::GroupMember>> describe_classic_group(const std::string& group) override {
+    return read("DescribeGroups", &Handler::describe_classic_group, group);
+  }
+  Async<kafka::Subscription> describe_consumer_group(const std::string& group) override {
+    return read("ConsumerGroupDescribe", &Handler::describe_consumer_group, group);
+  }
+  Async<std::vector<std::string>> list_transactions(kafka::TransactionFilter filter) override {
+    return read("ListTransactions", &Handler::list_transactions, std::move(filter));
+  }
+  Async<kafka::Transaction> describe_transaction(const std::string& id) override {
+    return read("DescribeTransactions", &Handler::describe_transaction, id);
+  }
+
+  Async<kafka::Permissions> permissions(const std::string& topic) override {
+    return read("Metadata", &Handler::permissions, topic);
+  }
+  Async<Nothing> probe_group(const std::string& group, kafka::Permission permission) override {
+    return read(permission == kafka::Permission::read ? "Heartbeat" : "DescribeGroups", &Handler::probe_group, group,
+                permission);
+  }
+  Async<std::optional<kafka::Acls>> describe_acls() override { return read("DescribeAcls", &Handler::describe_acls); }
+  Async<kafka::RefusedAcls> create_acls(std::vector<kafka::Acl> acls, SendGuard guard) override {
+    return write("CreateAcls", std::move(guard), &Handler::create_acls, std::move(acls));
+  }
+  Async<Nothing> delete_acls(std::vector<kafka::Acl> acls, SendGuard guard) override {
+    return write("DeleteAcls", std::move(guard), &Handler::delete_acls, std::move(acls));
+  }
+  Async<bool> may_allow_everyone(std::int32_t node) override {
+    return read("DescribeConfigs", &Handler::may_allow_everyone, node);
+  }
+  Async<kafka::Quotas> describe_quotas() override { return read("DescribeClientQuotas", &Handler::describe_quotas); }
+  Async<Nothing> alter_quotas(kafka::QuotaChanges changes, SendGuard guard) override {
+    return write("AlterClientQuotas", std::move(guard), &Handler::alter_quotas, std::move(changes));
+  }
+  Async<kafka::ScramUsers> describe_scram_users() override {
+    return read("DescribeUserScramCredentials", &Handler::describe_scram_users);
+  }
+
+ private:
+  template <typename T, typename... Parameters, typename... Arguments>
+  Async<T> read(std::string_view api, T (Handler::*method)(Parameters...) const, Arguments... arguments) {
+    return memory::exchange(link(api), call(method, std::move(arguments)...));
+  }
+  template <typename T, typename... Parameters, typename... Arguments>
+  Async<T> write(std::string_view api, SendGuard guard, T (Handler::*method)(Parameters...) const,
+                 Arguments... arguments) {
+    return exchange_guarded(link(api), std::move(guard), call(method, std::move(arguments)...));
+  }
+
+  Link link(std::string_view api, int kind = 0) {
+    auto& connection = connections_[{kind, api}];
+    if (!connection) connection = std::make_shared<Connection>(process_, address_, api);
+    connection->expect(cluster_id_);
+    return connection;
+  }
+
+  std::shared_ptr<const Process> process_;
+  config::HostPort address_;
+  const std::string& cluster_id_;
+  std::map<std::pair<int, std::string_view>, Link> connections_;
+};
+
+class MemoryTransport final : public kafka::Transport {
+ public:
+  explicit MemoryTransport(Process process) : process_(std::make_shared<const Process>(std::move(process))) {}
+
+  proxy::Scheduler& scheduler() const override { return process_->network.clock(); }
+  std::shared_ptr<kafka::Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
+    return std::make_shared<MemoryBroker>(process_, address, cluster_id);
+  }
+  std::string principal() const override { return process_->principal; }
+  kafka::FetchPressure fetch_pressure() const override { return kafka::FetchPressure::none; }
+
+ private:
+  std::shared_ptr<const Process> process_;
+};
+
+}  // namespace
+
+std::unique_ptr<kafka::Transport> Network::transport(std::string principal, std::shared_ptr<Faults> faults) {
+  return std::make_unique<MemoryTransport>(Process{*this, std::move(principal), std::move(faults)});
+}
+
+void Network::listen(const config::HostPort& address, Listener listener) {
+  listeners_[{address.host, address.port}] = std::move(listener);
+}
+
+Network::Listener Network::find(const config::HostPort& address) const {
+  const auto found = listeners_.find({address.host, address.port});
+  return found == listeners_.end() ? Listener() : found->second;
+}
+
+void Network::adopt(Async<> request) {
+  std::erase_if(orphans_, [](const Async<>& orphan) { return orphan.is_done(); });
+  orphans_.push_back(std::move(request));
+}
+
+}  // namespace memory

@@ -1,0 +1,66 @@
+#pragma once
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "proxy/clusters/client/broker.hpp"
+#include "tests/memory/clock.hpp"
+#include "tests/memory/errors.hpp"
+
+namespace memory {
+
+struct State;
+
+enum class Fault {
+  none,
+  lose_request,   // the connection breaks before the broker has read the request
+  lose_response,  // the request takes effect, and then the connection breaks
+  delay,          // the request, and those behind it, arrive about 1.5 s late
+  unreachable,    // the connection is refused
+};
+
+// The faults of one process's connections.
+struct Faults {
+  // Called when a request is sent, with Kafka's name of its API, such as "Produce" or "IncrementalAlterConfigs".
+  std::function<Fault(const config::HostPort&, std::string_view api)> decide;
+};
+
+// Connects clients to clusters. It must outlive both, and the clock must outlive it.
+class Network {
+ public:
+  struct Listener {
+    std::shared_ptr<State> cluster;
+    std::int32_t node = -1;
+  };
+
+  explicit Network(Clock& clock) : clock_(clock) {}
+  Network(const Network&) = delete;
+  Network& operator=(const Network&) = delete;
+
+  // `principal` has the form "User:name". A request that was sent takes effect even if its caller is destroyed.
+  std::unique_ptr<kafka::Transport> transport(std::string principal, std::shared_ptr<Faults> faults = {});
+
+  Clock& clock() const { return clock_; }
+
+  Duration latency_min = std::chrono::milliseconds(1), latency_max = std::chrono::milliseconds(3);  // each way
+  std::uint64_t requests = 0;                                                                       // sent so far
+
+  // ---- For clusters and transports
+
+  void listen(const config::HostPort& address, Listener listener);
+  // Without a cluster if nothing has that address.
+  Listener find(const config::HostPort& address) const;
+  Duration latency() { return clock_.between(latency_min, latency_max); }
+  // Keeps a request running whose caller is gone.
+  void adopt(proxy::Async<> request);
+
+ private:
+  Clock& clock_;
+  std::map<std::pair<std::string, std::uint16_t>, Listener> listeners_;
+  std::list<proxy::Async<>> orphans_;
+};
+
+}  // namespace memory

@@ -1,0 +1,39 @@
+#pragma once
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "proxy/clusters/client/security_types.hpp"
+#include "proxy/clusters/client/types.hpp"
+#include "tests/memory/clock.hpp"
+#include "tests/memory/errors.hpp"
+
+namespace memory {
+
+struct Options {
+  std::string name = "kafka";  // the brokers are "NAME-1:9092" and so on
+  std::string id = {};         // empty: the name
+  int brokers = 3;
+  kafka::Configs topic_defaults = {};  // of every broker, in place of Kafka's
+  std::int16_t default_replication_factor = 1;
+  bool has_authorizer = false;
+  bool allows_everyone = false;  // allow.everyone.if.no.acl.found
+  std::set<std::string> super_users = {"User:admin"};
+  kafka::Features features = {};
+  // The longest time until a broker sees a topic configuration or an ACL that a request has changed.
+  Duration propagation = std::chrono::milliseconds(100);
+  Duration retention_check_interval = std::chrono::seconds(1);
+  Duration cleaner_interval = std::chrono::seconds(1);
+  Duration transaction_timeout = std::chrono::seconds(60);
+  std::int64_t segment_bytes_min = 14;  // as in Kafka 3.9; 4.x demands 1 MiB
+};
+
+// What the controller refuses to requests. The operations of Cluster are not subject to it.
+struct Policies {
+  // Returns the reason for POLICY_VIOLATION. It gets the values that CreateTopics or IncrementalAlterConfigs sets.
+  std::function<std::optional<std::string>(const std::string& topic, const kafka::Configs&)> topic_policy;
+  std::function<bool(const kafka::Acl&)> refuses_acl;
+};
+
+}  // namespace memory
