@@ -10,7 +10,7 @@ using kafka::AdminMode;
 using kafka::Code;
 using kafka::Permission;
 
-kafka::TopicMetadata metadata_of(const Topic& topic) {
+kafka::TopicMetadata metadata_of(const Topic& topic, const Options& options) {
   kafka::TopicMetadata metadata{Code::none, topic.id};
   metadata.leaders.reserve(topic.partitions.size());
   metadata.replicas.reserve(topic.partitions.size());
@@ -18,7 +18,8 @@ kafka::TopicMetadata metadata_of(const Topic& topic) {
   for (const auto& partition : topic.partitions) {
     metadata.leaders.push_back({partition.leader, partition.log.epoch(), topic.id});
     metadata.replicas.push_back(partition.replicas);
-    metadata.in_sync_counts.push_back(static_cast<std::int32_t>(partition.isr.size()));
+    const bool is_empty = partition.leader < 0 && !options.is_kafka_3;
+    metadata.in_sync_counts.push_back(is_empty ? 0 : static_cast<std::int32_t>(partition.isr.size()));
   }
   return metadata;
 }
@@ -34,7 +35,8 @@ kafka::Metadata Handler::metadata(const std::optional<std::set<std::string>>& to
       std::next(response.brokers.begin(), cluster_.clock.random() % std::ssize(response.brokers))->first;
   if (!topics) {
     for (const auto& [name, topic] : cluster_.topics)
-      if (may(Permission::describe, Resource::topic, name)) response.topics.emplace(name, metadata_of(topic));
+      if (may(Permission::describe, Resource::topic, name))
+        response.topics.emplace(name, metadata_of(topic, cluster_.options));
     return response;
   }
   for (const auto& name : *topics) {
@@ -45,7 +47,7 @@ kafka::Metadata Handler::metadata(const std::optional<std::set<std::string>>& to
     else if (found == cluster_.topics.end())
       described.error = Code::unknown_topic_or_partition;
     else
-      described = metadata_of(found->second);
+      described = metadata_of(found->second, cluster_.options);
   }
   return response;
 }

@@ -71,6 +71,8 @@ bool authorize(const Options& options, const kafka::Acls& acls, const std::strin
 std::optional<kafka::Error> acl_error(const Options& options, const Acl& acl) {
   const auto invalid = [](std::string_view why) { return kafka::broker_error(kafka::Code::invalid_request, why); };
   if (!options.has_authorizer) return kafka::broker_error(kafka::Code::security_disabled);
+  if (acl.operation == Permission::two_phase_commit && !options.features.has_two_phase_commit_acls)
+    return invalid("the operation is unknown");
   if (acl.name.empty()) return invalid("the resource name is empty");
   if (acl.resource == Resource::cluster && acl.name != cluster_resource)
     return invalid("the cluster's resource name is kafka-cluster");

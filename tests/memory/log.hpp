@@ -47,7 +47,7 @@ class Log {
   void delete_before(std::int64_t offset);
   void apply_retention(const Settings& settings, std::int64_t now);
   // Compacts the closed segments if enough of them is dirty.
-  void clean(const Settings& settings, std::int64_t now);
+  void clean(const Settings& settings, bool keeps_last_batch, std::int64_t now);
 
  private:
   struct Entry {
@@ -94,7 +94,7 @@ class Log {
   template <typename Predicate>
   void delete_segments(std::int64_t now, Predicate is_expired);
   std::size_t cleanable_segments(const Settings& settings, std::int64_t now) const;
-  void compact(std::size_t count, const Settings& settings, std::int64_t now);
+  void compact(std::size_t count, const Settings& settings, bool keeps_last_batch, std::int64_t now);
 
   std::vector<Segment> segments_;  // the last one is active
   std::int64_t start_ = 0, end_ = 0, high_watermark_ = 0, first_dirty_ = 0;

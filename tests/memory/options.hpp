@@ -26,8 +26,19 @@ struct Options {
   Duration retention_check_interval = std::chrono::seconds(1);
   Duration cleaner_interval = std::chrono::seconds(1);
   Duration transaction_timeout = std::chrono::seconds(60);
-  std::int64_t segment_bytes_min = 14;  // as in Kafka 3.9; 4.x demands 1 MiB
+  std::int64_t segment_bytes_min = 14;  // Kafka 4 demands 1 MiB, which would make simulations slow
+  // As in Kafka 3.9: an offline partition reports the last member of its ISR, and the cleaner keeps the header of the
+  // last batch that it has emptied.
+  bool is_kafka_3 = false;
 };
+
+// The options with everything in which Kafka 3.9 differs from 4.4.
+inline Options as_kafka_3_9(Options options) {
+  options.topic_defaults.try_emplace("message.timestamp.after.max.ms", std::to_string(INT64_MAX));
+  options.features = {.has_two_phase_commit_acls = false, .matches_host_ranges = false};
+  options.is_kafka_3 = true;
+  return options;
+}
 
 // What the controller refuses to requests. The operations of Cluster are not subject to it.
 struct Policies {

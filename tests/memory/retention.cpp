@@ -56,12 +56,12 @@ std::size_t Log::cleanable_segments(const Settings& settings, std::int64_t now) 
   return dirty > 0 && (is_overdue || dirty / (clean + dirty) > settings.min_cleanable_dirty_ratio) ? count : 0;
 }
 
-void Log::clean(const Settings& settings, std::int64_t now) {
+void Log::clean(const Settings& settings, bool keeps_last_batch, std::int64_t now) {
   if (!settings.compacts) return;
-  if (const auto count = cleanable_segments(settings, now); count > 0) compact(count, settings, now);
+  if (const auto count = cleanable_segments(settings, now); count > 0) compact(count, settings, keeps_last_batch, now);
 }
 
-void Log::compact(std::size_t count, const Settings& settings, std::int64_t now) {
+void Log::compact(std::size_t count, const Settings& settings, bool keeps_last_batch, std::int64_t now) {
   const auto closed = std::span(segments_).first(count);
   first_dirty_ = end_of(count - 1);
   std::map<std::string, std::int64_t> newest;
@@ -75,10 +75,10 @@ void Log::compact(std::size_t count, const Settings& settings, std::int64_t now)
     }
   }
 
-  // An emptied batch stays if it is the last one that was cleaned, or the last one of its producer.
-  const auto is_needed = [this](const Header& header) {
+  // An emptied batch stays if it is the last one of its producer or, in some releases, the last one that was cleaned.
+  const auto is_needed = [&](const Header& header) {
     const auto producer = producers_.find(header.producer_id);
-    return header.last_offset() + 1 == first_dirty_ ||
+    return (keeps_last_batch && header.last_offset() + 1 == first_dirty_) ||
            (producer != producers_.end() && !producer->second.recent.empty() &&
             producer->second.recent.back().last_offset == header.last_offset());
   };

@@ -16,13 +16,6 @@ using kafka::Permission;
                                          : code::transactional_id_authorization_failed);
 }
 
-// A broker cannot parse a request with an operation that it does not know, and closes the connection.
-void require_known_operations(const kafka::Features& features, const std::vector<kafka::Acl>& acls) {
-  if (!features.has_two_phase_commit_acls &&
-      std::ranges::count(acls, Permission::two_phase_commit, &kafka::Acl::operation) > 0)
-    throw kafka::Error(Code::no_response, std::string(kafka::connection_closed));
-}
-
 }  // namespace
 
 bool Handler::may(Permission permission, Resource resource, std::string_view name) const {
@@ -70,7 +63,6 @@ std::optional<kafka::Acls> Handler::describe_acls() const {
 }
 
 kafka::RefusedAcls Handler::create_acls(const std::vector<kafka::Acl>& acls) const {
-  require_known_operations(features(), acls);
   require_at_controller(Permission::alter, Resource::cluster);
   kafka::RefusedAcls refused;
   auto all = *cluster_.acls;
@@ -88,12 +80,14 @@ kafka::RefusedAcls Handler::create_acls(const std::vector<kafka::Acl>& acls) con
 }
 
 kafka::Nothing Handler::delete_acls(const std::vector<kafka::Acl>& acls) const {
-  require_known_operations(features(), acls);
   require_at_controller(Permission::alter, Resource::cluster);
   if (!cluster_.options.has_authorizer) refuse(Code::security_disabled);
   auto all = *cluster_.acls;
   for (const auto& acl : acls) all.erase(acl);
   cluster_.set_acls(std::move(all));
+  if (!features().has_two_phase_commit_acls &&
+      std::ranges::count(acls, Permission::two_phase_commit, &kafka::Acl::operation) > 0)
+    refuse(Code::invalid_request, "a filter's operation is unknown");
   return {};
 }
 

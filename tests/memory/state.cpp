@@ -269,7 +269,7 @@ void State::clean_logs() {
       const auto& defaults = node(partition.leader).defaults;
       if (const auto enable = defaults.find("log.cleaner.enable");
           enable == defaults.end() || enable->second != "false")
-        partition.log.clean(settings(entry.second, partition.leader), clock.timestamp());
+        partition.log.clean(settings(entry.second, partition.leader), options.is_kafka_3, clock.timestamp());
     }
   }
 }

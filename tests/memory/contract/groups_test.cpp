@@ -61,6 +61,20 @@ TEST_CASE_METHOD(Contract, "a group with members refuses commits from outside") 
   CHECK(await(admin.commit_offsets(group, {{partition, {1}}}, nullptr)).empty());
 }
 
+TEST_CASE_METHOD(Contract, "a share group has start offsets without metadata") {
+  if (release == Release::kafka_3_9) return;  // it has no share groups
+  const auto partition = create("shared");
+  const kafka::Group group{"shared", GroupType::share};
+  append(partition, batch(5));
+  REQUIRE(eventually([&] { return await(admin.commit_offsets(group, {{partition, {3, "note"}}}, nullptr)).empty(); }));
+  REQUIRE(eventually([&] { return await(admin.group_offsets(group))->contains(partition); }));
+  const auto start = await(admin.group_offsets(group))->at(partition);
+  CHECK((start.offset == 3 && start.metadata.empty()));
+  CHECK(listed(*this, admin, group.id).value().type == GroupType::share);
+  CHECK(await(admin.group_offsets({group.id}))->empty());
+  CHECK(error_of(admin.commit_offsets({group.id}, {{partition, {1}}}, nullptr)) == Code::group_id_not_found);
+}
+
 TEST_CASE_METHOD(Contract, "groups and their offsets are hidden without Describe") {
   const auto open = create("group-open"), closed = create("group-closed");
   const kafka::Group group{"guarded-group"};

@@ -225,19 +225,29 @@ TEST_CASE_METHOD(Contract, "retention by size deletes a segment only if the rest
   CHECK(offsets(partition) == Offsets{4, 5, 6});
 }
 
-TEST_CASE_METHOD(Contract, "the cleaner drops keyless and superseded records of closed segments") {
-  const auto partition = create("cleaned", {{"segment.ms", "60000"}, {"min.cleanable.dirty.ratio", "0"}});
-  const auto old = now() - 120'000;
-  append(partition, batch_of({{old, std::nullopt, "0"}, {old, "a", "1"}, {old, "b", "2"}, {old, "a", "3"}}));
-  append(partition, batch_of({{old, std::nullopt, "4"}}));
-  append(partition, batch_of({{now(), "b", "5"}, {now(), "b", "6"}}));
-  alter("cleaned", {{{"cleanup.policy", "compact"}}});
-  REQUIRE(eventually([&] { return offsets(partition).size() < 7; }));
-  CHECK(offsets(partition) == Offsets{2, 3, 5, 6});
-  CHECK(offset(partition, OffsetSpec::log_start) == 0);
-  const auto emptied = first_header(await(admin.read(partition, {4})));
-  CHECK(std::tuple(emptied.base_offset.value(), emptied.record_count.value()) == std::tuple(4, 0));
-  CHECK(error_of(produce(partition, batch_of({{now(), std::nullopt, "7"}}))) == Code::invalid_record);
+TEST_CASE("the cleaner drops keyless and superseded records of closed segments") {
+  Contract test(GENERATE(from_range(releases())));
+  const auto partition = test.create("cleaned", {{"segment.ms", "60000"}, {"min.cleanable.dirty.ratio", "0"}}, {2, 1});
+  const TopicPartition keyless{"cleaned", 1};
+  const auto now = test.now(), old = now - 120'000;
+  test.append(partition, batch_of({{old, std::nullopt, "0"}, {old, "a", "1"}, {old, "b", "2"}, {old, "a", "3"}}));
+  for (const auto& each : {partition, keyless}) {
+    test.append(each, batch_of({{old, std::nullopt, "4"}}));
+    test.append(each, batch_of({{now, "b", "5"}, {now, "b", "6"}}));
+  }
+  test.alter("cleaned", {{{"cleanup.policy", "compact"}}});
+  REQUIRE(test.eventually([&] { return test.offsets(partition).size() < 7 && test.offsets(keyless).size() < 3; }));
+  CHECK(test.offsets(partition) == Offsets{2, 3, 5, 6});
+  CHECK(test.offset(partition, OffsetSpec::log_start) == 0);
+  CHECK(test.offset(keyless, OffsetSpec::log_start) == 0);
+  // Only Kafka 3.9 keeps the header of the last batch that it has emptied.
+  const auto next_batch = [&](const TopicPartition& in, std::int64_t offset) {
+    return first_header(test.await(test.admin.read(in, {offset}))).base_offset.value();
+  };
+  const bool keeps_header = test.release == Release::kafka_3_9;
+  CHECK(next_batch(partition, 4) == (keeps_header ? 4 : 5));
+  CHECK(next_batch(keyless, 0) == (keeps_header ? 0 : 1));
+  CHECK(test.error_of(test.produce(partition, batch_of({{now, std::nullopt, "7"}}))) == Code::invalid_record);
 }
 
 }  // namespace contract

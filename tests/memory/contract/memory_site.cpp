@@ -10,13 +10,9 @@ memory::Options options_of(Release release) {
   memory::Options options{.default_replication_factor = 2,
                           .has_authorizer = true,
                           .retention_check_interval = 300ms,
-                          .cleaner_interval = 300ms,
-                          .segment_bytes_min = 1 << 20};
-  if (release == Release::kafka_3_9) {
-    options.topic_defaults = {{"message.timestamp.after.max.ms", std::to_string(INT64_MAX)}};
-    options.features = {.has_two_phase_commit_acls = false, .matches_host_ranges = false};
-    options.segment_bytes_min = 14;
-  }
+                          .cleaner_interval = 300ms};
+  if (release == Release::kafka_3_9) return memory::as_kafka_3_9(options);
+  options.segment_bytes_min = 1 << 20;
   return options;
 }
 

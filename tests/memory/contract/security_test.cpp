@@ -125,10 +125,13 @@ TEST_CASE("features() tells whether a cluster takes ACLs with TwoPhaseCommit") {
     test.add_acls(acls);
     return;
   }
-  CHECK(test.error_of(test.admin.create_acls(acls, nullptr)) == Code::no_response);
-  CHECK(test.error_of(test.admin.delete_acls(acls, nullptr)) == Code::no_response);
-  test.add_acls({allow("carol", Permission::read, Resource::topic, "two-phase")});
-  CHECK_FALSE(test.await(test.admin.describe_acls()).value().contains(acls.front()));
+  // Both requests still apply to the valid ACL.
+  const auto has_valid = [&] { return test.await(test.admin.describe_acls()).value().contains(acls.front()); };
+  const auto refused = test.await(test.admin.create_acls(acls, nullptr));
+  CHECK((refused.size() == 1 && refused.contains(acls.back())));
+  CHECK(test.eventually(has_valid));
+  CHECK(test.error_of(test.admin.delete_acls(acls, nullptr)) == Code::invalid_request);
+  CHECK(test.eventually([&] { return !has_valid(); }));
 }
 
 TEST_CASE("features() tells whether the host of an ACL can be a range") {

@@ -34,14 +34,15 @@ TEST_CASE_METHOD(Contract, "a stopped broker leaves the ISR, hands over or takes
   }));
   CHECK(error_of(admin.leader(single, Freshness::refreshed)) == Code::leader_not_available);
   CHECK(admin.metadata().topics.at("single").leaders.at(static_cast<std::size_t>(single.partition)).node == -1);
-  CHECK(in_sync(*this, single) == 1);
+  CHECK(in_sync(*this, single) == (release == Release::kafka_3_9 ? 1 : 0));
   CHECK(leader(unmoved).epoch == 0);
 
   // The new leader has a new epoch.
   const auto after = leader(strict);
   CHECK(after.node != stopped);
   CHECK(after.epoch == before.epoch + 1);
-  REQUIRE(eventually([&] { return offset(strict, OffsetSpec::log_end) == 2; }));
+  for (const auto& partition : {strict, lenient})
+    REQUIRE(eventually([&] { return offset(partition, OffsetSpec::log_end) == 2; }));
   CHECK(error_of(admin.fetch(strict, {after.node, before.epoch, after.topic_id}, {0})) == code::fenced_leader_epoch);
   CHECK(append(lenient, batch(1)) == 2);
   const auto ended = await(admin.epoch_end(lenient, leader(lenient), 0));
