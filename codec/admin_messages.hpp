@@ -68,6 +68,30 @@ inline constexpr Field response_fields[] = {
 inline constexpr Message response{"DescribeConfigsResponse", 32, {1, 4}, 4, response_fields};
 }  // namespace describe_configs
 
+namespace describe_log_dirs {  // 35
+inline constexpr Field partition_fields[] = {
+    {"PartitionIndex", Type::int32},
+    {"PartitionSize", Type::int64},
+    {"OffsetLag", Type::int64},
+    {"IsFutureKey", Type::int8},
+};
+inline constexpr Field topic_fields[] = {
+    {"Name", Type::string},
+    {"Partitions", Type::structs, {}, Role::none, partition_fields},
+};
+inline constexpr Field result_fields[] = {
+    {"ErrorCode", Type::int16},
+    {"LogDir", Type::string},
+    {"Topics", Type::structs, {}, Role::none, topic_fields},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"ErrorCode", Type::int16},
+    {"Results", Type::structs, {}, Role::none, result_fields},
+};
+inline constexpr Message response{"DescribeLogDirsResponse", 35, {3, 3}, 2, response_fields};
+}  // namespace describe_log_dirs
+
 namespace create_partitions {  // 37
 inline constexpr Field topic_result_fields[] = {
     {"Name", Type::string},

@@ -1,6 +1,8 @@
 #include "codec/message_reader.hpp"
 
 #include <algorithm>
+#include <stdexcept>
+#include <string>
 #include <utility>
 
 namespace codec {
@@ -14,6 +16,7 @@ class Reader {
 
   MessageValue read_struct(std::span<const Field> rows, bool has_tags) {
     MessageValue fields;
+    fields.table = rows;
     for (const auto& row : rows)
       if (row.tag == untagged && row.versions.contain(version_)) fields.elements.push_back(read_field(row));
     if (has_tags && flexible_) read_tags(rows, fields);
@@ -85,7 +88,13 @@ class Reader {
 const MessageValue& MessageValue::operator[](std::string_view field) const {
   static const MessageValue absent;
   const auto at = std::ranges::find(elements, field, &MessageValue::name);
-  return at == elements.end() ? absent : *at;
+  if (at != elements.end()) return *at;
+  if (!declares(field)) throw std::logic_error("the message has no field " + std::string(field));
+  return absent;
+}
+
+bool MessageValue::declares(std::string_view field) const {
+  return std::ranges::find(table, field, &Field::name) != table.end();
 }
 
 Result<MessageValue> read_message(const Message& message, Version version, Cursor& in) {

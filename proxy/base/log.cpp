@@ -161,6 +161,7 @@ class Background {
   std::uint64_t dropped_ = 0;
 };
 
+void (*diversion)(Level, std::string_view, std::span<const Field>) = nullptr;
 Background* background = nullptr;  // where there is none, who logs writes
 
 // What stands below the last line.
@@ -193,6 +194,7 @@ void remember(Level level, std::string_view message, const Range& fields) {
 
 template <typename Range>
 void write_fields(Level level, std::string_view message, const Range& fields) {
+  if (diversion) return diversion(level, message, fields);
   if (level >= Level::warn) remember(level, message, fields);
   if (level < lowest_level) return;
   auto line = line_of(level, printable(message), fields);
@@ -221,6 +223,10 @@ std::string printable(std::string_view text) {
 void configure(Level level, bool json) {
   lowest_level = level;
   as_json = json;
+}
+
+void divert(void (*sink)(Level, std::string_view, std::span<const Field>)) {
+  diversion = sink;
 }
 
 void write_in_background() {

@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdint>
 #include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,9 @@ using Fields = std::initializer_list<Field>;
 
 // Lines below `level` are left out; before this is called, those below `info`.
 void configure(Level level, bool as_json);
+
+// Gives all lines to `sink` instead of standard error, or with null stops that. Only for a program with one thread.
+void divert(void (*sink)(Level level, std::string_view message, std::span<const Field> fields));
 
 // Called once, before threads start. From then on a thread of its own writes the lines: whoever reads standard error
 // may stall, and nobody here waits for him. Of the lines that find no room the oldest are dropped, and counted.

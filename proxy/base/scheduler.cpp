@@ -1,5 +1,7 @@
 #include "proxy/base/scheduler.hpp"
 
+#include <random>
+
 #include "proxy/base/finally.hpp"
 
 namespace proxy {
@@ -27,6 +29,11 @@ void Scheduler::Waiter::make_ready() {
   leave_queues();
   deadline_ = Time::min();
   scheduler_->queue_.insert(*this);
+}
+
+std::uint32_t Scheduler::random() {
+  thread_local std::mt19937 engine{std::random_device{}()};
+  return static_cast<std::uint32_t>(engine());
 }
 
 Scheduler::Time Scheduler::run_due() {

@@ -50,6 +50,12 @@ class Scheduler {
   // Milliseconds since 1970, as in record timestamps.
   virtual std::int64_t timestamp() const = 0;
 
+  // The clock of leases. Unlike now(), it must go on while the machine is suspended.
+  virtual Duration uptime() const { return now().time_since_epoch(); }
+
+  // Not for secrets. A simulation draws these from its seed.
+  virtual std::uint32_t random();
+
   Waiter sleep_until(Time deadline) { return {*this, deadline, nullptr}; }
   Waiter sleep(Duration duration) { return sleep_until(now() + duration); }
   // Resumes at the signal's next notification or at the deadline.

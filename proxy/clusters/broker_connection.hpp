@@ -16,6 +16,7 @@
 #include "codec/writer.hpp"
 #include "config/host_port.hpp"
 #include "proxy/base/result.hpp"
+#include "proxy/clusters/client/error.hpp"
 #include "proxy/clusters/login.hpp"
 #include "proxy/net/stream.hpp"
 
@@ -49,7 +50,7 @@ class BrokerConnection {
   using Deadline = Clock::time_point;
 
  public:
-  static constexpr std::string_view closed = "the connection was closed";  // a Failure's whole reason
+  static constexpr std::string_view closed = kafka::connection_closed;  // a Failure's whole reason
 
   using WriteBody = std::function<void(codec::Writer& body, codec::Version version)>;
   // A request on its way: what its response has to be read by.

@@ -15,6 +15,12 @@ class EventLoop final : public Scheduler {
     return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
   }
 
+  Duration uptime() const override {
+    timespec at{};
+    clock_gettime(CLOCK_BOOTTIME, &at);
+    return std::chrono::seconds(at.tv_sec) + std::chrono::nanoseconds(at.tv_nsec);
+  }
+
   boost::asio::io_context& io() { return io_; }
 
   // Runs coroutines and sockets on the calling thread until `task` has finished.

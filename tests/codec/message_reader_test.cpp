@@ -31,6 +31,8 @@ TEST_CASE("fields are found by their names, and those that a version does not ha
   CHECK(fields["ApiKeys"].elements[0]["MaxVersion"].number == 12);
   CHECK(fields["ThrottleTimeMs"].number == 0);
   CHECK(fields["SupportedFeatures"].elements.empty());
+  CHECK_THROWS_AS(fields["ErorCode"], std::logic_error);
+  CHECK_THROWS_AS(fields["MaxVersion"], std::logic_error);  // it is a field of another struct
 }
 
 }  // namespace codec

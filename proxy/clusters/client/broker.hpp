@@ -1,70 +1,108 @@
 #pragma once
-#include <typeindex>
+#include <memory>
+#include <variant>
 
-#include "proxy/clusters/access.hpp"
-#include "proxy/clusters/client/batcher.hpp"
-#include "proxy/clusters/client/fetch_session.hpp"
-#include "proxy/clusters/client/fetcher.hpp"
+#include "proxy/base/scheduler.hpp"
+#include "proxy/clusters/client/error.hpp"
+#include "proxy/clusters/client/security_types.hpp"
+#include "proxy/clusters/client/types.hpp"
 
+// The seam under the Client. proxy/clusters/wire/ implements it with sockets, and tests/memory/ with a cluster in
+// memory.
 namespace proxy::kafka {
 
-// The connections and request queues of one broker, each created on first use.
+using Nothing = std::monostate;
+
+// The requests to one address. Each call is one attempt that ends within a timeout, and throws Error if it fails. The
+// arguments are copied before the call returns, except for a batch. A cancelled write may still take effect.
 class Broker {
  public:
-  Broker(EventLoop& loop, config::HostPort address, const Access& access, FetchBudget& budget)
-      : loop_(loop),
-        address_(std::move(address)),
-        access_(access),
-        budget_(budget),
-        session_(loop, address_, access.options(read_timeout), budget) {}
+  virtual ~Broker() = default;
 
-  Channel& channel(Lane lane) {
-    auto& slot = channels_[lane];
-    if (slot) return *slot;
-    auto options = access_.options(timeout_of(lane));
-    if (lane == Lane::groups || lane == Lane::admin || lane == Lane::deletes) options.user_timeout = transit_max;
-    slot = std::make_unique<Channel>(loop_, address_, std::move(options));
-    return *slot;
-  }
+  // ---- The broker and the cluster
 
-  // Items share a request only within a `queue`, for APIs with a field that applies to the whole request.
-  template <typename Api>
-  Batcher<Api>& batcher(int queue) {
-    auto& slot = batchers_[{typeid(Api), queue}];
-    if (!slot) slot = std::make_shared<Batcher<Api>>(channel(Api::lane));
-    return *static_cast<Batcher<Api>*>(slot.get());
-  }
+  virtual Async<Features> features() = 0;
+  // Throws `unsupported_api` unless the broker offers every API for `use`.
+  virtual Async<Nothing> require_apis(Use use) = 0;
+  // Without `topics`: all that the principal may describe.
+  virtual Async<Metadata> metadata(std::optional<std::set<std::string>> topics) = 0;
+  virtual Async<TopicConfig> describe_broker_config(std::int32_t node) = 0;
 
-  Async<Fetched> fetch(FetchItem item) {
-    const auto mode = item.request.mode;
-    if (mode == FetchMode::tail) return session_.submit(std::move(item));
-    auto& slot = fetchers_[mode];
-    if (!slot) slot = std::make_unique<Fetcher>(loop_, address_, access_.options(read_timeout), mode, budget_);
-    return slot->submit(std::move(item));
-  }
+  // ---- Logs
 
- private:
-  static constexpr std::chrono::seconds read_timeout{10};
+  virtual Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) = 0;
+  virtual Async<EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) = 0;
+  virtual Async<Fetched> fetch(TopicPartition partition, Leader leader, FetchRequest request) = 0;
+  virtual Async<std::vector<ProducerState>> describe_producers(const TopicPartition& partition) = 0;
+  // The bytes of the broker's replica on its disk.
+  virtual Async<std::int64_t> log_size(const TopicPartition& partition) = 0;
+  // Uses acks=all. A partition's batches of one kind are appended in the order of the calls.
+  virtual Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                                  BatchKind kind, SendGuard guard) = 0;
+  virtual Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) = 0;
+  virtual Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) = 0;
 
-  static std::chrono::seconds timeout_of(Lane lane) {
-    switch (lane) {
-      case Lane::metadata: return std::chrono::seconds(5);  // another broker can respond instead
-      case Lane::admin:
-      case Lane::produce:
-      case Lane::padding:
-      case Lane::markers: return std::chrono::seconds(30);
-      default: return read_timeout;
-    }
-  }
+  // ---- Topics
 
-  EventLoop& loop_;
-  config::HostPort address_;
-  const Access& access_;
-  FetchBudget& budget_;
-  std::map<Lane, std::unique_ptr<Channel>> channels_;
-  std::map<std::pair<std::type_index, int>, std::shared_ptr<void>> batchers_;
-  std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
-  FetchSession session_;
+  virtual Async<TopicConfig> describe_config(const std::string& topic) = 0;
+  // The topic's replication factor. -1 if it exists already, or if the principal may not describe its configuration.
+  virtual Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
+                                           AdminMode mode) = 0;
+  // False: the topic has that many partitions already.
+  virtual Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) = 0;
+  virtual Async<Nothing> alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,
+                                      SendGuard guard) = 0;
+  // Succeeds if no topic has the id.
+  virtual Async<Nothing> delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard) = 0;
+
+  // ---- Groups and transactions. Apart from the first two, the broker must be the coordinator
+
+  virtual Async<config::HostPort> find_coordinator(const std::string& group) = 0;
+  virtual Async<std::vector<Group>> list_groups() = 0;
+  virtual Async<std::shared_ptr<const GroupOffsets>> group_offsets(const Group& group) = 0;
+  // Returns the errors of single partitions. An error of the whole group is thrown.
+  virtual Async<std::map<TopicPartition, Error>> commit_offsets(const Group& group, GroupOffsets offsets,
+                                                                SendGuard guard) = 0;
+  virtual Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) = 0;
+  virtual Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) = 0;
+  virtual Async<Subscription> describe_consumer_group(const std::string& group) = 0;
+  // Omits the transactional ids that the principal may not describe.
+  virtual Async<std::vector<std::string>> list_transactions(TransactionFilter filter) = 0;
+  virtual Async<Transaction> describe_transaction(const std::string& id) = 0;
+
+  // ---- Security
+
+  // An empty name stands for the cluster. The topic need not exist.
+  virtual Async<Permissions> permissions(const std::string& topic) = 0;
+  // Throws an authorization failure unless the principal has `read` or `describe` on the group.
+  virtual Async<Nothing> probe_group(const std::string& group, Permission permission) = 0;
+  // Nothing if the cluster has no authorizer.
+  virtual Async<std::optional<Acls>> describe_acls() = 0;
+  // Returns the ACLs that the cluster does not accept. Other errors are thrown, and some ACLs may exist then.
+  virtual Async<RefusedAcls> create_acls(std::vector<Acl> acls, SendGuard guard) = 0;
+  virtual Async<Nothing> delete_acls(std::vector<Acl> acls, SendGuard guard) = 0;
+  // False if allow.everyone.if.no.acl.found is off. Brokers show that it is set, but withhold its value.
+  virtual Async<bool> may_allow_everyone(std::int32_t node) = 0;
+  virtual Async<Quotas> describe_quotas() = 0;
+  virtual Async<Nothing> alter_quotas(QuotaChanges changes, SendGuard guard) = 0;
+  virtual Async<ScramUsers> describe_scram_users() = 0;
+};
+
+// How one client reaches the brokers of a cluster.
+class Transport {
+ public:
+  virtual ~Transport() = default;
+
+  virtual Scheduler& scheduler() const = 0;
+
+  // Connects on demand. Once `cluster_id` is not empty, a new connection to a broker of another cluster fails with
+  // wrong_cluster(). The string outlives the broker.
+  virtual std::shared_ptr<Broker> broker(const config::HostPort& address, const std::string& cluster_id) = 0;
+
+  // Whom the brokers take this client for, or a description without "User:" if only they know it.
+  virtual std::string principal() const = 0;
+
+  virtual FetchPressure fetch_pressure() const = 0;
 };
 
 }  // namespace proxy::kafka

@@ -1,19 +1,9 @@
 #include "proxy/clusters/client/client.hpp"
 
-#include "proxy/clusters/client/cluster.hpp"
+#include <list>
 
 namespace proxy::kafka {
 namespace {
-
-Async<> check_apis(Cluster& cluster, std::int32_t node, const std::vector<const Call*>& apis) {
-  try {
-    const auto broker = cluster.broker(node);
-    for (const auto* api : apis) co_await broker->channel(Lane::metadata).ready(*api);
-  } catch (const Error& error) {
-    // An unreachable broker must not keep the partitions of the others from starting.
-    if (error.code() == Code::unsupported_api) throw cluster.explain(error, "ApiVersions", {});
-  }
-}
 
 // Null if the cache has no usable leader.
 const Leader* find_leader(const Metadata& metadata, const TopicPartition& partition) {
@@ -30,52 +20,76 @@ Code topic_error(const Metadata& metadata, const std::string& name) {
 
 }  // namespace
 
-Client::Client(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits)
-    : scheduler_(loop), cluster_(std::make_unique<Cluster>(loop, config, std::move(role), limits)) {}
-
-Client::~Client() = default;
-
+// An unreachable broker must not keep the partitions of the others from starting.
 Async<> Client::connect(Use use) {
-  co_await cluster_->refresh_brokers();
-  std::vector<const Call*> apis;
-  add_log_apis(apis, use);
-  add_admin_apis(apis, use);
-  add_group_apis(apis);
+  co_await cluster_.refresh_brokers();
   std::list<Async<>> checks;
-  for (const auto& broker : metadata().brokers) checks.push_back(check_apis(*cluster_, broker.first, apis));
-  for (auto& check : checks) co_await check;
+  for (const auto& broker : metadata().brokers)
+    checks.push_back(
+        cluster_.request<void>(broker.first, {"ApiVersions"}, [use](Broker& to) { return to.require_apis(use); }));
+  auto own_brokers = checks.size();
+  for (auto& check : checks) {
+    try {
+      co_await check;
+    } catch (const Error& error) {
+      if (error.code() == Code::unsupported_api || (error.code() == Code::wrong_cluster && --own_brokers == 0))
+        throw Error(Code::unsupported_api, error.what());
+    }
+  }
+}
+
+Async<Features> Client::probe_broker(std::int32_t node) {
+  auto pending = cluster_.request<Features>(node, {"ApiVersions"}, [](Broker& to) { return to.features(); });
+  try {
+    co_return co_await pending;
+  } catch (const Error&) {
+    cluster_.avoid_as_controller(node);
+    throw;
+  }
+}
+
+Async<Features> Client::features() {
+  std::list<Async<Features>> pending;
+  for (const auto& broker : metadata().brokers)
+    pending.push_back(
+        cluster_.request<Features>(broker.first, {"ApiVersions"}, [](Broker& to) { return to.features(); }));
+  Features common;
+  auto responding = pending.size();
+  for (auto& request : pending) {
+    try {
+      const auto one = co_await request;
+      common.followers_ignore_size_limit &= one.followers_ignore_size_limit;
+      common.has_two_phase_commit_acls &= one.has_two_phase_commit_acls;
+      common.matches_host_ranges &= one.matches_host_ranges;
+    } catch (const Error&) {
+      if (--responding == 0) throw;
+    }
+  }
+  co_return common;
 }
 
 Async<> Client::refresh_metadata() {
-  co_await cluster_->refresh_all();
-}
-
-FetchPressure Client::fetch_pressure() const {
-  return cluster_->budget().pressure();
-}
-
-const Metadata& Client::metadata() const {
-  return cluster_->metadata();
+  co_await cluster_.refresh_all();
 }
 
 Async<TopicMetadata> Client::topic(std::string name, Freshness freshness) {
   const bool is_stale = freshness == Freshness::refreshed || topic_error(metadata(), name) != Code::none;
-  if (is_stale) co_await cluster_->refresh(name);
+  if (is_stale) co_await cluster_.refresh(name);
   if (const auto code = topic_error(metadata(), name); code != Code::none)
-    throw cluster_->explain(broker_error(code), "Metadata", {"Describe", name});
+    throw cluster_.explain(broker_error(code), {"Metadata", "Describe", name});
   co_return metadata().topics.at(name);
 }
 
 Async<Leader> Client::leader(TopicPartition partition, Freshness freshness) {
   const bool is_stale = freshness == Freshness::refreshed || find_leader(metadata(), partition) == nullptr;
-  if (is_stale) co_await cluster_->refresh(partition.topic);
+  if (is_stale) co_await cluster_.refresh(partition.topic);
   if (const auto* found = find_leader(metadata(), partition)) co_return *found;
   auto code = topic_error(metadata(), partition.topic);
   if (code == Code::none) {
     const bool exists = partition.partition < metadata().topics.at(partition.topic).partitions();
     code = exists ? Code::leader_not_available : Code::unknown_topic_or_partition;
   }
-  throw cluster_->explain(broker_error(code), "Metadata", {"Describe", partition.topic});
+  throw cluster_.explain(broker_error(code), {"Metadata", "Describe", partition.topic});
 }
 
 }  // namespace proxy::kafka

@@ -1,61 +1,26 @@
 #pragma once
 #include <algorithm>
 
-#include "config/config.hpp"
-#include "proxy/base/scheduler.hpp"
-#include "proxy/clusters/client/error.hpp"
-#include "proxy/clusters/client/types.hpp"
-
-namespace proxy {
-class EventLoop;
-struct Call;
-}  // namespace proxy
+#include "proxy/clusters/client/cluster.hpp"
 
 namespace proxy::kafka {
-
-struct TopicMetadata {
-  Code error = Code::none;
-  mapping::TopicId id = {};
-  std::vector<Leader> leaders = {};                      // by partition
-  std::vector<std::vector<std::int32_t>> replicas = {};  // by partition
-
-  std::int32_t partitions() const { return static_cast<std::int32_t>(leaders.size()); }
-};
-
-struct Metadata {
-  std::string cluster_id;
-  std::map<std::int32_t, config::HostPort> brokers;
-  std::int32_t controller = -1;
-  std::map<std::string, TopicMetadata> topics;
-};
-
-struct FetchLimits {
-  std::size_t memory_max = 64 << 20;  // bytes
-  std::uint64_t rate_max = 0;         // bytes per second; 0: unlimited
-};
 
 struct GroupListing {
   std::vector<Group> groups;
   std::vector<Error> errors;  // one for each broker whose groups are missing
 };
 
-class Cluster;
-
 // A Kafka client for one cluster, on one thread. Callers work per partition, topic or group, and concurrent calls of
 // one kind to one broker share a request. Every call throws Error if it fails, and none waits without a limit.
 class Client {
  public:
-  enum class Use { read, write };
-
-  // `role` names the cluster in messages: "source" or "destination". The loop must outlive the client, and the client
-  // every call and every Fetched.
-  Client(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits = {});
-  ~Client();
+  // `role` names the cluster in messages: "source" or "destination". The transport's scheduler must outlive the client,
+  // and the client every call and every Fetched.
+  Client(std::unique_ptr<Transport> transport, const config::Cluster& config, std::string role)
+      : scheduler_(transport->scheduler()), cluster_(std::move(transport), config, std::move(role)) {}
 
   Scheduler& scheduler() const { return scheduler_; }
-  FetchPressure fetch_pressure() const;
-  // For the requests that have a header of their own.
-  Cluster& cluster() const { return *cluster_; }
+  const Cluster& cluster() const { return cluster_; }
 
   // Repeats `attempt(freshness)` after retriable errors, for a few seconds.
   template <typename Attempt>
@@ -78,25 +43,32 @@ class Client {
 
   // Fetches the broker list, and checks that the reachable brokers offer the APIs for `use`.
   Async<> connect(Use use);
+
+  // Throws unless the broker is reachable, belongs to the cluster, and accepts the TLS settings and credentials.
+  Async<Features> probe_broker(std::int32_t node);
+
+  // What all reachable brokers have.
+  Async<Features> features();
+
   // Fetches the metadata of all topics that the principal may describe.
   Async<> refresh_metadata();
+
   // The cache. It changes whenever the caller suspends.
-  const Metadata& metadata() const;
+  const Metadata& metadata() const { return cluster_.metadata(); }
+
   Async<TopicMetadata> topic(std::string name, Freshness freshness);
   Async<Leader> leader(TopicPartition partition, Freshness freshness);
 
-  // ---- Logs (log_requests.cpp): one attempt, at the given leader
+  // ---- Logs (logs.cpp): one attempt, at the given leader
 
   Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec);
-  Async<EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch);
-  Async<Fetched> fetch(TopicPartition partition, Leader leader, FetchRequest request);
+  Async<EpochEnd> epoch_end(TopicPartition partition, Leader leader, std::int32_t epoch);
+  Async<Fetched> fetch(const TopicPartition& partition, Leader leader, FetchRequest request);
   Async<std::vector<ProducerState>> describe_producers(const TopicPartition& partition, Leader leader);
-  // Uses acks=all. A partition's batches are sent in the order of the calls. `batch` must outlive the call.
+  Async<std::int64_t> log_size(const TopicPartition& partition, std::int32_t node);
+  // Uses acks=all. A partition's batches of one kind are sent in the order of the calls. `batch` must outlive the call.
   Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
-                          SendGuard guard);
-  // The same on another connection, because a broker takes long to validate a batch of very many records.
-  Async<Produced> produce_padding(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
-                                  SendGuard guard);
+                          SendGuard guard, BatchKind kind = BatchKind::records);
   // The response has the result of only one of the markers: check the log end offset afterwards.
   Async<> write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard);
   Async<> delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard);
@@ -106,22 +78,23 @@ class Client {
   Async<std::int64_t> offset(const TopicPartition& partition, OffsetSpec spec);
   Async<Fetched> read(const TopicPartition& partition, FetchRequest request);
 
-  // ---- Topics (admin_requests.cpp)
+  // ---- Topics (topics.cpp)
 
-  Async<TopicConfig> describe_config(const std::string& topic);  // with retries
+  // With retries, from the topic's leaders, because each broker has its own defaults. See merge_configs().
+  Async<TopicConfig> describe_config(const std::string& topic);
+  // By leader. Throws if one of them does not respond.
+  Async<std::map<std::int32_t, TopicConfig>> describe_config_at_leaders(std::string topic);
   Async<TopicConfig> describe_config_at(std::int32_t node, const std::string& topic);
   Async<TopicConfig> describe_broker_config(std::int32_t node);
-  // False: the topic exists already.
-  Async<bool> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
+  // The replication factor; see Broker.
+  Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
   // False: the topic has that many partitions already.
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard);
-  Async<> alter_config(const std::string& topic, Configs changes, AdminMode mode, SendGuard guard = nullptr);
-  // Removes the topic's own value, so that the broker's applies.
-  Async<> reset_config(const std::string& topic, const std::string& key, SendGuard guard);
+  Async<> alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode, SendGuard guard = nullptr);
   // Goes by the id, so that a late request cannot delete a recreated topic.
   Async<> delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard);
 
-  // ---- Groups (group_requests.cpp): with retries, at the current coordinator
+  // ---- Groups and transactions (groups.cpp): with retries, at the current coordinator
 
   Async<GroupListing> list_groups();  // one attempt at each broker
   // Committed offsets, or the start offsets of a share group. Empty if the group does not exist.
@@ -133,19 +106,41 @@ class Client {
   // The members of a classic consumer group.
   Async<std::vector<GroupMember>> members(const std::string& group);
   Async<Subscription> subscription(Group group);
+  // One attempt at each broker. They omit the ids that the principal may not describe, and list none before Kafka 3.0.
+  Async<std::vector<Transaction>> transactions(TransactionFilter filter);
+
+  // ---- Security (security.cpp): one attempt. Broker describes the calls
+
+  Async<Permissions> topic_permissions(std::string topic);
+  Async<Permissions> cluster_permissions() { return topic_permissions(""); }
+  Async<> probe_group(const std::string& group, Permission permission);
+  Async<std::optional<Acls>> describe_acls(std::int32_t node);
+  Async<std::optional<Acls>> describe_acls() { return describe_acls(metadata().controller); }
+  Async<RefusedAcls> create_acls(std::vector<Acl> acls, SendGuard guard);
+  Async<> delete_acls(std::vector<Acl> acls, SendGuard guard);
+  Async<bool> may_allow_everyone();                  // true, too, if the broker's configuration may not be described
+  Async<Quotas> describe_quotas(std::int32_t node);  // needs Kafka 2.6
+  Async<Quotas> describe_quotas() { return describe_quotas(metadata().controller); }
+  Async<> alter_quotas(QuotaChanges changes, SendGuard guard);
+  Async<ScramUsers> describe_scram_users();  // needs Kafka 2.7
 
  private:
-  static void add_log_apis(std::vector<const Call*>& apis, Use use);
-  static void add_admin_apis(std::vector<const Call*>& apis, Use use);
-  static void add_group_apis(std::vector<const Call*>& apis);
-  template <typename Api>
-  Async<typename Api::Value> to_coordinator(const std::string& group, typename Api::Item item);
-  template <typename Api>
-  Async<typename Api::Value> to_coordinator(std::string group, typename Api::Item item, Freshness freshness);
+  template <typename T>
+  using GroupRequest = std::function<Async<T>(Broker&)>;
+
+  template <typename T>
+  Async<T> to_coordinator(const std::string& group, const char* api, GroupRequest<T> send);
+  template <typename T>
+  Async<T> to_coordinator(std::string group, const char* api, GroupRequest<T> send, Freshness freshness);
+  Async<std::vector<Transaction>> transactions_at(std::int32_t node, TransactionFilter filter);
 
   Scheduler& scheduler_;
-  std::unique_ptr<Cluster> cluster_;
+  Cluster cluster_;
   std::map<std::string, config::HostPort> coordinators_;  // by group
 };
+
+// One configuration from those of a topic's leaders. Where numbers differ, the highest counts, and -1 is the highest:
+// for retention, that value keeps every record that any leader keeps.
+TopicConfig merge_configs(const std::map<std::int32_t, TopicConfig>& by_leader);
 
 }  // namespace proxy::kafka

@@ -1,6 +1,9 @@
 #include "proxy/clusters/client/cluster.hpp"
 
-#include "codec/messages.hpp"
+#include <fmt/format.h>
+
+#include <algorithm>
+
 #include "proxy/base/shell.hpp"
 
 namespace proxy::kafka {
@@ -8,42 +11,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Leader epochs came with version 7, topic ids with version 10.
-constexpr Call metadata_call{"Metadata", {7, 12}, &codec::metadata::response};
-
-void write_metadata(codec::Writer& body, codec::Version version, const std::optional<std::set<std::string>>& topics) {
-  constexpr std::int8_t no = 0;
-  if (topics) {
-    body.array(topics->size());
-    for (const auto& topic : *topics) {
-      if (version >= 10) body.raw(mapping::TopicId{}.bytes);
-      body.string(topic).no_tags();
-    }
-  } else {
-    body.null_array();
-  }
-  body.integer(no);                                     // AllowAutoTopicCreation
-  if (version >= 8 && version <= 10) body.integer(no);  // IncludeClusterAuthorizedOperations
-  if (version >= 8) body.integer(no);                   // IncludeTopicAuthorizedOperations
-  body.no_tags();
-}
-
-TopicMetadata read_topic(const codec::MessageValue& fields, const TopicMetadata& cached) {
-  TopicMetadata topic{code_of(fields), topic_id_of(fields), {}};
+void keep_newer_leaders(TopicMetadata& topic, const TopicMetadata& cached) {
   // Without topic ids, a lower epoch may belong to a recreated topic.
-  if (topic.id == cached.id && topic.id != mapping::TopicId{}) topic.leaders = cached.leaders;
-  const auto& partitions = fields["Partitions"].elements;
-  topic.leaders.resize(std::max(topic.leaders.size(), partitions.size()));
-  topic.replicas.resize(topic.leaders.size());
-  for (const auto& partition : partitions) {
-    const auto index = static_cast<std::size_t>(partition["PartitionIndex"].number);
-    const Leader leader{int32_of(partition["LeaderId"]), int32_of(partition["LeaderEpoch"]), topic.id};
-    if (index >= topic.leaders.size()) continue;
-    for (const auto& node : partition["ReplicaNodes"].elements)
-      topic.replicas[index].push_back(int32_of(node.elements[0]));
-    if (leader.epoch >= topic.leaders[index].epoch) topic.leaders[index] = leader;
+  if (topic.id != cached.id || topic.id == mapping::TopicId{}) return;
+  const auto size = std::max(topic.leaders.size(), cached.leaders.size());
+  topic.leaders.resize(size);
+  topic.replicas.resize(size);
+  topic.in_sync_counts.resize(size);
+  for (std::size_t i = 0; i < cached.leaders.size(); ++i) {
+    if (topic.leaders[i].epoch >= cached.leaders[i].epoch) continue;
+    topic.leaders[i] = cached.leaders[i];
+    topic.in_sync_counts[i] = cached.in_sync_counts[i];
   }
-  return topic;
 }
 
 std::string client_file_for(const config::Cluster& config, const std::string& role) {
@@ -53,45 +32,41 @@ std::string client_file_for(const config::Cluster& config, const std::string& ro
 
 }  // namespace
 
-Cluster::Cluster(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits)
-    : loop_(loop),
+Cluster::Cluster(std::unique_ptr<Transport> transport, const config::Cluster& config, std::string role)
+    : transport_(std::move(transport)),
       role_(std::move(role)),
       bootstrap_servers_(config.bootstrap_servers),
       client_file_(client_file_for(config, role_)),
-      budget_(loop, limits.memory_max, limits.rate_max),
-      refresh_(loop, [this] { return send_refresh(); }, 50ms) {
-  auto access = Access::make(config);
-  if (!access) throw Error(Code::invalid_config, access.error().reason);
-  access_ = std::move(*access);
-}
+      refresh_(transport_->scheduler(), [this] { return send_refresh(); }, 50ms) {}
 
-Error Cluster::explain(const Error& error, std::string_view api, const Acl& acl) const {
+Error Cluster::explain(const Error& error, const Purpose& purpose) const {
   if (!error.is_authorization_failure())
-    return {error.code(), fmt::format("{} at the {}: {}", api, role_, error.what())};
+    return {error.code(), fmt::format("{} at the {}: {}", purpose.api, role_, error.what())};
+  const auto name = shell_word(purpose.resource);
   const auto resource = error.code() == Code::cluster_authorization_failed ? "--cluster"
-                        : error.code() == Code::group_authorization_failed ? "--group " + shell_word(acl.resource)
-                                                                           : "--topic " + shell_word(acl.resource);
-  return {error.code(), fmt::format("{} at the {} is not authorized: {}", api, role_,
-                                    grant_command(fmt::format("--operation {} {}", acl.operation, resource)))};
+                        : error.code() == Code::group_authorization_failed ? "--group " + name
+                                                                           : "--topic " + name;
+  return {error.code(), fmt::format("{} at the {} is not authorized: {}", purpose.api, role_,
+                                    grant_command(fmt::format("--operation {} {}", purpose.operation, resource)))};
 }
 
 // The command does not name this client's own properties, whose principal can rarely grant itself anything.
-std::string Cluster::grant_command(const std::string& arguments) const {
+std::string Cluster::tool_command(std::string_view tool) const {
   std::string servers;
   for (const auto& address : bootstrap_servers_) servers += (servers.empty() ? "" : ",") + to_string(address);
-  return fmt::format("kafka-acls.sh --bootstrap-server {}{} --add --allow-principal {} {}", shell_word(servers),
-                     client_file_.empty() ? "" : " --command-config admin.properties", shell_word(principal()),
+  return fmt::format("{} --bootstrap-server {}{}", tool, shell_word(servers),
+                     client_file_.empty() ? "" : " --command-config admin.properties");
+}
+
+std::string Cluster::grant_command(const std::string& arguments) const {
+  return fmt::format("{} --add --allow-principal {} {}", tool_command("kafka-acls.sh"), shell_word(principal()),
                      arguments);
 }
 
 Cluster::Known& Cluster::known(const config::HostPort& address) {
   auto& entry = brokers_[to_string(address)];
-  if (!entry.broker) entry.broker = std::make_shared<Broker>(loop_, address, *access_, budget_);
+  if (!entry.broker) entry.broker = transport_->broker(address, metadata_.cluster_id);
   return entry;
-}
-
-std::shared_ptr<Broker> Cluster::broker(const config::HostPort& address) {
-  return known(address).broker;
 }
 
 std::shared_ptr<Broker> Cluster::broker(std::int32_t node) {
@@ -126,32 +101,34 @@ std::vector<config::HostPort> Cluster::metadata_servers() {
 
 Async<Nothing> Cluster::send_refresh() {
   const auto topics = std::exchange(stale_topics_, std::set<std::string>());
-  const BrokerConnection::WriteBody write = [&topics](codec::Writer& body, codec::Version version) {
-    write_metadata(body, version, topics);
-  };
+  auto& scheduler = transport_->scheduler();
   Error last(Code::no_response, "no bootstrap server");
+  bool is_replaced = false;
   const auto servers = metadata_servers();
   for (const auto& address : servers) {
     const auto server = broker(address);
-    auto& channel = server->channel(Lane::metadata);
-    known(address).metadata_turn = loop_.now();
+    known(address).metadata_turn = scheduler.now();
     try {
-      co_await channel.ready(metadata_call);
-      const auto response = co_await channel.send(metadata_call, write);
-      update(response->fields, !topics);
+      auto response = co_await server->metadata(topics);
+      if (!metadata_.cluster_id.empty() && response.cluster_id != metadata_.cluster_id && !response.brokers.empty())
+        throw wrong_cluster(to_string(address), response.cluster_id, metadata_.cluster_id);
+      update(std::move(response), !topics);
+      is_replaced_ = false;
       co_return Nothing();
     } catch (const Error& error) {
-      known(address).metadata_turn = loop_.now() + 30s;
+      known(address).metadata_turn = scheduler.now() + 30s;
+      if (error.code() == Code::wrong_cluster && std::ranges::count(bootstrap_servers_, address) > 0)
+        is_replaced = true;
       // A server that is down must not hide that another one refused the credentials.
       if (last.code() != Code::authentication_failed) last = error;
     }
   }
+  is_replaced_ = is_replaced;
   // A listener closes the connection of a client that uses another protocol. Earlier metadata rules that out.
   const std::string_view reason = last.what();
-  const bool may_be_protocol =
-      metadata_.brokers.empty() && last.code() == Code::no_response &&
-      (reason.ends_with(BrokerConnection::closed) || reason.find(": TLS: ") != std::string_view::npos ||
-       reason.find("no Kafka broker") != std::string_view::npos);
+  const bool may_be_protocol = metadata_.brokers.empty() && last.code() == Code::no_response &&
+                               (reason.ends_with(connection_closed) || reason.find(": TLS: ") != reason.npos ||
+                                reason.find("no Kafka broker") != reason.npos);
   throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}{}", role_, reason,
                                        may_be_protocol ? " (check security.protocol and the port)" : ""));
 }
@@ -167,34 +144,17 @@ void Cluster::choose_controller() {
       metadata_.controller = node;
 }
 
-void Cluster::update(const codec::MessageValue& response, bool has_all_topics) {
-  if (response["Brokers"].elements.empty()) throw Error(Code::no_response, "the broker has no metadata yet");
-  const auto cluster_id = string_of(response["ClusterId"]);
-  if (!metadata_.cluster_id.empty() && cluster_id != metadata_.cluster_id)
-    throw Error(Code::no_response, fmt::format("the cluster id changed from {} to {}; restart mirrorpid if that is "
-                                               "intended",
-                                               metadata_.cluster_id, cluster_id));
-  metadata_.cluster_id = cluster_id;
-  metadata_.brokers.clear();
+void Cluster::update(Metadata response, bool has_all_topics) {
+  if (response.brokers.empty()) throw Error(Code::no_response, "the broker has no metadata yet");
   std::set<std::string> addresses;
-  for (const auto& fields : response["Brokers"].elements) {
-    const config::HostPort address{string_of(fields["Host"]), static_cast<std::uint16_t>(fields["Port"].number)};
-    metadata_.brokers[int32_of(fields["NodeId"])] = address;
-    addresses.insert(to_string(address));
-  }
+  for (const auto& [node, address] : response.brokers) addresses.insert(to_string(address));
   std::erase_if(brokers_, [&](const auto& entry) {
     return !addresses.contains(entry.first) && entry.second.broker.use_count() == 1;
   });
-  metadata_.controller = int32_of(response["ControllerId"]);
+  for (auto& [name, topic] : response.topics) keep_newer_leaders(topic, metadata_.topics[name]);
+  if (!has_all_topics) response.topics.merge(metadata_.topics);
+  metadata_ = std::move(response);
   choose_controller();
-
-  std::map<std::string, TopicMetadata> topics;
-  for (const auto& fields : response["Topics"].elements) {
-    const auto name = string_of(fields["Name"]);
-    topics[name] = read_topic(fields, metadata_.topics[name]);
-  }
-  if (!has_all_topics) topics.merge(metadata_.topics);
-  metadata_.topics = std::move(topics);
 }
 
 }  // namespace proxy::kafka

@@ -1,7 +1,7 @@
 #pragma once
+#include "config/config.hpp"
 #include "proxy/base/coalesced.hpp"
 #include "proxy/clusters/client/broker.hpp"
-#include "proxy/clusters/client/client.hpp"
 
 namespace proxy::kafka {
 
@@ -11,13 +11,14 @@ namespace proxy::kafka {
 // itself as leader. A response never replaces a leader by one with an older epoch.
 class Cluster {
  public:
-  // The ACL that a request needs, for the message if it is denied.
-  struct Acl {
-    const char* operation;
-    std::string resource;
+  // A request's API and the ACL that it needs, for the message if it fails.
+  struct Purpose {
+    const char* api;
+    const char* operation = "Describe";
+    std::string resource = {};
   };
 
-  Cluster(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits);
+  Cluster(std::unique_ptr<Transport> transport, const config::Cluster& config, std::string role);
 
   Async<Nothing> refresh_all();
   Async<Nothing> refresh_brokers();
@@ -25,28 +26,36 @@ class Cluster {
   const Metadata& metadata() const { return metadata_; }
   // Sends the controller's requests to another broker from now on. A KRaft cluster names any broker as its controller.
   void avoid_as_controller(std::int32_t node);
-  FetchBudget& budget() { return budget_; }
+  // Whether the bootstrap servers now lead to another cluster, as after it was set up again. The client stays with
+  // the cluster that it first met, so every call fails.
+  bool is_replaced() const { return is_replaced_; }
 
-  std::shared_ptr<Broker> broker(const config::HostPort& address);
-  std::shared_ptr<Broker> broker(std::int32_t node);
-
-  // Sends one item to `target`, a node id or an address.
-  template <typename Api, typename Target>
-  Async<typename Api::Value> request(Target target, typename Api::Key key, typename Api::Item item,
-                                     const char* operation, int queue = 0) {
+  // Calls `send(broker)` at once for `target`, a node id or an address, and explains its error.
+  template <typename T, typename Target, typename Send>
+  Async<T> request(Target target, Purpose purpose, Send send) {
     try {
       const auto to = broker(target);
-      auto pending = to->template batcher<Api>(queue).submit(key, std::move(item));
-      co_return co_await pending;
+      auto pending = send(*to);
+      if constexpr (std::is_void_v<T>)
+        co_await pending;
+      else
+        co_return co_await pending;
     } catch (const Error& error) {
-      throw explain(error, Api::call.name, {operation, resource_of(key)});
+      throw explain(error, purpose);
     }
   }
+
   // Adds the API, the cluster and the remedy for a denied request to an error's message.
-  Error explain(const Error& error, std::string_view api, const Acl& acl) const;
+  Error explain(const Error& error, const Purpose& purpose) const;
+
   // The command with which an administrator allows this client's principal what `arguments` (shell words) describe.
   std::string grant_command(const std::string& arguments) const;
-  std::string principal() const { return access_->principal(); }
+
+  // One of Kafka's tools with the options that connect an administrator to this cluster.
+  std::string tool_command(std::string_view tool) const;
+  std::string principal() const { return transport_->principal(); }
+  FetchPressure fetch_pressure() const { return transport_->fetch_pressure(); }
+  const std::vector<config::HostPort>& bootstrap_servers() const { return bootstrap_servers_; }
   const std::string& role() const { return role_; }
   // For suggested commands. A placeholder if the settings are not from a file, and empty if there are none.
   const std::string& client_file() const { return client_file_; }
@@ -57,21 +66,20 @@ class Cluster {
     Scheduler::Time metadata_turn = {};  // the broker with the earliest turn gets the next Metadata request
   };
 
-  static std::string resource_of(const std::string& name) { return name; }
-  static std::string resource_of(const TopicPartition& partition) { return partition.topic; }
+  std::shared_ptr<Broker> broker(const config::HostPort& address) { return known(address).broker; }
+  std::shared_ptr<Broker> broker(std::int32_t node);
   Known& known(const config::HostPort& address);
   Async<Nothing> send_refresh();
   std::vector<config::HostPort> metadata_servers();
   void choose_controller();
-  void update(const codec::MessageValue& response, bool has_all_topics);
+  void update(Metadata response, bool has_all_topics);
 
-  EventLoop& loop_;
+  std::unique_ptr<Transport> transport_;
   std::string role_;
   std::vector<config::HostPort> bootstrap_servers_;
   std::string client_file_;
-  std::unique_ptr<const Access> access_;
-  FetchBudget budget_;
   Metadata metadata_;
+  bool is_replaced_ = false;
   std::set<std::int32_t> avoided_controllers_;
   std::map<std::string, Known> brokers_;                              // by address
   std::optional<std::set<std::string>> stale_topics_{std::in_place};  // of the next refresh; none: all

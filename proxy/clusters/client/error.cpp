@@ -38,4 +38,15 @@ Error broker_error(Code code, std::string_view message) {
   return {code, fmt::format("error {} ({})", static_cast<int>(code), message)};
 }
 
+Error wrong_cluster(const std::string& address, const std::string& actual_id, const std::string& expected_id) {
+  return {Code::wrong_cluster,
+          fmt::format("{} is a broker of cluster {}, not of {}: check advertised.listeners, and where that address "
+                      "leads from this host",
+                      address, actual_id, expected_id)};
+}
+
+Error not_sent() {
+  return {Code::no_response, "not sent, because the lease for it has lapsed"};
+}
+
 }  // namespace proxy::kafka

@@ -8,6 +8,7 @@ namespace proxy::kafka {
 
 // The error codes that the mirror tells apart. Brokers may send any other.
 enum class Code : std::int16_t {
+  wrong_cluster = -5,          // raised by the client: the broker belongs to another cluster
   authentication_failed = -4,  // raised by the client: the broker refused the credentials, or TLS verification failed
   unsupported_api = -3,        // raised by the client: the broker lacks the API or the version
   no_response = -2,            // raised by the client: the request may or may not have taken effect
@@ -21,6 +22,7 @@ enum class Code : std::int16_t {
   offset_metadata_too_large = 12,
   invalid_topic = 17,
   record_list_too_large = 18,
+  not_enough_replicas = 19,
   unknown_member_id = 25,
   topic_authorization_failed = 29,
   group_authorization_failed = 30,
@@ -29,6 +31,7 @@ enum class Code : std::int16_t {
   unsupported_version = 35,
   topic_already_exists = 36,
   invalid_partitions = 37,
+  invalid_replication_factor = 38,
   invalid_config = 40,
   invalid_request = 42,
   policy_violation = 44,
@@ -41,6 +44,8 @@ enum class Code : std::int16_t {
   unknown_topic_id = 100,
   transactional_id_not_found = 105,
 };
+
+inline constexpr std::string_view connection_closed = "the connection was closed";
 
 // A failed request. Once it leaves the Client, its message names the API, the cluster and any missing ACL.
 class Error : public std::runtime_error {
@@ -58,5 +63,10 @@ class Error : public std::runtime_error {
 
 // The error that a broker's code and optional message stand for.
 Error broker_error(Code code, std::string_view message = {});
+
+Error wrong_cluster(const std::string& address, const std::string& actual_id, const std::string& expected_id);
+
+// For a write whose guard no longer holds.
+Error not_sent();
 
 }  // namespace proxy::kafka

@@ -12,7 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "config/host_port.hpp"
 #include "mapping/topic_id.hpp"
+#include "proxy/clusters/client/error.hpp"
 
 // The values in the client's requests and responses, independent of protocol versions and sockets.
 namespace proxy::kafka {
@@ -38,6 +40,15 @@ struct Leader {
 
 enum class Freshness { cached, refreshed };
 
+enum class Use { read, write };
+
+// What depends on a broker's version. Its APIs reveal that.
+struct Features {
+  bool followers_ignore_size_limit = true;  // from Kafka 2.6 on
+  bool has_two_phase_commit_acls = true;    // from 4.1 on
+  bool matches_host_ranges = true;          // from 4.4 on; before, an ACL's host is compared as a string
+};
+
 // ---- Reading
 
 enum class OffsetSpec {
@@ -45,6 +56,7 @@ enum class OffsetSpec {
   local_log_start,  // above the log start where older segments are in tiered storage
   high_watermark,
   last_stable,
+  log_end,  // of the leader, which its followers may not have reached
 };
 
 // The response to OffsetForLeaderEpoch. For the current epoch, `offset` is the log end offset.
@@ -102,6 +114,9 @@ using SendGuard = std::function<bool()>;
 // Brokers cannot fence commits, deletions and changes of settings, so the kernel retransmits those only this long.
 inline constexpr std::chrono::seconds transit_max{2};
 
+// A broker takes long to validate padding, so that has a connection of its own.
+enum class BatchKind { records, padding };
+
 struct Produced {
   std::int64_t base_offset = -1;
   // Set if the topic uses LogAppendTime, and also if the broker took the batch for a duplicate.
@@ -131,12 +146,19 @@ using Configs = std::map<std::string, std::string>;
 struct TopicConfig {
   Configs values;
   std::set<std::string> overrides = {};  // the keys set on the topic itself
+  Configs disputed = {};                 // the defaults that differ between its leaders, each with a list of the values
 
   // Empty if the broker does not know the key.
   std::string value(const std::string& key) const {
     const auto found = values.find(key);
     return found == values.end() ? "" : found->second;
   }
+};
+
+// Applied together.
+struct ConfigChanges {
+  Configs values;
+  std::set<std::string> resets = {};  // the topic's own value is removed, so that the broker's applies
 };
 
 struct TopicShape {
@@ -161,8 +183,8 @@ struct CommittedOffset {
 };
 using GroupOffsets = std::map<TopicPartition, CommittedOffset>;
 
-// The client id with which a mirror joins its group. Releases that know no topic records use another.
-inline constexpr std::string_view mirror_member_id = "mirrorpid-member-2";
+// The client id with which a mirror joins its group, and that of the releases that know no topic records.
+inline constexpr std::string_view mirror_member_id = "mirrorpid-member-2", first_mirror_member_id = "mirrorpid";
 
 struct GroupMember {
   std::string client_id;
@@ -174,6 +196,40 @@ struct Subscription {
   std::set<std::string> topics = {};
   std::vector<std::string> patterns = {};
   bool is_complete = true;  // false: the group has members whose topics are unknown
+};
+
+// ---- Transactions
+
+struct TransactionFilter {
+  bool is_unfinished = true;                 // only those that will write markers
+  std::set<std::int64_t> producer_ids = {};  // empty: any
+  bool operator==(const TransactionFilter&) const = default;
+};
+
+struct Transaction {
+  std::string id;
+  bool is_ongoing = false;            // false: it has ended, and some markers are not written yet
+  std::set<std::string> topics = {};  // that are still to get a marker
+};
+
+// ---- Metadata
+
+struct TopicMetadata {
+  Code error = Code::none;
+  mapping::TopicId id = {};
+  // Each by partition.
+  std::vector<Leader> leaders = {};
+  std::vector<std::vector<std::int32_t>> replicas = {};
+  std::vector<std::int32_t> in_sync_counts = {};
+
+  std::int32_t partitions() const { return static_cast<std::int32_t>(leaders.size()); }
+};
+
+struct Metadata {
+  std::string cluster_id;
+  std::map<std::int32_t, config::HostPort> brokers;
+  std::int32_t controller = -1;
+  std::map<std::string, TopicMetadata> topics;
 };
 
 }  // namespace proxy::kafka

@@ -1,7 +1,11 @@
 #pragma once
-#include "proxy/clusters/client/client.hpp"
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
 
-// ACLs, client quotas and SCRAM users. Each function makes one attempt, and throws Error if it fails.
+// ACLs, client quotas and SCRAM users.
 namespace proxy::kafka {
 
 // The enumerators have the protocol's values. Brokers may send others.
@@ -20,6 +24,7 @@ struct Acl {
     describe_configs,
     alter_configs,
     idempotent_write,
+    two_phase_commit = 15,
   };
   enum class Permission : std::int8_t { deny = 2, allow };
 
@@ -50,20 +55,19 @@ using QuotaChanges = std::map<QuotaKey, std::optional<double>>;  // no value: re
 
 using ScramUsers = std::set<std::pair<std::string, std::string>>;  // user and mechanism
 
-// The client's own principal, or a description without "User:" if only the broker knows it.
-std::string principal_of(Client& client);
+using RefusedAcls = std::map<Acl, std::string>;  // with the broker's reason
 
-// Nothing if the cluster has no authorizer.
-Async<std::optional<Acls>> describe_acls(Client& client, std::int32_t node);
-// These two send one request. If it fails, some of the ACLs may have changed.
-Async<> create_acls(Client& client, std::vector<Acl> acls, SendGuard guard);
-Async<> delete_acls(Client& client, std::vector<Acl> acls, SendGuard guard);
-// False if allow.everyone.if.no.acl.found is known to be off. Brokers show that it is set, but withhold its value.
-Async<bool> may_allow_everyone(Client& client);
+using Permission = Acl::Operation;
 
-Async<Quotas> describe_quotas(Client& client, std::int32_t node);  // needs Kafka 2.6
-Async<> alter_quotas(Client& client, QuotaChanges changes, SendGuard guard);
+// What a client may do to a topic or to the cluster.
+struct Permissions {
+  std::set<Permission> allowed = {};
+  bool is_hidden = false;  // Describe is denied, so the broker withholds the rest
+  bool exists = false;     // false also if it is hidden
 
-Async<ScramUsers> describe_scram_users(Client& client);  // needs Kafka 2.7
+  // False if the broker does not report authorized operations.
+  bool is_known() const { return is_hidden || !allowed.empty(); }
+  bool lacks(Permission permission) const { return is_known() && !allowed.contains(permission); }
+};
 
 }  // namespace proxy::kafka

@@ -1,7 +1,7 @@
 #pragma once
 #include "codec/messages.hpp"
 #include "proxy/base/scheduler.hpp"
-#include "proxy/clusters/client/api.hpp"
+#include "proxy/clusters/wire/api.hpp"
 
 // The encoding of Fetch, and the limits that all fetches from a cluster share.
 namespace proxy::kafka {

@@ -1,8 +1,8 @@
 #pragma once
 #include <list>
 
-#include "proxy/clusters/client/channel.hpp"
-#include "proxy/clusters/client/fetch_api.hpp"
+#include "proxy/clusters/wire/channel.hpp"
+#include "proxy/clusters/wire/fetch_api.hpp"
 
 namespace proxy::kafka {
 
@@ -12,8 +12,8 @@ namespace proxy::kafka {
 // lags stays queued and moves towards the front, so every partition has its turn.
 class Fetcher {
  public:
-  Fetcher(EventLoop& loop, config::HostPort address, ClientOptions options, FetchMode mode, FetchBudget& budget)
-      : channel_(loop, std::move(address), std::move(options)), mode_(mode), budget_(budget) {}
+  Fetcher(Endpoint endpoint, ClientOptions options, FetchMode mode, FetchBudget& budget)
+      : channel_(std::move(endpoint), std::move(options)), mode_(mode), budget_(budget) {}
 
   Async<Fetched> submit(FetchItem item);
 

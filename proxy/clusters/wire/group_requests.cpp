@@ -1,8 +1,7 @@
 // The requests that go to group coordinators.
 #include "codec/group_messages.hpp"
 #include "codec/messages.hpp"
-#include "proxy/clusters/client/cluster.hpp"
-#include "proxy/clusters/rdkafka_conf.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -79,9 +78,10 @@ struct OffsetsApi : GroupApi<Nothing, std::shared_ptr<const GroupOffsets>> {
     const auto add = [&](TopicPartition partition, const MessageValue& fields) {
       if (code_of(*status) == Code::none && code_of(fields) != Code::unknown_topic_or_partition) status = &fields;
       if (code_of(fields) != Code::none || fields[offset_name].number < 0) return;
-      const auto& epoch = fields["CommittedLeaderEpoch"];
-      (*offsets)[std::move(partition)] = {fields[offset_name].number, string_of(fields["Metadata"]),
-                                          epoch.name.empty() ? -1 : int32_of(epoch)};
+      auto& committed = (*offsets)[std::move(partition)] = {fields[offset_name].number};
+      if (offset_name != "CommittedOffset") return;  // a share group has only the offset
+      committed.metadata = string_of(fields["Metadata"]);
+      committed.leader_epoch = int32_of(fields["CommittedLeaderEpoch"]);
     };
     read_topics(group["Topics"], add, topic_name);
     return result(*status, offsets);
@@ -157,8 +157,7 @@ struct Commit {
 struct CommitApi : GroupApi<Commit, std::map<TopicPartition, Error>> {
   static std::size_t capacity(Version) { return 1; }
 
-  static Results read_errors(const MessageValue& response, const MessageValue& topics, std::string_view topic_name,
-                             const Items& items) {
+  static Results read_errors(const MessageValue& topics, std::string_view topic_name, const Items& items) {
     const auto& [group, commit] = *items.begin();
     Value errors;
     const Error missing(Code::no_response, "missing from the response");
@@ -169,10 +168,9 @@ struct CommitApi : GroupApi<Commit, std::map<TopicPartition, Error>> {
     };
     read_topics(topics, add, topic_name);
     // OffsetCommit reports an error of the whole group, such as NOT_COORDINATOR, on every partition.
-    if (code_of(response) == Code::none && errors.size() == commit.offsets.size() &&
-        errors.begin()->second.code() != Code::topic_authorization_failed)
+    if (errors.size() == commit.offsets.size() && errors.begin()->second.code() != Code::topic_authorization_failed)
       return {{group, errors.begin()->second}};
-    return {{group, result(response, std::move(errors))}};
+    return {{group, std::move(errors)}};
   }
 };
 
@@ -188,7 +186,7 @@ struct OffsetCommit : CommitApi {
     body.no_tags();
   }
   static Results read(const MessageValue& response, const Items& items) {
-    return read_errors(response, response["Topics"], "Name", items);
+    return read_errors(response["Topics"], "Name", items);
   }
 };
 
@@ -202,7 +200,8 @@ struct AlterShareGroupOffsets : CommitApi {
     body.no_tags();
   }
   static Results read(const MessageValue& response, const Items& items) {
-    return read_errors(response, response["Responses"], "TopicName", items);
+    if (code_of(response) != Code::none) return {{items.begin()->first, result(response)}};
+    return read_errors(response["Responses"], "TopicName", items);
   }
 };
 
@@ -268,98 +267,40 @@ struct ConsumerGroupDescribe : DescribeApi<Subscription> {
 
 }  // namespace
 
-void Client::add_group_apis(std::vector<const Call*>& apis) {
+void WireBroker::add_group_apis(std::vector<const Call*>& apis) {
   apis.insert(apis.end(), {&FindCoordinator::call, &ListGroups::call, &OffsetFetch::call, &OffsetCommit::call});
 }
 
-template <typename Api>
-Async<typename Api::Value> Client::to_coordinator(std::string group, typename Api::Item item, Freshness freshness) {
-  constexpr std::size_t coordinators_max = 100'000;
-  if (freshness == Freshness::refreshed) {
-    coordinators_.erase(group);
-    co_await cluster_->refresh_brokers();
-  }
-  if (!coordinators_.contains(group)) {
-    auto lookup = cluster_->request<FindCoordinator>(metadata().controller, group, {}, "Read");
-    auto address = co_await lookup;
-    if (coordinators_.size() >= coordinators_max) coordinators_.clear();
-    coordinators_[group] = std::move(address);
-  }
-  auto pending = cluster_->request<Api>(coordinators_.at(group), group, std::move(item), "Read");
-  try {
-    co_return co_await pending;
-  } catch (const Error& error) {
-    if (error.is_retriable()) coordinators_.erase(group);
-    throw;
-  }
+Async<config::HostPort> WireBroker::find_coordinator(const std::string& group) {
+  return submit<FindCoordinator>(group, {});
 }
 
-template <typename Api>
-Async<typename Api::Value> Client::to_coordinator(const std::string& group, typename Api::Item item) {
-  return retry([this, group = group, item = std::move(item)](Freshness freshness) {
-    return to_coordinator<Api>(group, item, freshness);
-  });
+Async<std::vector<Group>> WireBroker::list_groups() {
+  return submit<ListGroups>("", {});
 }
 
-Async<GroupListing> Client::list_groups() {
-  std::map<std::int32_t, Async<std::vector<Group>>> pending;
-  for (const auto& broker : metadata().brokers)
-    pending[broker.first] = cluster_->request<ListGroups>(broker.first, "", {}, "Describe");
-  GroupListing listing;
-  for (auto& request : pending) {
-    try {
-      const auto groups = co_await request.second;
-      listing.groups.insert(listing.groups.end(), groups.begin(), groups.end());
-    } catch (const Error& error) {
-      listing.errors.emplace_back(error.code(), fmt::format("broker {}: {}", request.first, error.what()));
-    }
-  }
-  co_return listing;
+Async<std::shared_ptr<const GroupOffsets>> WireBroker::group_offsets(const Group& group) {
+  if (group.type == GroupType::share) return submit<DescribeShareGroupOffsets>(group.id, {});
+  return submit<OffsetFetch>(group.id, {});
 }
 
-Async<std::shared_ptr<const GroupOffsets>> Client::group_offsets(const Group& group) {
-  if (group.type == GroupType::share) return to_coordinator<DescribeShareGroupOffsets>(group.id, {});
-  return to_coordinator<OffsetFetch>(group.id, {});
+Async<std::map<TopicPartition, Error>> WireBroker::commit_offsets(const Group& group, GroupOffsets offsets,
+                                                                  SendGuard guard) {
+  Commit commit{std::move(offsets), std::move(guard)};
+  if (group.type == GroupType::share) return submit<AlterShareGroupOffsets>(group.id, std::move(commit));
+  return submit<OffsetCommit>(group.id, std::move(commit));
 }
 
-Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets, SendGuard guard) {
-  std::map<TopicPartition, Error> errors;
-  if (offsets.empty()) co_return errors;
-  const Commit commit{std::move(offsets), std::move(guard)};
-  auto pending = group.type == GroupType::share ? to_coordinator<AlterShareGroupOffsets>(group.id, commit)
-                                                : to_coordinator<OffsetCommit>(group.id, commit);
-  errors = co_await pending;
-  for (auto& entry : errors)
-    entry.second = cluster_->explain(entry.second, "OffsetCommit", {"Read", entry.first.topic});
-  co_return errors;
+Async<std::set<std::string>> WireBroker::topics_with_pending_offsets(const std::string& group) {
+  return submit<PendingOffsets>(group, {});
 }
 
-Async<Subscription> Client::subscription(Group group) {
-  if (group.is_empty || group.type == GroupType::share || group.type == GroupType::streams)
-    co_return Subscription{.is_complete = group.is_empty};
-  if (group.type == GroupType::consumer) {
-    auto pending = to_coordinator<ConsumerGroupDescribe>(group.id, {});
-    co_return co_await pending;
-  }
-  Subscription all;
-  auto described = co_await members(group.id);
-  for (auto& member : described) {
-    if (member.client_id == own_client_id || member.client_id == mirror_member_id)
-      continue;  // a mirror reads nothing through its group
-    if (member.topics)
-      all.topics.merge(*member.topics);
-    else
-      all.is_complete = false;
-  }
-  co_return all;
+Async<std::vector<GroupMember>> WireBroker::describe_classic_group(const std::string& group) {
+  return submit<DescribeGroups>(group, {});
 }
 
-Async<std::vector<GroupMember>> Client::members(const std::string& group) {
-  return to_coordinator<DescribeGroups>(group, {});
-}
-
-Async<std::set<std::string>> Client::topics_with_pending_offsets(const Group& group) {
-  return to_coordinator<PendingOffsets>(group.id, {});
+Async<Subscription> WireBroker::describe_consumer_group(const std::string& group) {
+  return submit<ConsumerGroupDescribe>(group, {});
 }
 
 }  // namespace proxy::kafka

@@ -1,7 +1,5 @@
-#include "proxy/clusters/client/transaction_requests.hpp"
-
 #include "codec/producer_messages.hpp"
-#include "proxy/clusters/client/cluster.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -10,11 +8,18 @@ using codec::MessageValue;
 using codec::Version;
 using codec::Writer;
 
-struct ListTransactions : Api<Lane::groups, std::string, Nothing, std::vector<std::string>> {
+struct ListTransactions : Api<Lane::groups, std::string, TransactionFilter, std::vector<std::string>> {
   static constexpr Call call{"ListTransactions", {0, 0}, &codec::list_transactions::response};
 
-  static void write(Writer& body, Version, const Items&) {
-    body.array(3).string("Ongoing").string("PrepareCommit").string("PrepareAbort").array(0).no_tags();
+  static void write(Writer& body, Version, const Items& items) {
+    const auto& filter = items.begin()->second;
+    if (filter.is_unfinished)
+      body.array(3).string("Ongoing").string("PrepareCommit").string("PrepareAbort");
+    else
+      body.array(0);
+    body.array(filter.producer_ids.size());
+    for (const auto id : filter.producer_ids) body.integer(id);
+    body.no_tags();
   }
   static Results read(const MessageValue& response, const Items& items) {
     Value ids;
@@ -44,29 +49,14 @@ struct DescribeTransactions : Api<Lane::groups, std::string, Nothing, Transactio
   }
 };
 
-Async<std::vector<Transaction>> unfinished_at(Cluster& cluster, std::int32_t node) {
-  std::vector<Async<Transaction>> pending;
-  try {
-    auto listing = cluster.request<ListTransactions>(node, "", {}, "Describe");
-    const auto ids = co_await listing;
-    for (const auto& id : ids) pending.push_back(cluster.request<DescribeTransactions>(node, id, {}, "Describe"));
-  } catch (const Error& error) {
-    if (error.code() != Code::unsupported_api) throw;
-  }
-  co_return co_await gather(std::move(pending));
-}
-
 }  // namespace
 
-Async<std::vector<Transaction>> unfinished_transactions(Client& client) {
-  std::list<Async<std::vector<Transaction>>> pending;
-  for (const auto& broker : client.metadata().brokers) pending.push_back(unfinished_at(client.cluster(), broker.first));
-  std::vector<Transaction> all;
-  for (auto& request : pending) {
-    const auto some = co_await request;
-    all.insert(all.end(), some.begin(), some.end());
-  }
-  co_return all;
+Async<std::vector<std::string>> WireBroker::list_transactions(TransactionFilter filter) {
+  return submit<ListTransactions>("", std::move(filter));
+}
+
+Async<Transaction> WireBroker::describe_transaction(const std::string& id) {
+  return submit<DescribeTransactions>(id, {});
 }
 
 }  // namespace proxy::kafka

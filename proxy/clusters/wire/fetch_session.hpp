@@ -1,6 +1,6 @@
 #pragma once
-#include "proxy/clusters/client/channel.hpp"
-#include "proxy/clusters/client/fetch_api.hpp"
+#include "proxy/clusters/wire/channel.hpp"
+#include "proxy/clusters/wire/fetch_api.hpp"
 
 namespace proxy::kafka {
 
@@ -10,8 +10,8 @@ namespace proxy::kafka {
 // partition completes without records every few seconds, as evidence that its offsets are current.
 class FetchSession {
  public:
-  FetchSession(EventLoop& loop, config::HostPort address, ClientOptions options, FetchBudget& budget)
-      : channel_(loop, std::move(address), std::move(options)), budget_(budget) {}
+  FetchSession(Endpoint endpoint, ClientOptions options, FetchBudget& budget)
+      : channel_(std::move(endpoint), std::move(options)), budget_(budget) {}
 
   // Replaces an earlier fetch of the partition.
   Async<Fetched> submit(FetchItem item);

@@ -1,6 +1,6 @@
-// The requests that create and configure topics. They go to the controller, which ZooKeeper clusters insist on.
+// The requests that create and configure topics.
 #include "codec/admin_messages.hpp"
-#include "proxy/clusters/client/cluster.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -45,29 +45,23 @@ struct TopicChange {
   Configs configs;
   AdminMode mode;
   SendGuard guard = nullptr;
-  std::vector<std::string> reset_keys = {};
+  std::set<std::string> reset_keys = {};
 };
 
-// The value is false where the change has been made already.
-struct ControllerApi : Api<Lane::admin, std::string, TopicChange, bool> {
+template <typename Value>
+struct ControllerApi : Api<Lane::admin, std::string, TopicChange, Value> {
   // A KRaft controller refuses a request that needs more than 10,000 metadata records.
   static std::size_t capacity(Version) { return 2000; }
-  static std::size_t weight(const Item& item) {
+  static std::size_t weight(const TopicChange& item) {
     return static_cast<std::size_t>(item.shape.partitions) + item.configs.size();
   }
 
-  static std::int8_t validate_only(const Items& items) {
+  static std::int8_t validate_only(const std::map<std::string, TopicChange>& items) {
     return static_cast<std::int8_t>(items.begin()->second.mode == AdminMode::validate_only);
-  }
-  static Results read_results(const MessageValue& topics, std::string_view name, std::optional<Code> already_done) {
-    Results results;
-    for (const auto& fields : topics.elements)
-      results.emplace(string_of(fields[name]), code_of(fields) == already_done ? false : result(fields, true));
-    return results;
   }
 };
 
-struct CreateTopics : ControllerApi {
+struct CreateTopics : ControllerApi<std::int16_t> {
   static constexpr Call call{"CreateTopics", {4, 5}, &codec::create_topics::response};
 
   static void write(Writer& body, Version, const Items& items) {
@@ -81,11 +75,19 @@ struct CreateTopics : ControllerApi {
     body.integer(controller_timeout_ms).integer(validate_only(items)).no_tags();
   }
   static Results read(const MessageValue& response, const Items&) {
-    return read_results(response["Topics"], "Name", Code::topic_already_exists);
+    constexpr Value unknown = -1;
+    Results results;
+    for (const auto& fields : response["Topics"].elements) {
+      const auto factor = static_cast<Value>(fields["ReplicationFactor"].number);
+      results.emplace(string_of(fields["Name"]), code_of(fields) == Code::topic_already_exists
+                                                     ? unknown
+                                                     : result(fields, factor > 0 ? factor : unknown));
+    }
+    return results;
   }
 };
 
-struct CreatePartitions : ControllerApi {
+struct CreatePartitions : ControllerApi<bool> {
   static constexpr Call call{"CreatePartitions", {1, 2}, &codec::create_partitions::response};
 
   static void write(Writer& body, Version, const Items& items) {
@@ -94,11 +96,15 @@ struct CreatePartitions : ControllerApi {
     body.integer(controller_timeout_ms).integer(validate_only(items)).no_tags();
   }
   static Results read(const MessageValue& response, const Items&) {
-    return read_results(response["Results"], "Name", Code::invalid_partitions);
+    Results results;
+    for (const auto& fields : response["Results"].elements)
+      results.emplace(string_of(fields["Name"]),
+                      code_of(fields) == Code::invalid_partitions ? false : result(fields, true));
+    return results;
   }
 };
 
-struct IncrementalAlterConfigs : ControllerApi {
+struct IncrementalAlterConfigs : ControllerApi<Nothing> {
   static constexpr Call call{"IncrementalAlterConfigs", {0, 1}, &codec::incremental_alter_configs::response};
 
   static void write(Writer& body, Version, const Items& items) {
@@ -113,7 +119,10 @@ struct IncrementalAlterConfigs : ControllerApi {
     body.integer(validate_only(items)).no_tags();
   }
   static Results read(const MessageValue& response, const Items&) {
-    return read_results(response["Responses"], "ResourceName", std::nullopt);
+    Results results;
+    for (const auto& fields : response["Responses"].elements)
+      results.emplace(string_of(fields["ResourceName"]), result(fields));
+    return results;
   }
 };
 
@@ -138,60 +147,40 @@ struct DeleteTopics : Api<Lane::admin, std::string, TopicDeletion, Nothing> {
   }
 };
 
-Async<TopicConfig> describe_once(Cluster& cluster, const std::string& topic, Freshness freshness) {
-  if (freshness == Freshness::refreshed) co_await cluster.refresh_brokers();
-  auto pending =
-      cluster.request<DescribeConfigs>(cluster.metadata().controller, topic, topic_resource, "DescribeConfigs");
-  co_return co_await pending;
-}
-
 }  // namespace
 
-void Client::add_admin_apis(std::vector<const Call*>& apis, Use use) {
+void WireBroker::add_admin_apis(std::vector<const Call*>& apis, Use use) {
   apis.push_back(&DescribeConfigs::call);
   if (use == Use::write)
     apis.insert(apis.end(), {&CreateTopics::call, &CreatePartitions::call, &IncrementalAlterConfigs::call});
 }
 
-Async<TopicConfig> Client::describe_config(const std::string& topic) {
-  return retry([this, topic = topic](Freshness freshness) { return describe_once(*cluster_, topic, freshness); });
+Async<TopicConfig> WireBroker::describe_config(const std::string& topic) {
+  return submit<DescribeConfigs>(topic, topic_resource);
 }
 
-Async<TopicConfig> Client::describe_config_at(std::int32_t node, const std::string& topic) {
-  return cluster_->request<DescribeConfigs>(node, topic, topic_resource, "DescribeConfigs");
+Async<TopicConfig> WireBroker::describe_broker_config(std::int32_t node) {
+  return submit<DescribeConfigs>(std::to_string(node), broker_resource);
 }
 
-Async<TopicConfig> Client::describe_broker_config(std::int32_t node) {
-  return cluster_->request<DescribeConfigs>(node, std::to_string(node), broker_resource, "DescribeConfigs");
+Async<std::int16_t> WireBroker::create_topic(const std::string& topic, TopicShape shape, Configs configs,
+                                             AdminMode mode) {
+  return submit<CreateTopics>(topic, {shape, std::move(configs), mode}, static_cast<int>(mode));
 }
 
-Async<bool> Client::create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode) {
-  return cluster_->request<CreateTopics>(metadata().controller, topic, {shape, std::move(configs), mode}, "Create",
-                                         static_cast<int>(mode));
+Async<bool> WireBroker::create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) {
+  return submit<CreatePartitions>(topic, {{total}, {}, AdminMode::apply, std::move(guard)});
 }
 
-Async<bool> Client::create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) {
-  return cluster_->request<CreatePartitions>(metadata().controller, topic,
-                                             {{total}, {}, AdminMode::apply, std::move(guard)}, "Alter");
+Async<Nothing> WireBroker::alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,
+                                        SendGuard guard) {
+  return submit<IncrementalAlterConfigs>(
+      topic, {{}, std::move(changes.values), mode, std::move(guard), std::move(changes.resets)},
+      static_cast<int>(mode));
 }
 
-Async<> Client::alter_config(const std::string& topic, Configs changes, AdminMode mode, SendGuard guard) {
-  auto pending = cluster_->request<IncrementalAlterConfigs>(metadata().controller, topic,
-                                                            {{}, std::move(changes), mode, std::move(guard)},
-                                                            "AlterConfigs", static_cast<int>(mode));
-  co_await pending;
-}
-
-Async<> Client::reset_config(const std::string& topic, const std::string& key, SendGuard guard) {
-  TopicChange change{{}, {}, AdminMode::apply, std::move(guard)};
-  change.reset_keys.push_back(key);
-  auto pending = cluster_->request<IncrementalAlterConfigs>(metadata().controller, topic, change, "AlterConfigs");
-  co_await pending;
-}
-
-Async<> Client::delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard) {
-  auto pending = cluster_->request<DeleteTopics>(metadata().controller, topic, {id, std::move(guard)}, "Delete");
-  co_await pending;
+Async<Nothing> WireBroker::delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard) {
+  return submit<DeleteTopics>(topic, {id, std::move(guard)});
 }
 
 }  // namespace proxy::kafka

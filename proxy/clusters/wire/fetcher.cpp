@@ -1,4 +1,4 @@
-#include "proxy/clusters/client/fetcher.hpp"
+#include "proxy/clusters/wire/fetcher.hpp"
 
 namespace proxy::kafka {
 namespace {

@@ -1,8 +1,7 @@
-#include "proxy/clusters/client/probes.hpp"
-
+// The requests that find out what a client may do. None of them changes or creates anything.
 #include "codec/group_messages.hpp"
 #include "codec/messages.hpp"
-#include "proxy/clusters/client/cluster.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -85,57 +84,14 @@ struct DescribeProbe : Api<Lane::groups, std::string, Nothing, Nothing> {
   }
 };
 
-Async<Permissions> permissions_of(Client& client, std::string key) {
-  auto pending = client.cluster().request<AuthorizedOperations>(client.metadata().controller, key, {}, "Describe");
-  try {
-    co_return co_await pending;
-  } catch (const Error& error) {
-    if (error.code() != Code::unsupported_api) throw;
-    co_return Permissions();
-  }
-}
-
 }  // namespace
 
-Async<Permissions> topic_permissions(Client& client, const std::string& topic) {
-  return permissions_of(client, topic);
+Async<Permissions> WireBroker::permissions(const std::string& topic) {
+  return submit<AuthorizedOperations>(topic, {});
 }
 
-Async<Permissions> cluster_permissions(Client& client) {
-  return permissions_of(client, "");
-}
-
-Async<> probe_group(Client& client, std::string group) {
-  auto pending = client.cluster().request<Heartbeat>(client.metadata().controller, group, {}, "Read");
-  co_await pending;
-}
-
-Async<> probe_group_description(Client& client, std::string group) {
-  auto pending = client.cluster().request<DescribeProbe>(client.metadata().controller, group, {}, "Describe");
-  co_await pending;
-}
-
-Async<> probe_broker(Client& client, std::int32_t node) {
-  static constexpr Call any_metadata{"Metadata", {0, 12}, &codec::metadata::response};
-  const auto broker = client.cluster().broker(node);
-  try {
-    co_await broker->channel(Lane::metadata).ready(any_metadata);
-  } catch (const Error&) {
-    client.cluster().avoid_as_controller(node);
-    throw;
-  }
-}
-
-std::string role_of(const Client& client) {
-  return client.cluster().role();
-}
-
-std::string client_file_of(const Client& client) {
-  return client.cluster().client_file();
-}
-
-std::string grant_command(const Client& client, const std::string& arguments) {
-  return client.cluster().grant_command(arguments);
+Async<Nothing> WireBroker::probe_group(const std::string& group, Permission permission) {
+  return permission == Permission::read ? submit<Heartbeat>(group, {}) : submit<DescribeProbe>(group, {});
 }
 
 }  // namespace proxy::kafka

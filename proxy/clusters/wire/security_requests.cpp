@@ -1,10 +1,8 @@
-#include "proxy/clusters/client/security_requests.hpp"
-
 #include <bit>
 
 #include "codec/admin_messages.hpp"
 #include "codec/security_messages.hpp"
-#include "proxy/clusters/client/cluster.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -14,7 +12,7 @@ using codec::Version;
 using codec::Writer;
 
 void check(const MessageValue& fields) {
-  if (code_of(fields) != Code::none) throw broker_error(code_of(fields), fields["ErrorMessage"].text());
+  if (code_of(fields) != Code::none) throw broker_error(code_of(fields), error_message_of(fields));
 }
 
 void check_each(const MessageValue& results, std::size_t expected) {
@@ -53,8 +51,9 @@ struct AclChange {
 };
 
 // A filter that matches exactly one ACL has the same form as its creation.
-struct ChangeAcls : ClusterApi<AclChange, Nothing> {
-  static void write(Writer& body, Version, const Items& items) {
+template <typename Value>
+struct ChangeAcls : ClusterApi<AclChange, Value> {
+  static void write(Writer& body, Version, const std::map<std::string, AclChange>& items) {
     const auto& acls = items.begin()->second.acls;
     body.array(acls.size());
     for (const auto& acl : acls) {
@@ -66,16 +65,25 @@ struct ChangeAcls : ClusterApi<AclChange, Nothing> {
   }
 };
 
-struct CreateAcls : ChangeAcls {
+struct CreateAcls : ChangeAcls<RefusedAcls> {
   static constexpr Call call{"CreateAcls", {1, 3}, &codec::create_acls::response};
 
   static Results read(const MessageValue& response, const Items& items) {
-    check_each(response["Results"], items.begin()->second.acls.size());
-    return {{"", Nothing()}};
+    const auto& acls = items.begin()->second.acls;
+    const auto& results = response["Results"].elements;
+    if (results.size() != acls.size()) throw Error(Code::no_response, "the response is incomplete");
+    RefusedAcls refused;
+    for (std::size_t i = 0; i < acls.size(); ++i) {
+      if (code_of(results[i]) == Code::none) continue;
+      const auto error = broker_error(code_of(results[i]), error_message_of(results[i]));
+      if (error.is_retriable() || error.is_authorization_failure()) return {{"", error}};
+      refused.emplace(acls[i], error.what());
+    }
+    return {{"", std::move(refused)}};
   }
 };
 
-struct DeleteAcls : ChangeAcls {
+struct DeleteAcls : ChangeAcls<Nothing> {
   static constexpr Call call{"DeleteAcls", {1, 3}, &codec::delete_acls::response};
 
   static Results read(const MessageValue& response, const Items& items) {
@@ -173,53 +181,36 @@ struct DescribeUserScramCredentials : ClusterApi<Nothing, ScramUsers> {
   }
 };
 
-template <typename Change>
-Async<> send_change(Client& client, typename Change::Item item, const char* operation) {
-  auto pending = client.cluster().request<Change>(client.metadata().controller, "", std::move(item), operation);
-  co_await pending;
-}
-
 }  // namespace
 
-std::string principal_of(Client& client) {
-  return client.cluster().principal();
+Async<std::optional<Acls>> WireBroker::describe_acls() {
+  return submit<DescribeAcls>("", {});
 }
 
-Async<std::optional<Acls>> describe_acls(Client& client, std::int32_t node) {
-  return client.cluster().request<DescribeAcls>(node, "", {}, "Describe");
+Async<RefusedAcls> WireBroker::create_acls(std::vector<Acl> acls, SendGuard guard) {
+  return submit<CreateAcls>("", {std::move(acls), std::move(guard)});
 }
 
-Async<> create_acls(Client& client, std::vector<Acl> acls, SendGuard guard) {
-  return send_change<CreateAcls>(client, {std::move(acls), std::move(guard)}, "Alter");
+Async<Nothing> WireBroker::delete_acls(std::vector<Acl> acls, SendGuard guard) {
+  return submit<DeleteAcls>("", {std::move(acls), std::move(guard)});
 }
 
-Async<> delete_acls(Client& client, std::vector<Acl> acls, SendGuard guard) {
-  return send_change<DeleteAcls>(client, {std::move(acls), std::move(guard)}, "Alter");
+Async<bool> WireBroker::may_allow_everyone(std::int32_t node) {
+  return submit<DescribeAuthorizerDefault>("", node);
 }
 
-Async<bool> may_allow_everyone(Client& client) {
-  const auto node = client.metadata().controller;
-  try {
-    auto pending = client.cluster().request<DescribeAuthorizerDefault>(node, "", node, "DescribeConfigs");
-    co_return co_await pending;
-  } catch (const Error& error) {
-    if (error.is_retriable()) throw;
-    co_return true;
-  }
+Async<Quotas> WireBroker::describe_quotas() {
+  return submit<DescribeClientQuotas>("", {});
 }
 
-Async<Quotas> describe_quotas(Client& client, std::int32_t node) {
-  return client.cluster().request<DescribeClientQuotas>(node, "", {}, "DescribeConfigs");
-}
-
-Async<> alter_quotas(Client& client, QuotaChanges changes, SendGuard guard) {
+Async<Nothing> WireBroker::alter_quotas(QuotaChanges changes, SendGuard guard) {
   QuotaChange change{{}, std::move(guard)};
   for (const auto& [key, value] : changes) change.entities[key.entity][key.name] = value;
-  return send_change<AlterClientQuotas>(client, std::move(change), "AlterConfigs");
+  return submit<AlterClientQuotas>("", std::move(change));
 }
 
-Async<ScramUsers> describe_scram_users(Client& client) {
-  return client.cluster().request<DescribeUserScramCredentials>(client.metadata().controller, "", {}, "Describe");
+Async<ScramUsers> WireBroker::describe_scram_users() {
+  return submit<DescribeUserScramCredentials>("", {});
 }
 
 }  // namespace proxy::kafka

@@ -3,8 +3,8 @@
 #include <list>
 #include <set>
 
-#include "proxy/clusters/client/api.hpp"
-#include "proxy/clusters/client/channel.hpp"
+#include "proxy/clusters/wire/api.hpp"
+#include "proxy/clusters/wire/channel.hpp"
 
 namespace proxy::kafka {
 
@@ -96,8 +96,7 @@ class Batcher {
     if (entry.promise.is_abandoned()) return true;
     if constexpr (requires { entry.item.guard; }) {
       if (entry.item.guard && !entry.item.guard()) {
-        entry.promise.fail(
-            std::make_exception_ptr(Error(Code::no_response, "not sent, because the lease for it has lapsed")));
+        entry.promise.fail(std::make_exception_ptr(not_sent()));
         return true;
       }
     }

@@ -1,8 +1,10 @@
-#include "proxy/clusters/client/channel.hpp"
+#include "proxy/clusters/wire/channel.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
+
+#include "proxy/clusters/wire/metadata_api.hpp"
 
 namespace proxy::kafka {
 
@@ -37,9 +39,17 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     throw Error(code, name + ": " + result.error().reason);
   }
 
-  asio::awaitable<void> open(config::HostPort address, ClientOptions options) {
+  asio::awaitable<void> open(config::HostPort address, ClientOptions options, std::string cluster_id) {
     auto opened = co_await BrokerConnection::open(std::move(address), std::move(options));
     check(opened);
+    // An advertised address can lead to another cluster, whose logs would then pass for this one's.
+    if (!cluster_id.empty()) {
+      const BrokerConnection::WriteBody write = std::bind_front(write_metadata, std::set<std::string>());
+      const auto response = co_await (*opened)->ask(metadata_call, write);
+      check(response);
+      if (const auto actual = string_of(response->fields["ClusterId"]); actual != cluster_id)
+        throw wrong_cluster(name, actual, cluster_id);
+    }
     broker = std::move(*opened);
   }
 
@@ -56,7 +66,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     while (in_flight.size() > (is_writing ? 1U : 0U)) {
       auto response = co_await broker->receive(in_flight.front().sent);
       check(response);
-      const std::chrono::milliseconds throttle(response->fields["ThrottleTimeMs"].number);
+      const std::chrono::milliseconds throttle(throttle_time_of(response->fields));
       in_flight.front().response.set(std::make_shared<BrokerConnection::Response>(std::move(*response)));
       in_flight.pop_front();
       if (throttle.count() <= 0) continue;
@@ -84,8 +94,8 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   Signal changed;
 };
 
-Channel::Channel(EventLoop& loop, config::HostPort address, ClientOptions options)
-    : loop_(loop), address_(std::move(address)), options_(std::move(options)) {
+Channel::Channel(Endpoint endpoint, ClientOptions options)
+    : endpoint_(std::move(endpoint)), options_(std::move(options)) {
   options_.progress_min = 4096;
 }
 
@@ -94,20 +104,21 @@ Channel::~Channel() {
 }
 
 Scheduler& Channel::scheduler() const {
-  return loop_;
+  return endpoint_.loop;
 }
 
 Async<codec::Version> Channel::ready(const Call& call) {
   constexpr int connects_max = 3;
   for (int connects = 0;;) {
     if (!connection_ || connection_->error || connection_->has_expired()) {
-      if (++connects > connects_max) throw Error(Code::no_response, to_string(address_) + " closes new connections");
-      connection_ = std::make_shared<Connection>(loop_, address_);
-      connection_->spawn(connection_->open(address_, options_));
+      if (++connects > connects_max)
+        throw Error(Code::no_response, to_string(endpoint_.address) + " closes new connections");
+      connection_ = std::make_shared<Connection>(endpoint_.loop, endpoint_.address);
+      connection_->spawn(connection_->open(endpoint_.address, options_, endpoint_.cluster_id));
     }
     const auto connection = connection_;
     if (connection->can_write()) break;
-    co_await loop_.wait(connection->changed);
+    co_await endpoint_.loop.wait(connection->changed);
     if (connection->error) std::rethrow_exception(connection->error);
   }
   const auto version = connection_->broker->version_of(call);
@@ -115,8 +126,12 @@ Async<codec::Version> Channel::ready(const Call& call) {
     throw Error(Code::unsupported_api,
                 fmt::format("mirrorpid needs {} version {} or later (it implements up to {}), which broker {} does "
                             "not offer",
-                            call.name, call.versions.first, call.versions.last, to_string(address_)));
+                            call.name, call.versions.first, call.versions.last, to_string(endpoint_.address)));
   co_return *version;
+}
+
+bool Channel::offers(const Call& call) const {
+  return connection_->broker->version_of(call).has_value();
 }
 
 Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection::WriteBody& write_body) {
@@ -126,7 +141,7 @@ Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection:
   connection_->in_flight.push_back({request->sent, response});
   connection_->is_writing = true;
   connection_->spawn(connection_->write(std::move(request->frame)));
-  return response.get(loop_);
+  return response.get(endpoint_.loop);
 }
 
 }  // namespace proxy::kafka

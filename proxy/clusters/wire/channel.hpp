@@ -7,13 +7,19 @@
 
 namespace proxy::kafka {
 
+struct Endpoint {
+  EventLoop& loop;
+  config::HostPort address;
+  const std::string& cluster_id;  // that the broker must report; empty: not known yet
+};
+
 // A pipelined connection to one broker. It connects on demand, reconnects before a SASL session expires, and pauses
 // for as long as the broker throttles it. A broken connection fails every request in flight; nothing is resent.
 class Channel {
  public:
   using Response = std::shared_ptr<BrokerConnection::Response>;
 
-  Channel(EventLoop& loop, config::HostPort address, ClientOptions options);
+  Channel(Endpoint endpoint, ClientOptions options);
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
   ~Channel();
@@ -23,13 +29,15 @@ class Channel {
   // Encodes the request before it returns. Must follow ready() without a suspension in between.
   Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body);
 
+  // Whether the broker has one of the call's versions. Must follow ready() in the same way.
+  bool offers(const Call& call) const;
+
   Scheduler& scheduler() const;
 
  private:
   struct Connection;
 
-  EventLoop& loop_;
-  config::HostPort address_;
+  Endpoint endpoint_;
   ClientOptions options_;
   std::shared_ptr<Connection> connection_;
 };

@@ -6,8 +6,7 @@
 #include "codec/message_reader.hpp"
 #include "codec/writer.hpp"
 #include "proxy/clusters/broker_connection.hpp"
-#include "proxy/clusters/client/error.hpp"
-#include "proxy/clusters/client/types.hpp"
+#include "proxy/clusters/client/broker.hpp"
 
 // What the definitions of the individual APIs have in common.
 namespace proxy::kafka {
@@ -15,7 +14,14 @@ namespace proxy::kafka {
 // A broker handles one request of a connection at a time, so requests that can be slow have their own connections.
 enum class Lane { metadata, offsets, groups, admin, deletes, produce, padding, markers };
 
-using Nothing = std::monostate;
+// Not every response has these two fields.
+inline std::string_view error_message_of(const codec::MessageValue& fields) {
+  return fields.declares("ErrorMessage") ? fields["ErrorMessage"].text() : "";
+}
+
+inline std::int64_t throttle_time_of(const codec::MessageValue& response) {
+  return response.declares("ThrottleTimeMs") ? response["ThrottleTimeMs"].number : 0;
+}
 
 // The base of an API whose request carries many items: partitions, topics or groups. Each API adds
 //   static constexpr Call call;
@@ -38,7 +44,7 @@ struct Api {
   // `value`, unless `fields` has an error code.
   static std::variant<Value, Error> result(const codec::MessageValue& fields, Value value = {}) {
     const auto code = static_cast<Code>(fields["ErrorCode"].number);
-    if (code != Code::none) return broker_error(code, fields["ErrorMessage"].text());
+    if (code != Code::none) return broker_error(code, error_message_of(fields));
     return value;
   }
 };

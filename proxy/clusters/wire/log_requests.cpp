@@ -1,7 +1,8 @@
 // The requests that go to a partition's leader.
+#include "codec/admin_messages.hpp"
 #include "codec/client_messages.hpp"
 #include "codec/messages.hpp"
-#include "proxy/clusters/client/cluster.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -11,6 +12,7 @@ using codec::Version;
 using codec::Writer;
 
 constexpr std::int32_t consumer_replica_id = -1;
+constexpr std::int32_t debugging_replica_id = -2;  // to which the latest offset is the log end
 constexpr std::int32_t replication_timeout_ms = 5000;
 
 struct OffsetQuery {
@@ -25,10 +27,11 @@ struct ListOffsets : Api<Lane::offsets, TopicPartition, OffsetQuery, std::int64_
   static void write(Writer& body, Version version, const Items& items) {
     constexpr std::int64_t latest = -1, earliest = -2, earliest_local = -4;
     const auto spec = items.begin()->second.spec;
-    auto timestamp = spec == OffsetSpec::high_watermark || spec == OffsetSpec::last_stable ? latest : earliest;
+    auto timestamp = spec == OffsetSpec::log_start || spec == OffsetSpec::local_log_start ? earliest : latest;
     // Brokers without version 8 have no tiered storage, so their whole log is local.
     if (spec == OffsetSpec::local_log_start && version >= 8) timestamp = earliest_local;
-    body.integer(consumer_replica_id).integer(static_cast<std::int8_t>(spec == OffsetSpec::last_stable));
+    body.integer(spec == OffsetSpec::log_end ? debugging_replica_id : consumer_replica_id);
+    body.integer(static_cast<std::int8_t>(spec == OffsetSpec::last_stable));
     write_topics(body, items, [&](const Item& item) { body.integer(item.leader_epoch).integer(timestamp).no_tags(); });
     body.no_tags();
   }
@@ -82,6 +85,25 @@ struct DescribeProducers : Api<Lane::offsets, TopicPartition, Nothing, std::vect
                              int32_of(producer["LastSequence"]), int32_of(producer["CoordinatorEpoch"])});
       results.emplace(std::move(partition), result(fields, std::move(producers)));
     });
+    return results;
+  }
+};
+
+struct DescribeLogDirs : Api<Lane::admin, TopicPartition, Nothing, std::int64_t> {
+  static constexpr Call call{"DescribeLogDirs", {3, 3}, &codec::describe_log_dirs::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    write_topics(body, items, [](Nothing) {});
+    body.no_tags();
+  }
+
+  static Results read(const MessageValue& response, const Items&) {
+    if (code_of(response) != Code::none) throw broker_error(code_of(response));
+    Results results;
+    for (const auto& directory : response["Results"].elements)
+      read_topics(directory["Topics"], [&](TopicPartition partition, const MessageValue& fields) {
+        if (fields["IsFutureKey"].number == 0) results.emplace(std::move(partition), fields["PartitionSize"].number);
+      });
     return results;
   }
 };
@@ -185,88 +207,52 @@ struct DeleteRecords : Api<Lane::deletes, TopicPartition, Deletion, Nothing> {
   }
 };
 
-Async<std::int64_t> offset_once(Client& client, const TopicPartition& partition, OffsetSpec spec, Freshness freshness) {
-  const auto leader = co_await client.leader(partition, freshness);
-  co_return co_await client.list_offset(partition, leader, spec);
-}
-
-Async<Fetched> read_once(Client& client, const TopicPartition& partition, FetchRequest request, Freshness freshness) {
-  const auto leader = co_await client.leader(partition, freshness);
-  co_return co_await client.fetch(partition, leader, request);
-}
-
 }  // namespace
 
-void Client::add_log_apis(std::vector<const Call*>& apis, Use use) {
+void WireBroker::add_log_apis(std::vector<const Call*>& apis, Use use) {
   apis.insert(apis.end(), {&fetch_call, &ListOffsets::call, &OffsetForLeaderEpoch::call});
   if (use == Use::write)
     apis.insert(apis.end(), {&DescribeProducers::call, &Produce::call, &WriteTxnMarkers::call, &DeleteRecords::call});
 }
 
-Async<std::int64_t> Client::list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) {
-  return cluster_->request<ListOffsets>(leader.node, partition, {leader.epoch, spec}, "Describe",
-                                        static_cast<int>(spec));
+Async<std::int64_t> WireBroker::list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) {
+  return submit<ListOffsets>(partition, {leader.epoch, spec}, static_cast<int>(spec));
 }
 
-Async<EpochEnd> Client::epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) {
-  return cluster_->request<OffsetForLeaderEpoch>(leader.node, partition, {leader.epoch, epoch}, "Describe");
+Async<EpochEnd> WireBroker::epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) {
+  return submit<OffsetForLeaderEpoch>(partition, {leader.epoch, epoch});
 }
 
-Async<Fetched> Client::fetch(TopicPartition partition, Leader leader, FetchRequest request) {
-  try {
-    const auto broker = cluster_->broker(leader.node);
-    if (request.mode == FetchMode::tail) co_await cluster_->budget().pool(request.pool).acquire(0);
-    for (;; request.mode = FetchMode::backlog) {
-      auto pending = broker->fetch({partition, leader, request});
-      auto fetched = co_await pending;
-      if (request.mode != FetchMode::tail || !is_starved(fetched, request.offset)) co_return fetched;
-    }
-  } catch (const Error& error) {
-    throw cluster_->explain(error, "Fetch", {"Read", partition.topic});
+Async<Fetched> WireBroker::fetch(TopicPartition partition, Leader leader, FetchRequest request) {
+  if (request.mode == FetchMode::tail) co_await budget_.pool(request.pool).acquire(0);
+  for (;; request.mode = FetchMode::backlog) {
+    auto pending = submit_fetch({partition, leader, request});
+    auto fetched = co_await pending;
+    if (request.mode != FetchMode::tail || !is_starved(fetched, request.offset)) co_return fetched;
   }
 }
 
-Async<std::vector<ProducerState>> Client::describe_producers(const TopicPartition& partition, Leader leader) {
-  return cluster_->request<DescribeProducers>(leader.node, partition, {}, "Read");
+Async<std::vector<ProducerState>> WireBroker::describe_producers(const TopicPartition& partition) {
+  return submit<DescribeProducers>(partition, {});
 }
 
-Async<Produced> Client::produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
-                                SendGuard guard) {
-  return cluster_->request<Produce>(leader.node, partition, {leader.topic_id, batch, std::move(guard)}, "Write");
+Async<std::int64_t> WireBroker::log_size(const TopicPartition& partition) {
+  return submit<DescribeLogDirs>(partition, {});
 }
 
-Async<Produced> Client::produce_padding(const TopicPartition& partition, Leader leader,
-                                        std::span<const std::byte> batch, SendGuard guard) {
-  return cluster_->request<ProducePadding>(leader.node, partition, {leader.topic_id, batch, std::move(guard)}, "Write");
+Async<Produced> WireBroker::produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                                    BatchKind kind, SendGuard guard) {
+  ProduceItem item{leader.topic_id, batch, std::move(guard)};
+  return kind == BatchKind::padding ? submit<ProducePadding>(partition, std::move(item))
+                                    : submit<Produce>(partition, std::move(item));
 }
 
-Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard) {
-  auto pending = cluster_->request<WriteTxnMarkers>(leader.node, partition, {markers, std::move(guard)}, "Alter");
-  try {
-    co_await pending;
-  } catch (const Error& error) {
-    if (!error.is_authorization_failure()) throw;
-    throw Error(error.code(), std::string(error.what()) + " (ClusterAction instead of Alter before Kafka 3.8)");
-  }
+Async<Nothing> WireBroker::write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) {
+  return submit<WriteTxnMarkers>(partition, {markers, std::move(guard)});
 }
 
-Async<> Client::delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard) {
-  // Brokers take -1 for the high watermark, so an unknown offset would delete everything.
-  if (before < 0) throw std::invalid_argument("DeleteRecords with a negative offset");
-  auto pending = cluster_->request<DeleteRecords>(leader.node, partition, {before, std::move(guard)}, "Delete");
-  co_await pending;
-}
-
-Async<std::int64_t> Client::offset(const TopicPartition& partition, OffsetSpec spec) {
-  return retry([this, partition = partition, spec](Freshness freshness) {
-    return offset_once(*this, partition, spec, freshness);
-  });
-}
-
-Async<Fetched> Client::read(const TopicPartition& partition, FetchRequest request) {
-  return retry([this, partition = partition, request](Freshness freshness) {
-    return read_once(*this, partition, request, freshness);
-  });
+Async<Nothing> WireBroker::delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) {
+  return submit<DeleteRecords>(partition, {before, std::move(guard)});
 }
 
 }  // namespace proxy::kafka

@@ -1,0 +1,131 @@
+// The client's calls that go to the coordinators of groups and transactions.
+#include <fmt/format.h>
+
+#include <list>
+
+#include "proxy/clusters/client/client.hpp"
+
+namespace proxy::kafka {
+
+template <typename T>
+Async<T> Client::to_coordinator(std::string group, const char* api, GroupRequest<T> send, Freshness freshness) {
+  constexpr std::size_t coordinators_max = 100'000;
+  if (freshness == Freshness::refreshed) {
+    coordinators_.erase(group);
+    co_await cluster_.refresh_brokers();
+  }
+  if (!coordinators_.contains(group)) {
+    auto lookup = cluster_.request<config::HostPort>(metadata().controller, {"FindCoordinator", "Read", group},
+                                                     [&](Broker& to) { return to.find_coordinator(group); });
+    auto address = co_await lookup;
+    if (coordinators_.size() >= coordinators_max) coordinators_.clear();
+    coordinators_[group] = std::move(address);
+  }
+  auto pending = cluster_.request<T>(coordinators_.at(group), {api, "Read", group}, std::ref(send));
+  try {
+    co_return co_await pending;
+  } catch (const Error& error) {
+    if (error.is_retriable()) coordinators_.erase(group);
+    throw;
+  }
+}
+
+template <typename T>
+Async<T> Client::to_coordinator(const std::string& group, const char* api, GroupRequest<T> send) {
+  return retry([this, group = group, api, send = std::move(send)](Freshness freshness) {
+    return to_coordinator<T>(group, api, send, freshness);
+  });
+}
+
+Async<GroupListing> Client::list_groups() {
+  std::map<std::int32_t, Async<std::vector<Group>>> pending;
+  for (const auto& broker : metadata().brokers)
+    pending[broker.first] =
+        cluster_.request<std::vector<Group>>(broker.first, {"ListGroups"}, [](Broker& to) { return to.list_groups(); });
+  GroupListing listing;
+  for (auto& request : pending) {
+    try {
+      const auto groups = co_await request.second;
+      listing.groups.insert(listing.groups.end(), groups.begin(), groups.end());
+    } catch (const Error& error) {
+      listing.errors.emplace_back(error.code(), fmt::format("broker {}: {}", request.first, error.what()));
+    }
+  }
+  co_return listing;
+}
+
+Async<std::shared_ptr<const GroupOffsets>> Client::group_offsets(const Group& group) {
+  return to_coordinator<std::shared_ptr<const GroupOffsets>>(
+      group.id, group.type == GroupType::share ? "DescribeShareGroupOffsets" : "OffsetFetch",
+      [group](Broker& to) { return to.group_offsets(group); });
+}
+
+Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets, SendGuard guard) {
+  std::map<TopicPartition, Error> errors;
+  if (offsets.empty()) co_return errors;
+  const auto* api = group.type == GroupType::share ? "AlterShareGroupOffsets" : "OffsetCommit";
+  auto pending = to_coordinator<decltype(errors)>(group.id, api,
+                                                  [&](Broker& to) { return to.commit_offsets(group, offsets, guard); });
+  errors = co_await pending;
+  for (auto& entry : errors) entry.second = cluster_.explain(entry.second, {api, "Read", entry.first.topic});
+  co_return errors;
+}
+
+Async<Subscription> Client::subscription(Group group) {
+  if (group.is_empty || group.type == GroupType::share || group.type == GroupType::streams)
+    co_return Subscription{.is_complete = group.is_empty};
+  if (group.type == GroupType::consumer) {
+    auto pending = to_coordinator<Subscription>(group.id, "ConsumerGroupDescribe",
+                                                [&](Broker& to) { return to.describe_consumer_group(group.id); });
+    co_return co_await pending;
+  }
+  Subscription all;
+  auto described = co_await members(group.id);
+  for (auto& member : described) {
+    if (member.client_id == first_mirror_member_id || member.client_id == mirror_member_id)
+      continue;  // a mirror reads nothing through its group
+    if (member.topics)
+      all.topics.merge(*member.topics);
+    else
+      all.is_complete = false;
+  }
+  co_return all;
+}
+
+Async<std::vector<GroupMember>> Client::members(const std::string& group) {
+  return to_coordinator<std::vector<GroupMember>>(group, "DescribeGroups",
+                                                  [group](Broker& to) { return to.describe_classic_group(group); });
+}
+
+Async<std::set<std::string>> Client::topics_with_pending_offsets(const Group& group) {
+  return to_coordinator<std::set<std::string>>(
+      group.id, "OffsetFetch", [id = group.id](Broker& to) { return to.topics_with_pending_offsets(id); });
+}
+
+Async<std::vector<Transaction>> Client::transactions_at(std::int32_t node, TransactionFilter filter) {
+  std::vector<Async<Transaction>> pending;
+  try {
+    auto listing = cluster_.request<std::vector<std::string>>(node, {"ListTransactions"},
+                                                              [&](Broker& to) { return to.list_transactions(filter); });
+    const auto ids = co_await listing;
+    for (const auto& id : ids)
+      pending.push_back(cluster_.request<Transaction>(node, {"DescribeTransactions"},
+                                                      [&](Broker& to) { return to.describe_transaction(id); }));
+  } catch (const Error& error) {
+    if (error.code() != Code::unsupported_api) throw;
+  }
+  co_return co_await gather(std::move(pending));
+}
+
+Async<std::vector<Transaction>> Client::transactions(TransactionFilter filter) {
+  std::list<Async<std::vector<Transaction>>> pending;
+  for (const auto& broker : metadata().brokers) pending.push_back(transactions_at(broker.first, filter));
+  std::vector<Transaction> all;
+  for (auto& request : pending) {
+    const auto some = co_await request;
+    all.insert(all.end(), some.begin(), some.end());
+  }
+  co_return all;
+}
+
+}  // namespace proxy::kafka

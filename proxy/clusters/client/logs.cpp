@@ -1,0 +1,85 @@
+// The client's calls that go to a partition's leader.
+#include "proxy/clusters/client/client.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+Async<std::int64_t> offset_once(Client& client, const TopicPartition& partition, OffsetSpec spec, Freshness freshness) {
+  const auto leader = co_await client.leader(partition, freshness);
+  co_return co_await client.list_offset(partition, leader, spec);
+}
+
+Async<Fetched> read_once(Client& client, const TopicPartition& partition, FetchRequest request, Freshness freshness) {
+  const auto leader = co_await client.leader(partition, freshness);
+  co_return co_await client.fetch(partition, leader, request);
+}
+
+}  // namespace
+
+Async<std::int64_t> Client::list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) {
+  return cluster_.request<std::int64_t>(leader.node, {"ListOffsets", "Describe", partition.topic},
+                                        [&](Broker& to) { return to.list_offset(partition, leader, spec); });
+}
+
+Async<EpochEnd> Client::epoch_end(TopicPartition partition, Leader leader, std::int32_t epoch) {
+  auto pending = cluster_.request<EpochEnd>(leader.node, {"OffsetForLeaderEpoch", "Describe", partition.topic},
+                                            [&](Broker& to) { return to.epoch_end(partition, leader, epoch); });
+  const auto end = co_await pending;
+  if (end.offset >= 0 || epoch != leader.epoch) co_return end;
+  // A replica that was moved to another directory knows its current epoch only after an append (KAFKA-15608).
+  const auto log_end = co_await list_offset(partition, leader, OffsetSpec::log_end);
+  co_return EpochEnd{epoch, log_end};
+}
+
+Async<Fetched> Client::fetch(const TopicPartition& partition, Leader leader, FetchRequest request) {
+  return cluster_.request<Fetched>(leader.node, {"Fetch", "Read", partition.topic},
+                                   [&](Broker& to) { return to.fetch(partition, leader, request); });
+}
+
+Async<std::vector<ProducerState>> Client::describe_producers(const TopicPartition& partition, Leader leader) {
+  return cluster_.request<std::vector<ProducerState>>(leader.node, {"DescribeProducers", "Read", partition.topic},
+                                                      [&](Broker& to) { return to.describe_producers(partition); });
+}
+
+Async<std::int64_t> Client::log_size(const TopicPartition& partition, std::int32_t node) {
+  return cluster_.request<std::int64_t>(node, {"DescribeLogDirs"}, [&](Broker& to) { return to.log_size(partition); });
+}
+
+Async<Produced> Client::produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                                SendGuard guard, BatchKind kind) {
+  return cluster_.request<Produced>(leader.node, {"Produce", "Write", partition.topic}, [&](Broker& to) {
+    return to.produce(partition, leader, batch, kind, std::move(guard));
+  });
+}
+
+Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard) {
+  auto pending = cluster_.request<void>(leader.node, {"WriteTxnMarkers", "Alter", partition.topic},
+                                        [&](Broker& to) { return to.write_markers(partition, markers, guard); });
+  try {
+    co_await pending;
+  } catch (const Error& error) {
+    if (!error.is_authorization_failure()) throw;
+    throw Error(error.code(), std::string(error.what()) + " (ClusterAction instead of Alter before Kafka 3.8)");
+  }
+}
+
+Async<> Client::delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard) {
+  // Brokers take -1 for the high watermark, so an unknown offset would delete everything.
+  if (before < 0) throw std::invalid_argument("DeleteRecords with a negative offset");
+  return cluster_.request<void>(leader.node, {"DeleteRecords", "Delete", partition.topic},
+                                [&](Broker& to) { return to.delete_records(partition, before, guard); });
+}
+
+Async<std::int64_t> Client::offset(const TopicPartition& partition, OffsetSpec spec) {
+  return retry([this, partition = partition, spec](Freshness freshness) {
+    return offset_once(*this, partition, spec, freshness);
+  });
+}
+
+Async<Fetched> Client::read(const TopicPartition& partition, FetchRequest request) {
+  return retry([this, partition = partition, request](Freshness freshness) {
+    return read_once(*this, partition, request, freshness);
+  });
+}
+
+}  // namespace proxy::kafka

@@ -1,0 +1,83 @@
+// The requests about the cluster and a broker's APIs.
+#include "codec/security_messages.hpp"
+#include "proxy/clusters/wire/metadata_api.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+TopicMetadata read_topic(const codec::MessageValue& fields) {
+  TopicMetadata topic{code_of(fields), topic_id_of(fields), {}};
+  const auto& partitions = fields["Partitions"].elements;
+  topic.leaders.resize(partitions.size());
+  topic.replicas.resize(partitions.size());
+  topic.in_sync_counts.resize(partitions.size());
+  for (const auto& partition : partitions) {
+    const auto index = static_cast<std::size_t>(partition["PartitionIndex"].number);
+    if (index >= partitions.size()) continue;
+    topic.leaders[index] = {int32_of(partition["LeaderId"]), int32_of(partition["LeaderEpoch"]), topic.id};
+    for (const auto& node : partition["ReplicaNodes"].elements)
+      topic.replicas[index].push_back(int32_of(node.elements[0]));
+    topic.in_sync_counts[index] = static_cast<std::int32_t>(partition["IsrNodes"].elements.size());
+  }
+  return topic;
+}
+
+Metadata read_metadata(const codec::MessageValue& response) {
+  Metadata metadata{string_of(response["ClusterId"]), {}, int32_of(response["ControllerId"]), {}};
+  for (const auto& fields : response["Brokers"].elements)
+    metadata.brokers[int32_of(fields["NodeId"])] = {string_of(fields["Host"]),
+                                                    static_cast<std::uint16_t>(fields["Port"].number)};
+  for (const auto& fields : response["Topics"].elements)
+    metadata.topics[string_of(fields["Name"])] = read_topic(fields);
+  return metadata;
+}
+
+}  // namespace
+
+void write_metadata(const std::optional<std::set<std::string>>& topics, codec::Writer& body, codec::Version version) {
+  constexpr std::int8_t no = 0;
+  if (topics) {
+    body.array(topics->size());
+    for (const auto& topic : *topics) {
+      if (version >= 10) body.raw(mapping::TopicId{}.bytes);
+      body.string(topic).no_tags();
+    }
+  } else {
+    body.null_array();
+  }
+  body.integer(no);                                     // AllowAutoTopicCreation
+  if (version >= 8 && version <= 10) body.integer(no);  // IncludeClusterAuthorizedOperations
+  if (version >= 8) body.integer(no);                   // IncludeTopicAuthorizedOperations
+  body.no_tags();
+}
+
+Async<Metadata> WireBroker::metadata(std::optional<std::set<std::string>> topics) {
+  auto& connection = channel(Lane::metadata);
+  const BrokerConnection::WriteBody write = std::bind_front(write_metadata, std::move(topics));
+  co_await connection.ready(metadata_call);
+  const auto response = co_await connection.send(metadata_call, write);
+  co_return read_metadata(response->fields);
+}
+
+// Each of these API versions came with the same release as the feature.
+Async<Features> WireBroker::features() {
+  static constexpr Call any_metadata{"Metadata", {0, 12}, &codec::metadata::response};
+  auto& connection = channel(Lane::metadata);
+  co_await connection.ready(any_metadata);
+  co_return Features{
+      connection.offers({"DescribeClientQuotas", codec::since(0), &codec::describe_client_quotas::response}),
+      connection.offers({"Produce", codec::since(13), &codec::produce::response}),
+      connection.offers({"ApiVersions", codec::since(5), &codec::api_versions::response})};
+}
+
+Async<Nothing> WireBroker::require_apis(Use use) {
+  std::vector<const Call*> apis;
+  add_log_apis(apis, use);
+  add_admin_apis(apis, use);
+  add_group_apis(apis);
+  for (const auto* api : apis) co_await channel(Lane::metadata).ready(*api);
+  co_return Nothing();
+}
+
+}  // namespace proxy::kafka

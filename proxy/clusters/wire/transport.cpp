@@ -1,0 +1,35 @@
+#include "proxy/clusters/wire/transport.hpp"
+
+#include "proxy/clusters/wire/wire_broker.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+class WireTransport final : public Transport {
+ public:
+  WireTransport(EventLoop& loop, std::unique_ptr<const Access> access, FetchLimits limits)
+      : loop_(loop), access_(std::move(access)), budget_(loop, limits.memory_max, limits.rate_max) {}
+
+  Scheduler& scheduler() const override { return loop_; }
+  std::string principal() const override { return access_->principal(); }
+  FetchPressure fetch_pressure() const override { return budget_.pressure(); }
+
+  std::shared_ptr<Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
+    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id}, *access_, budget_);
+  }
+
+ private:
+  EventLoop& loop_;
+  std::unique_ptr<const Access> access_;
+  FetchBudget budget_;
+};
+
+}  // namespace
+
+std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config, FetchLimits limits) {
+  auto access = Access::make(config);
+  if (!access) throw Error(Code::invalid_config, access.error().reason);
+  return std::make_unique<WireTransport>(loop, std::move(*access), limits);
+}
+
+}  // namespace proxy::kafka

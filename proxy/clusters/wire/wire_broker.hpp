@@ -1,0 +1,114 @@
+#pragma once
+#include <typeindex>
+
+#include "proxy/clusters/access.hpp"
+#include "proxy/clusters/client/broker.hpp"
+#include "proxy/clusters/wire/batcher.hpp"
+#include "proxy/clusters/wire/fetch_session.hpp"
+#include "proxy/clusters/wire/fetcher.hpp"
+
+namespace proxy::kafka {
+
+// A broker behind sockets. Its connections and request queues are each created on first use. The files named
+// *_requests.cpp define the calls.
+class WireBroker final : public Broker {
+ public:
+  WireBroker(Endpoint endpoint, const Access& access, FetchBudget& budget)
+      : endpoint_(std::move(endpoint)),
+        access_(access),
+        budget_(budget),
+        session_(endpoint_, access.options(read_timeout), budget) {}
+
+  Async<Features> features() override;
+  Async<Nothing> require_apis(Use use) override;
+  Async<Metadata> metadata(std::optional<std::set<std::string>> topics) override;
+  Async<TopicConfig> describe_broker_config(std::int32_t node) override;
+  Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) override;
+  Async<EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) override;
+  Async<Fetched> fetch(TopicPartition partition, Leader leader, FetchRequest request) override;
+  Async<std::vector<ProducerState>> describe_producers(const TopicPartition& partition) override;
+  Async<std::int64_t> log_size(const TopicPartition& partition) override;
+  Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                          BatchKind kind, SendGuard guard) override;
+  Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) override;
+  Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override;
+  Async<TopicConfig> describe_config(const std::string& topic) override;
+  Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
+                                   AdminMode mode) override;
+  Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override;
+  Async<Nothing> alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,
+                              SendGuard guard) override;
+  Async<Nothing> delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard) override;
+  Async<config::HostPort> find_coordinator(const std::string& group) override;
+  Async<std::vector<Group>> list_groups() override;
+  Async<std::shared_ptr<const GroupOffsets>> group_offsets(const Group& group) override;
+  Async<std::map<TopicPartition, Error>> commit_offsets(const Group& group, GroupOffsets offsets,
+                                                        SendGuard guard) override;
+  Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) override;
+  Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) override;
+  Async<Subscription> describe_consumer_group(const std::string& group) override;
+  Async<std::vector<std::string>> list_transactions(TransactionFilter filter) override;
+  Async<Transaction> describe_transaction(const std::string& id) override;
+  Async<Permissions> permissions(const std::string& topic) override;
+  Async<Nothing> probe_group(const std::string& group, Permission permission) override;
+  Async<std::optional<Acls>> describe_acls() override;
+  Async<RefusedAcls> create_acls(std::vector<Acl> acls, SendGuard guard) override;
+  Async<Nothing> delete_acls(std::vector<Acl> acls, SendGuard guard) override;
+  Async<bool> may_allow_everyone(std::int32_t node) override;
+  Async<Quotas> describe_quotas() override;
+  Async<Nothing> alter_quotas(QuotaChanges changes, SendGuard guard) override;
+  Async<ScramUsers> describe_scram_users() override;
+
+ private:
+  static constexpr std::chrono::seconds read_timeout{10};
+
+  static void add_log_apis(std::vector<const Call*>& apis, Use use);
+  static void add_admin_apis(std::vector<const Call*>& apis, Use use);
+  static void add_group_apis(std::vector<const Call*>& apis);
+
+  Channel& channel(Lane lane) {
+    auto& slot = channels_[lane];
+    if (slot) return *slot;
+    auto options = access_.options(timeout_of(lane));
+    if (lane == Lane::groups || lane == Lane::admin || lane == Lane::deletes) options.user_timeout = transit_max;
+    slot = std::make_unique<Channel>(endpoint_, std::move(options));
+    return *slot;
+  }
+
+  // Items share a request only within a `queue`, for APIs with a field that applies to the whole request.
+  template <typename Api>
+  Async<typename Api::Value> submit(typename Api::Key key, typename Api::Item item, int queue = 0) {
+    auto& slot = batchers_[{typeid(Api), queue}];
+    if (!slot) slot = std::make_shared<Batcher<Api>>(channel(Api::lane));
+    return static_cast<Batcher<Api>*>(slot.get())->submit(std::move(key), std::move(item));
+  }
+
+  Async<Fetched> submit_fetch(FetchItem item) {
+    const auto mode = item.request.mode;
+    if (mode == FetchMode::tail) return session_.submit(std::move(item));
+    auto& slot = fetchers_[mode];
+    if (!slot) slot = std::make_unique<Fetcher>(endpoint_, access_.options(read_timeout), mode, budget_);
+    return slot->submit(std::move(item));
+  }
+
+  static std::chrono::seconds timeout_of(Lane lane) {
+    switch (lane) {
+      case Lane::metadata: return std::chrono::seconds(5);  // another broker can respond instead
+      case Lane::admin:
+      case Lane::produce:
+      case Lane::padding:
+      case Lane::markers: return std::chrono::seconds(30);
+      default: return read_timeout;
+    }
+  }
+
+  Endpoint endpoint_;
+  const Access& access_;
+  FetchBudget& budget_;
+  std::map<Lane, std::unique_ptr<Channel>> channels_;
+  std::map<std::pair<std::type_index, int>, std::shared_ptr<void>> batchers_;
+  std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
+  FetchSession session_;
+};
+
+}  // namespace proxy::kafka
