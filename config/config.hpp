@@ -161,9 +161,12 @@ struct Mirror {
   std::uint64_t memory_max = 64 << 20;  // bytes of records at a time; 8 MiB to 64 GiB
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);  // 6 s to 5 min
   std::optional<bool> follow_log_start = {};                             // unset: on, except for adopted copies
+  std::optional<std::chrono::milliseconds> log_start_delay = {};         // up to 30 days; unset: as last given, or 0
+  std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Seeding seeding = Seeding::automatic;
-  bool acls = false;    // whether the ACLs of the selected topics and groups are synced
-  bool quotas = false;  // whether client quotas are synced
+  bool acls = false;          // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;        // whether client quotas are synced
+  bool is_from_file = false;  // false: from a command line, so `name` means nothing
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the mirror's first key

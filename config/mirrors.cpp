@@ -52,12 +52,14 @@ Parsed<std::string> parse_mirror_name(std::string_view text) {
 
 Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
   Mirror mirror;
+  mirror.is_from_file = true;
   mirror.place = node.place;
   mirror.fingerprint = fingerprint(reader, node, NamedFiles::counted);
   mirror.source.client_key = "mirrors[].source.client";
-  const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
-                         "memory_max", "session_timeout", "follow_log_start", "seeding", "acls", "quotas"});
+  const Section section(
+      reader, node, node.place,
+      {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max", "memory_max",
+       "session_timeout", "follow_log_start", "log_start_delay", "replication_factor", "seeding", "acls", "quotas"});
   const auto name = section.read_required("name", mirror.name, parse_mirror_name);
   if (name && !names.insert(name->value).second)
     reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror");
@@ -78,6 +80,8 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   section.read("memory_max", mirror.memory_max, parse_memory);
   section.read("session_timeout", mirror.session_timeout, parse_session_timeout);
   section.read("follow_log_start", mirror.follow_log_start, parse_follow_log_start);
+  section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
+  section.read("replication_factor", mirror.replication_factor, parse_replication_factor);
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
@@ -119,6 +123,17 @@ Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
 Parsed<bool> parse_follow_log_start(std::string_view text) {
   if (auto parsed = parse_switch(text); parsed.value) return parsed;
   return {{}, "is not a value of follow_log_start: use on or off"};
+}
+
+Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {
+  if (text == "0") return {std::chrono::milliseconds(0), {}};
+  return parse_duration(text, std::chrono::seconds(0), std::chrono::days(30));
+}
+
+Parsed<std::int16_t> parse_replication_factor(std::string_view text) {
+  auto parsed = parse_number(text, 1, INT16_MAX);
+  if (!parsed.value) return {{}, std::move(parsed.problem)};
+  return {static_cast<std::int16_t>(*parsed.value), {}};
 }
 
 Parsed<Seeding> parse_seeding(std::string_view text) {

@@ -6,7 +6,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/commands/cli/syntax.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/membership.hpp"
+#include "proxy/mirror/service/membership.hpp"
 
 int main(int argc, char** argv) {
   using namespace proxy;

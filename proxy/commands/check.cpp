@@ -6,13 +6,13 @@
 #include <boost/json/serialize.hpp>
 
 #include "codec/messages.hpp"
-#include "proxy/clusters/client/channel.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
+#include "proxy/clusters/wire/channel.hpp"
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/preflight.hpp"
-#include "proxy/net/event_loop.hpp"
 #include "proxy/net/tls.hpp"
 #include "proxy/server/server.hpp"
 
@@ -44,7 +44,8 @@ struct Connected {
 // Waits for a response, because with TLS 1.3 a broker rejects a client certificate only after the handshake.
 Async<> probe_forwarding(EventLoop& loop, config::HostPort address, ClientOptions options) {
   static constexpr Call any_metadata{"Metadata", {0, 12}, &codec::metadata::response};
-  kafka::Channel channel(loop, std::move(address), std::move(options));
+  const std::string any_cluster;
+  kafka::Channel channel({loop, std::move(address), any_cluster}, std::move(options));
   co_await channel.ready(any_metadata);
 }
 
@@ -91,7 +92,7 @@ preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes&
   std::string unchecked;
   try {
     EventLoop loop;
-    kafka::Client destination(loop, config.destination, "destination");
+    kafka::WireClient destination(loop, config.destination, "destination");
     loop.run(destination.refresh_metadata());
     report = loop.run(preflight::check_proxy(config, destination));
   } catch (const kafka::Error& error) {
@@ -114,7 +115,7 @@ preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes&
 preflight::Report connect_mirror(const config::Config& config, const config::Mirror& mirror, ClusterMap::Nodes& nodes) {
   try {
     EventLoop loop;
-    kafka::Client source(loop, mirror.source, "source"), destination(loop, config.destination, "destination");
+    kafka::WireClient source(loop, mirror.source, "source"), destination(loop, config.destination, "destination");
     auto report = run_preflight(loop, mirror, source, destination);
     // A service waits for topics to be created.
     if (!report.selection.unmatched.empty()) report.add(Severity::warning, report.selection.unmatched_message());

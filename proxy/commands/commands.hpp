@@ -57,7 +57,6 @@ struct CutoverCommand : MirrorCommand {
   enum class Part { whole, prepare, commit, cancel };  // of `promote`
 
   bool is_confirmed = false;  // --yes
-  bool is_from_file = false;  // --config: `reverse` may have to swap the two clusters
   Part part = Part::whole;
   bool fences = true;
   bool is_forced = false;  // `failover`: although an instance of an older release was last seen

@@ -10,7 +10,7 @@
 #include "config/load.hpp"
 #include "proxy/clusters/auth/client_properties.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/mirror.hpp"
+#include "proxy/mirror/service/mirror.hpp"
 #include "proxy/server/certificates.hpp"
 #include "proxy/server/server.hpp"
 

@@ -1,10 +1,11 @@
 // `promote`, `failover` and `reverse`: plan, ask, execute.
 #include <csignal>
 
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/cutover_output.hpp"
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/net/event_loop.hpp"
+#include "proxy/mirror/service/mirror.hpp"
 
 namespace proxy {
 namespace {
@@ -23,13 +24,19 @@ void catch_signals() {
   for (const int number : {SIGINT, SIGTERM}) sigaction(number, &action, nullptr);
 }
 
+cutover::RunningMirror start_mirror(const config::Cluster& destination, config::Mirror config, bool is_once) {
+  const auto mirror = std::make_shared<Mirror>(std::move(config), destination, is_once);
+  if (const auto started = mirror->start(); !started) throw FatalError(started.error().reason);
+  return [mirror] { return mirror->status(); };
+}
+
 struct Session {
   Session(EventLoop& loop, cutover::Run& run, const CutoverCommand& command)
       : source(loop, command.mirror.source, "source"),
         destination(loop, command.destination, "destination"),
-        context{run, command.mirror, command.destination, source, destination} {}
+        context{run, command.mirror, source, destination, std::bind_front(start_mirror, command.destination)} {}
 
-  kafka::Client source, destination;
+  kafka::WireClient source, destination;
   cutover::Context context;
 };
 
@@ -63,7 +70,7 @@ int run_command(const std::string& name, CutoverCommand& command,
   std::unique_ptr<cutover::Operation> operation;  // outlives the output, because stopping its mirror takes a moment
   try {
     sessions.emplace_back(loop, run, command);
-    if (name == "reverse" && command.is_from_file &&
+    if (name == "reverse" && command.mirror.is_from_file &&
         loop.run(cutover::is_destination_promoted(sessions.back().context))) {
       std::swap(command.mirror.source, command.destination);
       command.mirror.group.clear();

@@ -5,11 +5,11 @@
 #include <boost/json/serialize.hpp>
 #include <cmath>
 
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/preflight.hpp"
-#include "proxy/mirror/verify/estimate.hpp"
-#include "proxy/net/event_loop.hpp"
+#include "proxy/mirror/preflight/estimate.hpp"
 
 namespace proxy {
 namespace {
@@ -91,7 +91,8 @@ int dry_run(const MirrorCommand& command) {
   std::optional<verification::Estimates> estimates;
   try {
     EventLoop loop;
-    kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
+    kafka::WireClient source(loop, command.mirror.source, "source"),
+        destination(loop, command.destination, "destination");
     report = run_preflight(loop, command.mirror, source, destination);
     if (!report.selection.unmatched.empty()) report.add(Severity::failure, report.selection.unmatched_message());
     estimates = estimate_copy(loop, command.mirror, source, destination, report, Severity::failure);

@@ -1,4 +1,4 @@
-#include "proxy/mirror/mirror.hpp"
+#include "proxy/mirror/service/mirror.hpp"
 
 #include <fmt/format.h>
 #include <signal.h>
@@ -13,7 +13,7 @@
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/readiness/presentation.hpp"
+#include "proxy/commands/presentation.hpp"
 
 namespace proxy {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/mirror.hpp"
+#include "proxy/mirror/service/mirror.hpp"
 
 namespace proxy {
 

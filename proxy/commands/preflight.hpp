@@ -1,6 +1,7 @@
 #pragma once
+#include "proxy/mirror/preflight/estimate.hpp"
 #include "proxy/mirror/preflight/preflight.hpp"
-#include "proxy/mirror/verify/estimate.hpp"
+#include "proxy/net/event_loop.hpp"
 
 // What `check --connect` and `mirror --dry-run` share.
 namespace proxy {

@@ -3,36 +3,61 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/readiness/assessment.hpp"
-#include "proxy/mirror/readiness/presentation.hpp"
-#include "proxy/net/event_loop.hpp"
+#include "proxy/commands/presentation.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/assessment/survey.hpp"
 
 namespace proxy {
 namespace {
 
-using readiness::Assessment;
-using readiness::Findings;
+using assessment::Effect;
+using assessment::Facts;
+using assessment::Standing;
+using assessment::TopicFacts;
+using Findings = std::vector<assessment::Finding>;
 using Number = std::optional<std::int64_t>;
 
-constexpr std::size_t entries_max = 20, subjects_max = 5;  // of a list in the text
+constexpr std::size_t entries_max = 20;  // of a list in the text
 
 // The lag of a whole topic is unknown if that of a partition is.
 struct TopicLag {
   Number offsets, behind_ms;
   Number report_age_ms;  // of the oldest report that was used
 
-  TopicLag(const readiness::AssessedTopic& topic, std::int64_t now) {
+  TopicLag(const TopicFacts& topic, std::int64_t now) {
     if (!topic.partitions.empty()) offsets = behind_ms = 0;
     for (const auto& one : topic.partitions) {
-      const auto lag = one.offsets();
+      const auto lag = one.lag();
       offsets = offsets && lag ? Number(*offsets + std::min(*lag, INT64_MAX - *offsets)) : std::nullopt;
       behind_ms = behind_ms && one.behind_ms ? std::max(behind_ms, one.behind_ms) : std::nullopt;
       if (one.reported_at) report_age_ms = std::max(report_age_ms.value_or(0), now - *one.reported_at);
     }
   }
 };
+
+struct Verdict {
+  Findings reasons, notes;
+
+  explicit Verdict(const assessment::Findings& findings) {
+    for (const auto& one : findings.all()) (findings.effect_of(one) == Effect::stop ? reasons : notes).push_back(one);
+  }
+};
+
+// Without those that the findings name as no copies of a source topic.
+std::vector<const TopicFacts*> listed_topics(const Facts& facts) {
+  std::vector<const TopicFacts*> topics;
+  for (const auto& topic : facts.topics) {
+    const auto standing = standing_of(facts, topic);
+    if (standing != Standing::original && standing != Standing::orphan &&
+        (topic.source.exists() || topic.destination.exists()))
+      topics.push_back(&topic);
+  }
+  return topics;
+}
 
 // ---- Text
 
@@ -42,7 +67,7 @@ std::string time_text(Number milliseconds, const char* otherwise) {
   return *milliseconds > longest ? ">9999 d" : duration_text(static_cast<double>(*milliseconds) / 1000);
 }
 
-std::string topic_table(const Assessment& result) {
+std::string topic_table(const Facts& result) {
   constexpr std::size_t name_width = 28;
   const auto row = [](const std::string& name, const auto&... cells) {
     const bool fits = name.size() <= name_width;
@@ -50,10 +75,10 @@ std::string topic_table(const Assessment& result) {
            fmt::format("{:<28} {:<10} {:>10} {:>10} {:>8} {:>9}\n", fits ? name : "", cells...);
   };
   auto text = row("topic", "state", "partitions", "lag", "behind", "data age");
-  for (const auto& [name, topic] : result.topics) {
-    const TopicLag lag(topic, result.timestamp);
-    const auto* unknown = topic.state == "promoted" ? "-" : "?";
-    text += row(log::printable(name), topic.state, topic.partitions.size(),
+  for (const auto* topic : listed_topics(result)) {
+    const TopicLag lag(*topic, result.timestamp);
+    const auto* unknown = topic->destination.record && topic->destination.record->is_promoted() ? "-" : "?";
+    text += row(log::printable(topic->topic.name), state_name(result, *topic), topic->partitions.size(),
                 lag.offsets ? count_text(static_cast<std::uint64_t>(*lag.offsets), 10) : unknown,
                 time_text(lag.behind_ms, unknown), time_text(lag.report_age_ms, lag.offsets ? "live" : "-"));
   }
@@ -71,19 +96,12 @@ std::string list_text(const char* title, const std::vector<std::string>& entries
 
 std::vector<std::string> entries_of(const Findings& findings) {
   std::vector<std::string> entries;
-  for (const auto& one : findings.all()) {
-    std::vector subjects(one.subjects.begin(), one.subjects.end());
-    if (subjects.size() > subjects_max) {
-      subjects.resize(subjects_max);
-      subjects.back() += fmt::format(" and {} more", one.subjects.size() - subjects_max);
-    }
-    entries.push_back(fmt::format("{}{}{}{}{}", fmt::join(subjects, ", "), subjects.empty() ? "" : ": ", one.message,
-                                  one.remedy.empty() ? "" : ". ", one.remedy));
-  }
+  entries.reserve(findings.size());
+  for (const auto& one : findings) entries.push_back(one.text());
   return entries;
 }
 
-std::string to_text(const Assessment& result) {
+std::string to_text(const Facts& result, const Verdict& verdict) {
   auto text = topic_table(result);
   const auto groups = differences_by_group(result.groups);
   std::vector<std::string> differing;
@@ -97,9 +115,9 @@ std::string to_text(const Assessment& result) {
   return text + list_text("Groups that differ", differing) + list_text("ACLs that differ", result.access.acls) +
          list_text("Client quotas that differ", result.access.quotas) +
          list_text("SCRAM users missing at the destination", result.access.scram_users) +
-         list_text("Notes", entries_of(result.notes)) +
-         (result.is_ready() ? "\nReady for failover.\n"
-                            : list_text("Not ready for failover", entries_of(result.reasons)));
+         list_text("Notes", entries_of(verdict.notes)) +
+         (verdict.reasons.empty() ? "\nReady for failover.\n"
+                                  : list_text("Not ready for failover", entries_of(verdict.reasons)));
 }
 
 // ---- JSON
@@ -121,41 +139,38 @@ boost::json::array to_array(const Strings& strings) {
 
 boost::json::array to_json(const Findings& findings) {
   boost::json::array rows;
-  for (const auto& one : findings.all())
-    rows.push_back(
-        {{"code", one.code}, {"subjects", to_array(one.subjects)}, {"message", one.message}, {"remedy", one.remedy}});
+  for (const auto& one : findings)
+    rows.push_back({{"code", code_of(one.kind)},
+                    {"subjects", to_array(one.subjects)},
+                    {"message", one.message},
+                    {"remedy", one.remedy}});
   return rows;
 }
 
-boost::json::object to_json(const Assessment& result) {
+boost::json::object to_json(const Facts& result, const Verdict& verdict) {
   boost::json::array topics;
-  for (const auto& [name, topic] : result.topics) {
+  for (const auto* topic : listed_topics(result)) {
     boost::json::array partitions;
-    for (const auto& one : topic.partitions)
+    for (const auto& one : topic->partitions)
       partitions.push_back({{"partition", partitions.size()},
                             {"source_end", or_null(one.source_end)},
                             {"destination_end", or_null(one.destination_end)},
-                            {"lag_offsets", or_null(one.offsets())},
+                            {"lag_offsets", or_null(one.lag())},
                             {"behind_seconds", seconds(one.behind_ms)}});
-    const TopicLag lag(topic, result.timestamp);
-    topics.push_back({{"topic", name},
-                      {"destination_topic", topic.destination_name},
-                      {"state", topic.state},
+    const TopicLag lag(*topic, result.timestamp);
+    topics.push_back({{"topic", topic->topic.name},
+                      {"destination_topic", topic->topic.destination_name},
+                      {"state", state_name(result, *topic)},
                       {"lag_offsets", or_null(lag.offsets)},
                       {"behind_seconds", seconds(lag.behind_ms)},
                       {"report_age_seconds", seconds(lag.report_age_ms)},
                       {"partitions", std::move(partitions)}});
   }
-  return {{"ready", result.is_ready()},
-          {"source_reachable", result.is_source_reachable},
-          {"instances", or_null(result.instances)},
-          {"reasons", to_json(result.reasons)},
-          {"notes", to_json(result.notes)},
-          {"topics", std::move(topics)},
-          {"groups", groups_json(result.groups)},
-          {"acls", to_array(result.access.acls)},
-          {"quotas", to_array(result.access.quotas)},
-          {"scram_users", to_array(result.access.scram_users)}};
+  return {{"ready", verdict.reasons.empty()},         {"source_reachable", result.has_source()},
+          {"instances", or_null(result.instances)},   {"reasons", to_json(verdict.reasons)},
+          {"notes", to_json(verdict.notes)},          {"topics", std::move(topics)},
+          {"groups", groups_json(result.groups)},     {"acls", to_array(result.access.acls)},
+          {"quotas", to_array(result.access.quotas)}, {"scram_users", to_array(result.access.scram_users)}};
 }
 
 }  // namespace
@@ -165,19 +180,22 @@ int status(MirrorCommand command) {
   if (!prepare(command)) return exit_usage;
   try {
     EventLoop loop;
-    kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
-    std::list<kafka::Client> probes;
+    kafka::WireClient source(loop, command.mirror.source, "source"),
+        destination(loop, command.destination, "destination");
+    std::list<kafka::WireClient> probes;
     const auto probe = [&](const config::HostPort& server) {
       auto cluster = command.mirror.source;
       cluster.bootstrap_servers = {server};
       return probes.emplace_back(loop, cluster, "source").refresh_metadata();
     };
-    const auto result = loop.run(readiness::assess(command.mirror, source, destination, probe));
+    const auto result =
+        loop.run(assessment::survey({command.mirror, assessment::Purpose::status}, source, destination, probe));
+    const Verdict verdict(assess(result));
     if (command.format == Format::json)
-      print(boost::json::serialize(to_json(result)));
+      print(boost::json::serialize(to_json(result, verdict)));
     else
-      std::fputs(to_text(result).c_str(), stdout);
-    return result.is_ready() ? exit_done : exit_findings;
+      std::fputs(to_text(result, verdict).c_str(), stdout);
+    return verdict.reasons.empty() ? exit_done : exit_findings;
   } catch (const std::invalid_argument& error) {
     complain(error.what());
     return exit_usage;

@@ -6,20 +6,16 @@
 #include <boost/json/serialize.hpp>
 
 #include "proxy/base/finally.hpp"
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/readiness/presentation.hpp"
-#include "proxy/mirror/readiness/recorded_topics.hpp"
-#include "proxy/mirror/verify/comparison.hpp"
-#include "proxy/mirror/verify/discovery.hpp"
-#include "proxy/net/event_loop.hpp"
+#include "proxy/commands/presentation.hpp"
+#include "proxy/mirror/verify/verification.hpp"
 
 namespace proxy {
 namespace {
 
-using verification::ComparedTopic;
 using verification::Comparison;
-using verification::JobPool;
 using verification::ReadBudget;
 
 void print_text(const kafka::TopicPartition& partition, const Comparison& result) {
@@ -72,70 +68,19 @@ void print_text(const GroupComparison& groups) {
     print(log::printable(fmt::format("group {}: not compared: a cluster has no API for share group offsets", group)));
 }
 
-GroupComparison verify_groups(EventLoop& loop, kafka::Client& source, kafka::Client& destination, config::Mirror config,
-                              const std::map<std::string, ComparedTopic>& topics) {
-  std::set<std::string> names, mirror_groups;
-  std::chrono::seconds patience{0};
-  for (const auto& [name, topic] : topics) {
-    names.insert(name);
-    if (!topic.is_promoted()) patience = std::chrono::seconds(7);  // two rounds of a running mirror
-    if (topic.record != nullptr) mirror_groups.insert(topic.record->mirror.group);
-  }
-  if (config.group.empty() && !mirror_groups.empty()) config.group = *mirror_groups.begin();
-  auto result = loop.run(compare_live_groups(config, source, destination, names, patience));
-  std::erase_if(result.groups, [&](const kafka::Group& group) { return mirror_groups.contains(group.id); });
-  // After a promotion, consumers continue at the destination.
-  std::erase_if(result.differences, [&](const GroupDifference& one) {
-    return mirror_groups.contains(one.group) ||
-           (one.destination > one.source && topics.at(one.partition.topic).is_promoted());
-  });
-  for (const auto& pattern : config.groups)
-    if (std::ranges::none_of(result.groups, [&](const kafka::Group& group) { return matches({pattern}, group.id); }))
-      log::warn("no group that matches " + pattern + " has offsets for these topics at the source");
-  return result;
-}
-
-int compare_topics(EventLoop& loop, kafka::Client& source, kafka::Client& destination,
-                   const std::vector<SelectedTopic>& selected, const MirrorCommand& command) {
+int compare_topics(EventLoop& loop, kafka::Client& source, kafka::Client& destination, const MirrorCommand& command) {
   const auto format = command.format;
-  const auto records = loop.run(load_current_records(destination, command.mirror.name));
-  const auto unlisted = unlisted_sources(command.mirror, records, source.metadata(), destination.metadata());
-  if (const auto hidden = loop.run(hidden_topics(source, unlisted)); !hidden.empty())
-    throw std::runtime_error("topic " + hidden.front() +
-                             " has a copy, but may not be described at the source. Grant Describe, or exclude it");
-  JobPool<ComparedTopic> descriptions(loop, selected.size(), [&](std::size_t i) {
-    return verification::describe_topic(source, destination, selected[i]);
-  });
-  std::map<std::string, ComparedTopic> topics;
-  std::vector<kafka::TopicPartition> partitions;
-  for (std::size_t i = 0; i < selected.size(); ++i) {
-    topics[selected[i].name] = loop.run(descriptions.result(i));
-    const auto* record = record_of(records, selected[i].destination_name);
-    if (record != nullptr && record->source_cluster_id == source.metadata().cluster_id)
-      topics[selected[i].name].record = record;
-    for (std::int32_t index = 0; index < std::max(selected[i].partitions, selected[i].destination_partitions); ++index)
-      partitions.push_back({selected[i].name, index});
-  }
-
-  ReadBudget budget(loop);
-  JobPool<Comparison> comparisons(loop, partitions.size(), [&](std::size_t i) {
-    return verification::compare_partition(source, destination, topics.at(partitions[i].topic), partitions[i].partition,
-                                           budget);
-  });
   boost::json::array rows;
-  std::uint64_t differences = 0;
-  for (std::size_t i = 0; i < partitions.size(); ++i) {
-    auto progress = show_progress(loop, partitions[i], budget);
-    const auto result = loop.run(comparisons.result(i));
-    progress = {};
-    differences += result.differences;
-    if (format == Format::json)
-      rows.push_back(to_json(partitions[i], result));
-    else
-      print_text(partitions[i], result);
-  }
-  const auto groups = verify_groups(loop, source, destination, command.mirror, topics);
-  differences += groups.differences.size() + groups.unchecked.size();
+  const verification::Observer observer{
+      [&](const TopicPartition& partition, const ReadBudget& budget) { return show_progress(loop, partition, budget); },
+      [&](const TopicPartition& partition, const Comparison& result) {
+        if (format == Format::json)
+          rows.push_back(to_json(partition, result));
+        else
+          print_text(partition, result);
+      }};
+  const auto [differences, groups] =
+      loop.run(verification::verify_mirror(command.mirror, source, destination, observer));
   if (format == Format::text) {
     print_text(groups);
     print(differences == 0 ? "the same" : fmt::format("{} differences", differences));
@@ -157,14 +102,12 @@ int verify(MirrorCommand command) {
   if (!prepare(command)) return exit_usage;
   try {
     EventLoop loop;
-    kafka::Client source(loop, command.mirror.source, "source"), destination(loop, command.destination, "destination");
-    const auto selection =
-        loop.run(verification::discover_topics(command.mirror, source, destination, kafka::Client::Use::read));
-    if (source.metadata().cluster_id == destination.metadata().cluster_id && command.mirror.topic_prefix.empty()) {
-      complain("--from and --to are the same cluster: each topic would be compared with itself");
-      return exit_usage;
-    }
-    return compare_topics(loop, source, destination, selection.topics, command);
+    kafka::WireClient source(loop, command.mirror.source, "source"),
+        destination(loop, command.destination, "destination");
+    return compare_topics(loop, source, destination, command);
+  } catch (const std::invalid_argument& error) {
+    complain(error.what());
+    return exit_usage;
   } catch (const std::runtime_error& error) {
     std::fflush(stdout);  // keeps the order where both streams go to one file
     complain(error.what());

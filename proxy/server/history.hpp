@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "proxy/mirror/mirror.hpp"
+#include "proxy/mirror/service/mirror.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {

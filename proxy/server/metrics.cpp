@@ -10,7 +10,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
-#include "proxy/mirror/readiness/instance_view.hpp"
+#include "proxy/mirror/instance/instance_view.hpp"
 #include "proxy/server/process_metrics.hpp"
 #include "proxy/server/traffic_metrics.hpp"
 
@@ -135,6 +135,8 @@ constexpr MirrorRow mirror_counters[] = {
     {"bytes", "Bytes of record batches copied.", &Copied::bytes},
     {"markers", "Offsets filled because consumers see no record there at the source.", &Copied::markers},
     {"expired_offsets", "Offsets that the source had deleted before they were copied.", &Copied::expired},
+    {"deleted_within_retention_offsets", "Offsets deleted from copies, after the source, before retention would have.",
+     &Copied::deleted},
 };
 
 struct MirrorGauge {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "config/config.hpp"
-#include "proxy/mirror/mirror.hpp"
+#include "proxy/mirror/service/mirror.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {

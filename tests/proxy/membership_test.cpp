@@ -1,4 +1,4 @@
-#include "proxy/mirror/membership.hpp"
+#include "proxy/mirror/service/membership.hpp"
 
 #include <chrono>
 #include <future>

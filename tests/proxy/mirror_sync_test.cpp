@@ -1,10 +1,10 @@
 // The decisions of the mirror's sync tasks, and the forms that it stores.
-#include "proxy/mirror/bottleneck.hpp"
-#include "proxy/mirror/checkpoint.hpp"
+#include "proxy/mirror/instance/bottleneck.hpp"
+#include "proxy/mirror/lifecycle/checkpoint.hpp"
+#include "proxy/mirror/lifecycle/topic_config.hpp"
 #include "proxy/mirror/lifecycle/topic_record.hpp"
 #include "proxy/mirror/sync/offset_decision.hpp"
 #include "proxy/mirror/sync/seeding.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy {

@@ -1,6 +1,6 @@
-#include "proxy/mirror/readiness/group_lag.hpp"
-#include "proxy/mirror/readiness/presentation.hpp"
-#include "proxy/mirror/readiness/reports.hpp"
+#include "proxy/commands/presentation.hpp"
+#include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/model/group_lag.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy {

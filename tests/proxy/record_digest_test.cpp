@@ -1,4 +1,4 @@
-#include "proxy/mirror/record_digest.hpp"
+#include "proxy/mirror/model/record_digest.hpp"
 
 #include "codec/records.hpp"
 #include "tests/support/catch.hpp"

@@ -1,4 +1,4 @@
-#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/model/selection.hpp"
 
 #include <string>
 

@@ -1,5 +1,5 @@
+#include "proxy/mirror/preflight/cost_model.hpp"
 #include "proxy/mirror/verify/comparison.hpp"
-#include "proxy/mirror/verify/cost_model.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy::verification {

@@ -1,5 +1,5 @@
 add_library(simulation OBJECT log.cpp network.cpp oracle.cpp random_run.cpp world.cpp)
-target_link_libraries(simulation PUBLIC replication)
+target_link_libraries(simulation PUBLIC mirror_replication)
 # Most of a run's time is spent here, so this part is optimised in every build.
 target_compile_options(simulation PRIVATE $<$<CONFIG:Debug>:-O1>)
 

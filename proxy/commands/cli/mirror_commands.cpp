@@ -42,6 +42,9 @@ Options copy_options() {
           {"--session-timeout", "DURATION", "Time until another instance takes over from a failed one (default: 10s)"},
           {"--follow-log-start", "on|off",
            "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
+          {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
+          {"--replication-factor", "N",
+           "Replicas of new copies (default: as at the source, or the destination's default if higher)"},
           {"--seeding", "auto|always|never",
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
            "transaction markers (default: auto)"}};
@@ -61,6 +64,8 @@ int run_mirror(const Arguments& arguments) {
   arguments.read("--memory", command.mirror.memory_max, config::parse_memory);
   arguments.read("--session-timeout", command.mirror.session_timeout, config::parse_session_timeout);
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
+  arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
+  arguments.read("--replication-factor", command.mirror.replication_factor, config::parse_replication_factor);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
   return mirror(std::move(command));
 }
@@ -69,7 +74,6 @@ CutoverCommand read_cutover(const Arguments& arguments, SourceServers source = S
   CutoverCommand command;
   static_cast<MirrorCommand&>(command) = read_mirror_options(arguments, source);
   command.is_confirmed = arguments.has("--yes");
-  command.is_from_file = arguments.has("--config");
   arguments.read("--timeout", command.timeout, [](std::string_view text) {
     return config::parse_duration(text, std::chrono::seconds(1), std::chrono::days(7));
   });

@@ -6,7 +6,7 @@
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
 #include "proxy/commands/configuration.hpp"
-#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/model/selection.hpp"
 
 namespace proxy::cli {
 namespace {

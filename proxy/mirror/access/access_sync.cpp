@@ -86,17 +86,16 @@ Async<> AccessSync::attempt(Sync sync, Freshness freshness) {
 // a source that is read after the ledger is at least as new as what the ledger's last writer saw.
 Async<> AccessSync::sync_acls() {
   auto& destination = clusters_.destination;
-  const auto existing = co_await kafka::describe_acls(destination, destination.metadata().controller);
+  const auto existing = co_await list_acls(destination);
   co_await ledger_->refresh();
-  const auto source = co_await kafka::describe_acls(clusters_.source, clusters_.source.metadata().controller);
+  const auto source = co_await list_acls(clusters_.source);
   auto ledger = ledger_->ledger();
   const auto now = clusters_.scheduler.timestamp();
   TranslationInput input{clusters_.source.metadata().cluster_id, changeable_topics(clusters_), source.value_or(Acls()),
-                         ledger.foreign(existing.value_or(Acls()), now), kafka::principal_of(destination)};
-  if (existing) input.may_allow_everyone = co_await kafka::may_allow_everyone(destination);
-  auto remarks = translate_acls(input, ledger);
+                         ledger.foreign(existing.value_or(Acls()), now), destination.cluster().principal()};
+  if (existing) input.may_allow_everyone = co_await destination.may_allow_everyone();
+  auto remarks = co_await translate_for_sources(clusters_.source, input, ledger);
   if (!source) remarks.insert("the source has no authorizer, so there are no ACLs to copy");
-  warn_once(acl_remarks_, std::move(remarks));
   auto topics = names_of(input.topics);
   if (!existing && !ledger.acls_of(topics).promoted.empty())
     throw BlockedError(
@@ -111,27 +110,37 @@ Async<> AccessSync::sync_acls() {
     ledger.clients.try_emplace(entry.clients);
     topics.insert(name);
   }
-  auto plan = plan_acls(std::move(ledger), existing.value_or(Acls()), topics, AccessStage::copy, now);
-  for (const auto& name : deleted) plan.after.topics.erase(name);
   PlanWriter writer(destination, clusters_.records, *ledger_, topics);
-  co_await writer.apply(plan);
+  bool is_refused = false;
+  auto writing = writer.apply([&](const AclSupport& support) {
+    auto plan = plan_acls(ledger, existing.value_or(Acls()), topics, AccessStage::copy, now, support);
+    for (const auto& name : deleted) plan.after.topics.erase(name);
+    // The ACLs that an attempt before a refusal has created must stay claimed.
+    ledger.claims = plan.before.claims;
+    is_refused = !support.refused.empty();
+    return plan;
+  });
+  const auto plan = co_await writing;
+  remarks.insert(plan.withheld.begin(), plan.withheld.end());
+  warn_once(acl_remarks_, std::move(remarks));
   const auto removed = plan.revoke.size() + plan.lift.size();
   if (plan.size() > 0)
     log::info("updated ACLs at the destination", {{"mirror", clusters_.config.name},
                                                   {"created", std::to_string(plan.size() - removed)},
                                                   {"deleted", std::to_string(removed)}});
+  if (is_refused && !plan.withheld.empty()) throw BlockedError(plan.withheld.front());
 }
 
 Async<> AccessSync::sync_quotas() {
   auto& destination = clusters_.destination;
-  const auto existing = co_await kafka::describe_quotas(destination, destination.metadata().controller);
+  const auto existing = co_await destination.describe_quotas();
   co_await ledger_->refresh();
-  const auto source = co_await kafka::describe_quotas(clusters_.source, clusters_.source.metadata().controller);
+  const auto source = co_await clusters_.source.describe_quotas();
   const auto topics = names_of(changeable_topics(clusters_));
   if (topics.empty()) co_return;
   const auto plan = plan_quotas(ledger_->ledger(), clusters_.source.metadata().cluster_id, source, existing);
   auto remarks = plan.kept;
-  const auto principal = kafka::principal_of(destination);
+  const auto principal = destination.cluster().principal();
   for (const auto& [key, value] : plan.changes)
     if (value && may_throttle(key.entity, principal))
       remarks.insert(describe(key) + " may throttle the mirror too: give its user a higher quota at the destination");

@@ -1,5 +1,6 @@
 #pragma once
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/access/plan.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 
 namespace proxy {
@@ -34,14 +35,30 @@ class AccessSync {
   ItemTasks tasks_;
 };
 
-// Creates the ACLs that were held back while the topics were copies, and waits until the brokers have them. Returns
-// the number of ACLs changed. A topic is released only once, so that a repetition cannot undo an operator's changes.
-Async<std::size_t> release_write_access(kafka::Client& destination, TopicRecords& records,
-                                        std::set<std::string> destination_topics);
+// The ACLs that a promotion has left out, as in AclPlan.
+struct SkippedAcls {
+  std::vector<std::string> withheld, meaningless;
+};
+
+// Creates the ACLs that were held back while the topics were copies, and waits until the brokers have them. A topic
+// reaches the stage `promoted` only once, so that a repetition cannot undo an operator's changes.
+Async<SkippedAcls> release_write_access(kafka::Client& destination, TopicRecords& records,
+                                        std::set<std::string> destination_topics, AccessStage stage);
+
+// What the ledger holds back for each of the copies that has an entry. Needs no source. Throws BlockedError if the
+// ledger may not be read.
+struct HeldAccess {
+  std::set<std::string> topics;
+  bool changes_acls = false;
+  SkippedAcls skipped;
+};
+Async<HeldAccess> preview_release(kafka::Client& destination, std::map<std::string, TopicRecord> copies);
 
 // Printable lines. ACLs that a promotion will release are no difference, nor is what only the destination has.
 struct AccessDifferences {
   std::vector<std::string> acls, quotas, scram_users;
+  std::string obstacle;  // why ACLs cannot be synced at all
+  SkippedAcls skipped;
   std::vector<std::string> unchecked;  // what could not be compared, or is deliberately not synced
 };
 

@@ -64,6 +64,12 @@ bool is_covered(const Acl& acl, const Acls& acls) {
          });
 }
 
+bool limits(const Acl& deny, const Acl& allow) {
+  return allow.allows() && (deny.operation == Acl::Operation::all || implies(allow.operation, deny.operation)) &&
+         (allow.principal == deny.principal || allow.principal == any_principal || deny.principal == any_principal) &&
+         resources_overlap(allow, deny);
+}
+
 std::string describe(const Acl& acl) {
   static constexpr std::array resources{"topic", "group", "cluster", "transactional id"};
   static constexpr std::array operations{"All",

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/clusters/client/security_requests.hpp"
+#include "proxy/clusters/client/security_types.hpp"
 
 // How Kafka's authorizer matches ACLs.
 namespace proxy {
@@ -17,6 +17,9 @@ bool resources_overlap(const Acl& one, const Acl& other);
 bool implies(Acl::Operation granted, Acl::Operation operation);
 // Whether one of `acls` allows or denies all that `acl` does.
 bool is_covered(const Acl& acl, const Acls& acls);
+
+// Whether the DENY takes away some of what the ALLOW gives, on some host.
+bool limits(const Acl& deny, const Acl& allow);
 
 // Printable, such as "ALLOW User:billing Read on topic orders".
 std::string describe(const Acl& acl);

@@ -15,9 +15,8 @@ bool is_synced(const MirrorClusters& clusters, bool TopicRecord::MirrorOptions::
 }
 
 Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDifferences& differences) {
-  auto pending = kafka::describe_acls(clusters.source, clusters.source.metadata().controller);
-  const auto destination =
-      co_await kafka::describe_acls(clusters.destination, clusters.destination.metadata().controller);
+  auto pending = list_acls(clusters.source);
+  const auto destination = co_await list_acls(clusters.destination);
   const auto source = co_await pending;
   if (!source && destination)
     differences.unchecked.emplace_back(
@@ -33,9 +32,23 @@ Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDiffer
   const auto now = clusters.scheduler.timestamp();
   auto current = stored.ledger();
   const TranslationInput input{clusters.source.metadata().cluster_id, owned_topics(clusters), *source,
-                               current.foreign(*destination, now), kafka::principal_of(clusters.destination)};
-  const auto remarks = translate_acls(input, current);
-  differences.acls = acl_differences(stored.ledger(), current, *destination, names_of(input.topics), now);
+                               current.foreign(*destination, now), clusters.destination.cluster().principal()};
+  std::set<std::string> remarks;
+  try {
+    remarks = co_await translate_for_sources(clusters.source, input, current);
+  } catch (const BlockedError& error) {
+    if (!syncs_acls) throw;
+    differences.obstacle = error.what();
+    co_return;
+  }
+  AclSupport support;
+  support.features = co_await clusters.destination.features();
+  const auto topics = names_of(input.topics);
+  differences.acls = acl_differences(stored.ledger(), current, *destination, topics, now, support);
+  if (syncs_acls) {
+    const auto plan = plan_acls(current, *destination, topics, AccessStage::promoted, now, support);
+    differences.skipped = {plan.withheld, plan.meaningless};
+  }
   if (syncs_acls) differences.unchecked.insert(differences.unchecked.end(), remarks.begin(), remarks.end());
   for (const auto& [name, topic] : input.topics)
     if (current.topics.at(name).acls.promoted.empty())
@@ -45,9 +58,8 @@ Async<> compare_acls(MirrorClusters& clusters, LedgerTopic& stored, AccessDiffer
 }
 
 Async<> compare_quotas(MirrorClusters& clusters, LedgerTopic& stored, AccessDifferences& differences) {
-  auto pending = kafka::describe_quotas(clusters.source, clusters.source.metadata().controller);
-  const auto destination =
-      co_await kafka::describe_quotas(clusters.destination, clusters.destination.metadata().controller);
+  auto pending = clusters.source.describe_quotas();
+  const auto destination = co_await clusters.destination.describe_quotas();
   const auto source = co_await pending;
   if (source == destination) co_return;
   co_await stored.refresh();
@@ -61,9 +73,9 @@ Async<> compare_quotas(MirrorClusters& clusters, LedgerTopic& stored, AccessDiff
 }
 
 Async<> compare_scram_users(MirrorClusters& clusters, AccessDifferences& differences) {
-  const auto source = co_await kafka::describe_scram_users(clusters.source);
+  const auto source = co_await clusters.source.describe_scram_users();
   if (source.empty()) co_return;
-  const auto destination = co_await kafka::describe_scram_users(clusters.destination);
+  const auto destination = co_await clusters.destination.describe_scram_users();
   for (const auto& user : source)
     if (!destination.contains(user))
       differences.scram_users.push_back(

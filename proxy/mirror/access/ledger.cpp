@@ -7,6 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <charconv>
 
+#include "proxy/mirror/lifecycle/internal_topic.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {

@@ -1,4 +1,5 @@
 #pragma once
+#include "mapping/topic_id.hpp"
 #include "proxy/mirror/access/acl_matching.hpp"
 
 namespace proxy {
@@ -55,8 +56,6 @@ struct Ledger {
   StagedAcls acls_of(const std::set<std::string>& names) const;
   bool operator==(const Ledger&) const = default;
 };
-
-inline constexpr const char* ledger_topic_name = "__mirrorpid_access";
 
 std::string digest(const StagedAcls& acls);
 

@@ -2,23 +2,19 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/lease.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
 
 LedgerTopic::LedgerTopic(kafka::Client& client, std::string mirror)
-    : scheduler_(client.scheduler()),
-      topic_(client, std::move(mirror), ledger_topic_name,
-             {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
-             "ACLs and quotas cannot be synced") {}
+    : scheduler_(client.scheduler()), topic_(ledger_topic(client, std::move(mirror))) {}
 
 void LedgerTopic::throw_refusal() const {
   throw BlockedError(fmt::format("topic {} is unavailable: {}", ledger_topic_name, topic_.refusal()));
 }
 
 Async<> LedgerTopic::read() {
-  const auto began_at = Lease::now();
+  const auto began_at = scheduler_.uptime();
   const bool is_readable = co_await topic_.update(table_);
   if (!is_readable) throw_refusal();
   read_at_ = began_at;
@@ -64,7 +60,7 @@ Async<> LedgerTopic::confirm() {
 }
 
 kafka::SendGuard LedgerTopic::guard() const {
-  return [deadline = read_at_ + std::chrono::seconds(20)] { return Lease::now() < deadline; };
+  return [this, deadline = read_at_ + std::chrono::seconds(20)] { return scheduler_.uptime() < deadline; };
 }
 
 }  // namespace proxy

@@ -29,7 +29,7 @@ class LedgerTopic {
   InternalTopic::Table table_;
   std::pair<mapping::TopicId, std::int64_t> parsed_up_to_;
   Ledger ledger_;
-  std::chrono::nanoseconds read_at_{};  // on the clock of Lease
+  std::chrono::nanoseconds read_at_{};  // in uptime
 };
 
 }  // namespace proxy

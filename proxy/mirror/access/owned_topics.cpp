@@ -1,6 +1,7 @@
 #include "proxy/mirror/access/owned_topics.hpp"
 
-#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/mirror/model/selection.hpp"
 
 namespace proxy {
 namespace {
@@ -19,6 +20,26 @@ Async<bool> is_deleted(kafka::Client& client, std::string name, mapping::TopicId
   }
 }
 
+enum class SourceTopic { same, unlisted, recreated };
+
+Async<SourceTopic> find_source(kafka::Client& source, const OwnedTopic& topic) {
+  try {
+    const auto current = co_await source.topic(topic.source_name, kafka::Freshness::refreshed);
+    const mapping::TopicId none;
+    co_return current.id == topic.source_id || topic.source_id == none ? SourceTopic::same : SourceTopic::recreated;
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unknown_topic_or_partition && !error.is_authorization_failure()) throw;
+    co_return SourceTopic::unlisted;
+  }
+}
+
+// The ALLOWs that both have, and the DENYs that either has.
+Acls narrowest(Acls stored, const Acls& current) {
+  std::erase_if(stored, [&](const Acl& acl) { return acl.allows() && !current.contains(acl); });
+  std::ranges::copy_if(current, std::inserter(stored, stored.end()), [](const Acl& acl) { return !acl.allows(); });
+  return stored;
+}
+
 }  // namespace
 
 OwnedTopics owned_topics(const MirrorClusters& clusters) {
@@ -35,7 +56,7 @@ OwnedTopics owned_topics(const MirrorClusters& clusters) {
     auto groups = record->mirror.groups;
     groups.insert(groups.end(), config.groups.begin(), config.groups.end());
     topics[name] = {source_name, record->destination_topic_id, std::move(groups),
-                    record->generation > 0 || record->reversed_at != Cutover()};
+                    record->generation > 0 || record->reversed_at != Cutover(), record->source_topic_id};
   }
   return topics;
 }
@@ -59,6 +80,39 @@ Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledg
     if (is_gone) names.insert(entry.first);
   }
   co_return names;
+}
+
+Async<std::optional<Acls>> list_acls(kafka::Client& client) {
+  auto acls = co_await client.describe_acls();
+  if (acls) acls = without_fences(std::move(*acls));
+  co_return acls;
+}
+
+// The topic ids are read after the ACLs, and only for the entries that would change.
+Async<std::set<std::string>> translate_for_sources(kafka::Client& source, const TranslationInput& input,
+                                                   Ledger& ledger) {
+  auto stored = ledger.topics;
+  auto remarks = translate_acls(input, ledger);
+  std::map<std::string, Async<SourceTopic>> pending;
+  for (const auto& [name, topic] : input.topics)
+    if (stored[name] != ledger.topics.at(name)) pending.emplace(name, find_source(source, topic));
+  for (auto& request : pending) {
+    const auto found = co_await request.second;
+    if (found == SourceTopic::same) continue;
+    auto& entry = ledger.topics.at(request.first);
+    auto before = stored.at(request.first);
+    if (before.source_cluster_id != entry.source_cluster_id) {
+      before = {entry.source_cluster_id, entry.topic_id, {}, digest({})};
+      ledger.clients.try_emplace(before.clients);
+    }
+    if (found == SourceTopic::unlisted)
+      before.acls = {narrowest(before.acls.copy, entry.acls.copy),
+                     narrowest(before.acls.promoted, entry.acls.promoted)};
+    else
+      remarks.insert("topic " + request.first + " was recreated at the source, so its copy keeps the ACLs that it has");
+    entry = std::move(before);
+  }
+  co_return remarks;
 }
 
 }  // namespace proxy

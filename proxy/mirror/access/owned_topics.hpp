@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/mirror/access/translation.hpp"
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
 
 namespace proxy {
 
@@ -11,5 +11,13 @@ OwnedTopics owned_topics(const MirrorClusters& clusters);
 OwnedTopics changeable_topics(const MirrorClusters& clusters);
 // The copies that have ACLs in the ledger, but have been deleted, or replaced by a topic that is not a copy.
 Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledger& ledger, const OwnedTopics& owned);
+
+// The ACLs of a cluster without those of fences. Nothing if it has no authorizer.
+Async<std::optional<Acls>> list_acls(kafka::Client& client);
+
+// translate_acls(), but the ACLs under a name may be meant for another topic than the one that was copied. So the copy
+// of a recreated topic keeps its entry, and that of a deleted topic only loses access.
+Async<std::set<std::string>> translate_for_sources(kafka::Client& source, const TranslationInput& input,
+                                                   Ledger& ledger);
 
 }  // namespace proxy

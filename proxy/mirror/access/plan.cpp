@@ -29,6 +29,24 @@ void drop_unused(Ledger& ledger, std::int64_t now) {
   std::erase_if(ledger.claims, [&](const auto& entry) { return !entry.second.holds(now); });
 }
 
+std::set<std::string> mirror_principals(const Ledger& ledger, const std::set<std::string>& topics) {
+  std::set<std::string> mirrors;
+  for (const auto& [name, topic] : ledger.topics)
+    if (topics.contains(name)) mirrors.insert(topic.mirror_principals.begin(), topic.mirror_principals.end());
+  return mirrors;
+}
+
+Acls acls_at(AccessStage stage, const StagedAcls& staged, const std::set<std::string>& mirrors) {
+  auto acls = stage == AccessStage::copy ? staged.copy : staged.promoted;
+  if (stage != AccessStage::unfinished) return acls;
+  for (const auto& acl : staged.promoted) {
+    if (acl.allows() || acl.resource > Acl::Resource::group || staged.copy.contains(acl)) continue;
+    acls.erase(acl);
+    withhold_allows(acls, acl, mirrors);
+  }
+  return acls;
+}
+
 std::optional<double> value_of(const kafka::Quotas& quotas, const kafka::QuotaKey& key) {
   const auto found = quotas.find(key);
   return found == quotas.end() ? std::nullopt : std::optional(found->second);
@@ -44,16 +62,18 @@ bool AclPlan::is_applied(const Acls& destination) const {
 }
 
 AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::string>& topics, AccessStage stage,
-                  std::int64_t now) {
+                  std::int64_t now, const AclSupport& support) {
   drop_unused(ledger, now);
-  const auto staged = ledger.acls_of(topics);
-  const auto& wanted = stage == AccessStage::copy ? staged.copy : staged.promoted;
+  const auto mirrors = mirror_principals(ledger, topics);
+  const auto possible = enforceable(acls_at(stage, ledger.acls_of(topics), mirrors), support, mirrors);
+  const auto& wanted = possible.acls;
   const auto foreign = ledger.foreign(destination, now);
-  std::set<std::string> mirrors;
-  for (const auto& [name, topic] : ledger.topics)
-    if (topics.contains(name)) mirrors.insert(topic.mirror_principals.begin(), topic.mirror_principals.end());
 
   AclPlan plan;
+  for (const auto& [acl, reason] : possible.withheld)
+    if (!is_covered(acl, foreign)) plan.withheld.push_back(describe(acl) + " is withheld: " + reason);
+  for (const auto& acl : possible.meaningless)
+    plan.meaningless.push_back(describe(acl) + " is skipped: the destination does not know the operation");
   for (const auto& acl : wanted) {
     const auto claim = ledger.claims.find(acl);
     const bool is_revoked = claim != ledger.claims.end() && claim->second.is_revoked;
@@ -80,14 +100,18 @@ AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::st
 }
 
 std::vector<std::string> acl_differences(const Ledger& stored, const Ledger& current, const Acls& destination,
-                                         const std::set<std::string>& topics, std::int64_t now) {
+                                         const std::set<std::string>& topics, std::int64_t now,
+                                         const AclSupport& support) {
   std::set<std::string> unreleased;
   for (const auto& [name, topic] : stored.topics)
     if (topics.contains(name) && !topic.is_released &&
         topic.source_cluster_id == current.topics.at(name).source_cluster_id)
       unreleased.insert(name);
-  const auto held = stored.acls_of(unreleased);
-  const auto wanted = current.acls_of(topics).promoted;
+  const auto mirrors = mirror_principals(current, topics);
+  const auto possible = [&](Acls acls) { return enforceable(std::move(acls), support, mirrors).acls; };
+  const auto staged = stored.acls_of(unreleased);
+  const StagedAcls held{possible(staged.copy), possible(staged.promoted)};
+  const auto wanted = possible(current.acls_of(topics).promoted);
   const auto foreign = stored.foreign(destination, now);
   auto expected = destination;
   std::ranges::set_difference(held.promoted, held.copy, std::inserter(expected, expected.end()));

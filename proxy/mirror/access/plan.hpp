@@ -1,17 +1,23 @@
 #pragma once
+#include "proxy/mirror/access/enforcement.hpp"
 #include "proxy/mirror/access/ledger.hpp"
 
 // The changes that bring the destination in line with the ledger and the source's quotas.
 namespace proxy {
 
-enum class AccessStage { copy, promoted };
+enum class AccessStage {
+  copy,
+  unfinished,  // promoted, without the DENYs that could keep a repeated command from finishing
+  promoted,
+};
 
 // The steps are in the order of application, in which no state allows more than the one before or the one after.
 struct AclPlan {
   Acls admit;  // ALLOWs that keep the mirror's own access
   Acls deny, allow, revoke;
-  Acls lift;             // DENYs to delete
-  Ledger before, after;  // to store before and after the steps
+  Acls lift;                                       // DENYs to delete
+  Ledger before, after;                            // to store before and after the steps
+  std::vector<std::string> withheld, meaningless;  // printable; see Enforceable
 
   std::size_t size() const { return admit.size() + deny.size() + revoke.size() + allow.size() + lift.size(); }
   bool is_applied(const Acls& destination) const;
@@ -19,11 +25,12 @@ struct AclPlan {
 
 // Changes nothing that topics other than `topics` need. A topic without an entry loses its ACLs.
 AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::string>& topics, AccessStage stage,
-                  std::int64_t now);
+                  std::int64_t now, const AclSupport& support = {});
 
-// How the destination, after promoting the topics from `stored`, would differ from `current`.
+// How the destination, after promoting the topics from `stored`, would differ from what it can have of `current`.
 std::vector<std::string> acl_differences(const Ledger& stored, const Ledger& current, const Acls& destination,
-                                         const std::set<std::string>& topics, std::int64_t now);
+                                         const std::set<std::string>& topics, std::int64_t now,
+                                         const AclSupport& support = {});
 
 struct QuotaPlan {
   kafka::QuotaChanges changes;

@@ -2,18 +2,22 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/fence_marks.hpp"
+
 namespace proxy {
 namespace {
 
 using namespace std::chrono_literals;
 
+constexpr std::ptrdiff_t changes_max = 1000;  // a KRaft controller refuses more than 10,000 in a request
+
 Async<bool> is_applied_at(kafka::Client& client, std::int32_t node, const AclPlan& plan) {
-  const auto acls = co_await kafka::describe_acls(client, node);
-  co_return !acls || plan.is_applied(*acls);
+  const auto acls = co_await client.describe_acls(node);
+  co_return !acls || plan.is_applied(without_fences(*acls));
 }
 
 Async<bool> is_applied_at(kafka::Client& client, std::int32_t node, const QuotaPlan& plan) {
-  const auto quotas = co_await kafka::describe_quotas(client, node);
+  const auto quotas = co_await client.describe_quotas(node);
   co_return plan.is_applied(quotas);
 }
 
@@ -55,16 +59,18 @@ Async<> PlanWriter::store(const Ledger& ledger) {
   co_await ledger_.store(ledger);
 }
 
-template <typename Changes, typename Request>
-Async<> PlanWriter::send(const Changes& changes, Async<> (*request)(kafka::Client&, Request, kafka::SendGuard)) {
-  constexpr std::ptrdiff_t changes_max = 1000;  // a KRaft controller refuses more than 10,000 in a request
-  for (auto next = changes.begin(); next != changes.end();) {
-    const auto end = std::ranges::next(next, changes_max, changes.end());
+// False: the destination has refused some.
+Async<bool> PlanWriter::create(const Acls& acls, kafka::RefusedAcls& refused) {
+  const auto earlier = refused.size();
+  for (auto next = acls.begin(); next != acls.end();) {
+    const auto begin = next;
+    std::ranges::advance(next, changes_max, acls.end());
     const auto guard = co_await renew_guard();
-    auto pending = request(destination_, Request(next, end), guard);
-    co_await pending;
-    next = end;
+    auto pending = destination_.create_acls({begin, next}, guard);
+    auto some = co_await pending;
+    refused.merge(some);
   }
+  co_return refused.size() == earlier;
 }
 
 // The controller scans all ACLs for each one that it deletes, and does nothing else meanwhile. So the requests are
@@ -73,35 +79,41 @@ Async<> PlanWriter::remove(const Acls& acls) {
   constexpr std::ptrdiff_t deletions_max = 200;
   for (auto next = acls.begin(); next != acls.end();) {
     const auto end = std::ranges::next(next, deletions_max, acls.end());
-    const auto part = std::ranges::subrange(next, end);
     co_await ledger_.confirm();
-    co_await send(part, kafka::delete_acls);
+    const auto guard = co_await renew_guard();
+    auto pending = destination_.delete_acls({next, end}, guard);
+    co_await pending;
     next = end;
   }
 }
 
-Async<> PlanWriter::apply(const AclPlan& plan) {
-  co_await store(plan.before);
-  co_await send(plan.admit, kafka::create_acls);
-  co_await send(plan.deny, kafka::create_acls);
-  // An ALLOW that the destination refuses must not hold up revocations.
-  std::exception_ptr refusal;
-  try {
-    co_await send(plan.allow, kafka::create_acls);
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    refusal = std::current_exception();
+Async<AclPlan> PlanWriter::apply(std::function<AclPlan(const AclSupport&)> make_plan) {
+  AclSupport support;
+  support.features = co_await destination_.features();
+  for (;;) {
+    const auto plan = make_plan(support);
+    co_await store(plan.before);
+    bool is_accepted = true;
+    for (const auto* acls : {&plan.admit, &plan.deny, &plan.allow})
+      if (is_accepted) is_accepted = co_await create(*acls, support.refused);
+    if (!is_accepted) continue;
+    co_await remove(plan.revoke);
+    co_await remove(plan.lift);
+    if (plan.size() > 0) co_await await_each_broker(destination_, plan);
+    co_await store(plan.after);
+    co_return plan;
   }
-  co_await remove(plan.revoke);
-  if (refusal) std::rethrow_exception(refusal);
-  co_await remove(plan.lift);
-  if (plan.size() > 0) co_await await_each_broker(destination_, plan);
-  co_await store(plan.after);
 }
 
 Async<> PlanWriter::apply(const QuotaPlan& plan) {
   co_await store(plan.before);
-  co_await send(plan.changes, kafka::alter_quotas);
+  for (auto next = plan.changes.begin(); next != plan.changes.end();) {
+    const auto begin = next;
+    std::ranges::advance(next, changes_max, plan.changes.end());
+    const auto guard = co_await renew_guard();
+    auto pending = destination_.alter_quotas({begin, next}, guard);
+    co_await pending;
+  }
   if (!plan.changes.empty()) co_await await_each_broker(destination_, plan);
   co_await store(plan.after);
 }

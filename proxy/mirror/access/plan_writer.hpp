@@ -11,15 +11,15 @@ class PlanWriter {
   PlanWriter(kafka::Client& destination, TopicRecords& records, LedgerTopic& ledger, std::set<std::string> topics)
       : destination_(destination), records_(records), ledger_(ledger), may_change_(records.guard(std::move(topics))) {}
 
-  Async<> apply(const AclPlan& plan);
+  // Plans, applies and returns the plan. If the destination refuses ACLs, it plans again without them.
+  Async<AclPlan> apply(std::function<AclPlan(const AclSupport&)> make_plan);
   Async<> apply(const QuotaPlan& plan);
 
  private:
   Async<kafka::SendGuard> renew_guard();
   Async<> store(const Ledger& ledger);
   Async<> remove(const Acls& acls);
-  template <typename Changes, typename Request>
-  Async<> send(const Changes& changes, Async<> (*request)(kafka::Client&, Request, kafka::SendGuard));
+  Async<bool> create(const Acls& acls, kafka::RefusedAcls& refused);
 
   kafka::Client& destination_;
   TopicRecords& records_;

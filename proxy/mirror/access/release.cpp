@@ -2,92 +2,82 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/access/access_sync.hpp"
+#include "proxy/mirror/access/owned_topics.hpp"
 #include "proxy/mirror/access/plan_writer.hpp"
 
 namespace proxy {
 namespace {
 
-class Release {
- public:
-  Release(kafka::Client& destination, TopicRecords& records, std::set<std::string> topics)
-      : destination_(destination), records_(records), topics_(std::move(topics)), ledger_(destination, "") {}
+using Copies = std::map<std::string, TopicRecord>;
 
-  Async<std::size_t> run() {
-    const bool has_ledger = co_await read_ledger();
-    if (!has_ledger) co_return 0;
-    const auto unsynced =
-        std::ranges::count_if(topics_, [this](const auto& name) { return syncs_acls(name) && !entry_of(name); });
-    if (unsynced > 0)
-      log::warn(
-          fmt::format("the ACLs of {} topics were never synced: create them at the destination yourself", unsynced));
-    const auto topics = unreleased();
-    if (topics.empty()) co_return 0;
-    if (!std::ranges::all_of(topics, [this](const auto& name) { return syncs_acls(name); }))
-      log::warn(
-          "the mirror last ran without `acls`, so the ACLs that are released may have been revoked since: check them");
-    auto pending = destination_.retry([this](kafka::Freshness freshness) { return attempt(freshness); });
-    co_await pending;
-    co_return changed_;
+// Topics that were mirrored without ACLs can be promoted without access to the ledger.
+Async<bool> read_ledger(LedgerTopic& ledger, const Copies& copies) {
+  try {
+    co_await ledger.refresh();
+    co_return true;
+  } catch (const BlockedError&) {
+    if (std::ranges::any_of(copies, [](const auto& entry) { return entry.second.mirror.acls; })) throw;
+    co_return false;
   }
+}
 
- private:
-  bool syncs_acls(const std::string& name) const {
-    const auto record = records_.find(name);
-    return record && record->mirror.acls;
+// ACLs go by name, so an entry still counts after the copy was recreated.
+std::set<std::string> with_entries(const Ledger& ledger, const Copies& copies, bool also_released) {
+  std::set<std::string> names;
+  for (const auto& [name, record] : copies) {
+    const auto entry = ledger.topics.find(name);
+    if (entry != ledger.topics.end() && entry->second.source_cluster_id == record.source_cluster_id &&
+        (also_released || !entry->second.is_released))
+      names.insert(name);
   }
+  return names;
+}
 
-  // Topics that were mirrored without ACLs can be promoted without access to the ledger.
-  Async<bool> read_ledger() {
-    try {
-      co_await ledger_.refresh();
-      co_return true;
-    } catch (const BlockedError&) {
-      if (std::ranges::any_of(topics_, [this](const auto& name) { return syncs_acls(name); })) throw;
-      co_return false;
-    }
-  }
-
-  // ACLs go by name, so an entry still counts after the copy was recreated.
-  const TopicAccess* entry_of(const std::string& name) const {
-    const auto record = records_.find(name);
-    const auto found = ledger_.ledger().topics.find(name);
-    if (!record || found == ledger_.ledger().topics.end()) return nullptr;
-    return found->second.source_cluster_id == record->source_cluster_id ? &found->second : nullptr;
-  }
-
-  std::set<std::string> unreleased() const {
-    std::set<std::string> names;
-    for (const auto& name : topics_)
-      if (const auto* entry = entry_of(name); entry != nullptr && !entry->is_released) names.insert(name);
-    return names;
-  }
-
-  Async<> attempt(kafka::Freshness freshness) {
-    if (freshness == kafka::Freshness::refreshed) co_await destination_.refresh_metadata();
-    const auto existing = co_await kafka::describe_acls(destination_, destination_.metadata().controller);
-    co_await ledger_.refresh();
-    const auto topics = unreleased();
-    if (!existing || topics.empty()) co_return;
-    const auto plan =
-        plan_acls(ledger_.ledger(), *existing, topics, AccessStage::promoted, destination_.scheduler().timestamp());
-    changed_ = std::max(changed_, plan.size());  // a retry plans only what is left
-    PlanWriter writer(destination_, records_, ledger_, topics);
-    co_await writer.apply(plan);
-  }
-
-  kafka::Client& destination_;
-  TopicRecords& records_;
-  std::set<std::string> topics_;
-  LedgerTopic ledger_;
-  std::size_t changed_ = 0;
-};
+Async<SkippedAcls> release_once(kafka::Client& destination, TopicRecords& records, LedgerTopic& stored,
+                                const Copies& copies, AccessStage stage, kafka::Freshness freshness) {
+  if (freshness == kafka::Freshness::refreshed) co_await destination.refresh_metadata();
+  const auto existing = co_await list_acls(destination);
+  co_await stored.refresh();
+  const auto topics = with_entries(stored.ledger(), copies, false);
+  if (!existing || topics.empty()) co_return SkippedAcls();
+  PlanWriter writer(destination, records, stored, topics);
+  auto writing = writer.apply([&](const AclSupport& support) {
+    return plan_acls(stored.ledger(), *existing, topics, stage, destination.scheduler().timestamp(), support);
+  });
+  const auto plan = co_await writing;
+  co_return SkippedAcls{plan.withheld, plan.meaningless};
+}
 
 }  // namespace
 
-Async<std::size_t> release_write_access(kafka::Client& destination, TopicRecords& records,
-                                        std::set<std::string> destination_topics) {
-  Release release(destination, records, std::move(destination_topics));
-  co_return co_await release.run();
+Async<SkippedAcls> release_write_access(kafka::Client& destination, TopicRecords& records,
+                                        std::set<std::string> destination_topics, AccessStage stage) {
+  Copies copies;
+  for (const auto& name : destination_topics)
+    if (const auto record = records.find(name)) copies.emplace(name, *record);
+  if (copies.empty()) co_return SkippedAcls();
+  LedgerTopic ledger(destination, "");
+  const bool has_ledger = co_await read_ledger(ledger, copies);
+  if (!has_ledger || with_entries(ledger.ledger(), copies, false).empty()) co_return SkippedAcls();
+  auto pending = destination.retry(
+      [&](kafka::Freshness freshness) { return release_once(destination, records, ledger, copies, stage, freshness); });
+  co_return co_await pending;
+}
+
+Async<HeldAccess> preview_release(kafka::Client& destination, Copies copies) {
+  HeldAccess held;
+  LedgerTopic stored(destination, "");
+  const bool has_ledger = co_await read_ledger(stored, copies);
+  if (!has_ledger) co_return held;
+  held.topics = with_entries(stored.ledger(), copies, true);
+  const auto unreleased = with_entries(stored.ledger(), copies, false);
+  held.changes_acls = !unreleased.empty();
+  if (!held.changes_acls) co_return held;
+  AclSupport support;
+  support.features = co_await destination.features();
+  const auto plan = plan_acls(stored.ledger(), {}, unreleased, AccessStage::promoted, 0, support);
+  held.skipped = {plan.withheld, plan.meaningless};
+  co_return held;
 }
 
 }  // namespace proxy

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/model/selection.hpp"
 #include "proxy/mirror/replication/context.hpp"
-#include "proxy/mirror/selection.hpp"
 
 namespace proxy {
 namespace {

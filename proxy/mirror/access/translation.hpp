@@ -9,6 +9,7 @@ struct OwnedTopic {
   mapping::TopicId id = {};
   std::vector<std::string> groups = {};  // patterns of the selected groups
   bool was_source = false;
+  mapping::TopicId source_id = {};
 };
 using OwnedTopics = std::map<std::string, OwnedTopic>;  // by destination name
 

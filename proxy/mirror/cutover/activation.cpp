@@ -2,11 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <ranges>
-
 #include "proxy/mirror/access/access_sync.hpp"
+#include "proxy/mirror/cutover/restoration.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -16,13 +14,16 @@ using namespace std::chrono_literals;
 class Activation {
  public:
   Activation(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics)
-      : run_(run), destination_(destination), records_(records), claim_(claim) {
+      : report_(run.report),
+        destination_(destination),
+        records_(records),
+        claim_(claim),
+        readers_(destination.scheduler(), 512) {
     for (const auto& topic : topics) remaining_.insert(topic.destination_name);
   }
 
   Async<> attempt() {
     co_await claim_.await_exclusive();
-    restored_.clear();
     std::exception_ptr error;
     try {
       auto restoring = for_each(remaining_, [this](const std::string& topic) { return restore(topic); });
@@ -30,93 +31,155 @@ class Activation {
     } catch (const std::exception&) {
       error = std::current_exception();
     }
-    if (!restored_.empty()) co_await release_write_access(destination_, records_, restored_);
-    auto releasing = for_each(restored_, [this](const std::string& topic) { return release(topic); });
+    std::set<std::string> restored;
+    std::ranges::copy_if(remaining_, std::inserter(restored, restored.end()), [this](const std::string& topic) {
+      return records_.may_change(topic) && claim_.owned(topic).unrestored;
+    });
+    co_await release_access(restored, AccessStage::promoted);
+    auto releasing = for_each(restored, [this](const std::string& topic) { return release(topic); });
     co_await releasing;
+    // An unavailable partition keeps its topic `committed`, but not the applications from the others.
+    std::erase_if(usable_,
+                  [this](const std::string& topic) { return !remaining_.contains(topic) || opened_.contains(topic); });
+    co_await release_access(usable_, AccessStage::unfinished);
+    opened_.merge(usable_);
     if (error) std::rethrow_exception(error);
   }
+
+  const std::set<std::string>& withheld() const { return withheld_; }
 
  private:
-  Async<> restore(std::string topic) {
-    const auto record = claim_.owned(topic);
-    const auto guard = records_.guard(topic);
-    const auto metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
-    // An offline partition keeps its topic `committed`, but not the applications from the others.
-    std::exception_ptr unsealed;
-    try {
-      co_await seal_topic(topic, metadata.partitions(), record);
-    } catch (const kafka::Error& error) {
-      if (error.code() != kafka::Code::leader_not_available) throw;
-      unsealed = std::current_exception();
-    }
-    auto configs = record.original_configs;
-    const auto adjustments =
-        co_await apply_config(destination_, topic, std::nullopt, configs, kafka::AdminMode::apply, guard);
-    for (const auto& adjustment : adjustments) {
-      run_.report.warn("topic " + topic + ": " + adjustment.describe());
-      adjustment.apply(configs);
-    }
-    std::set<std::int32_t> leaders;
-    for (const auto& leader : metadata.leaders)
-      if (leader.node >= 0) leaders.insert(leader.node);
-    auto confirming = for_each(leaders, [&](std::int32_t node) { return confirm(topic, node, configs); });
-    co_await confirming;
-    restored_.insert(topic);
-    if (unsealed) std::rethrow_exception(unsealed);
-  }
+  // One attempt's work on one topic.
+  struct Work {
+    std::string topic;
+    TopicRecord record;
+    kafka::TopicMetadata metadata = {};
+    kafka::TopicConfig config = {};
+    std::vector<std::int32_t> unavailable = {};
+    std::vector<std::int64_t> cutover = {};
+    std::vector<LogContent> content = {};
+    std::string obstacle = {};  // why a partition is not done
+  };
 
-  // Applications may write after a partial result, so it is stored: a repetition must not seal those partitions again.
-  Async<> seal_topic(const std::string& topic, std::int32_t partitions, const TopicRecord& record) {
-    if (is_sealed(record)) co_return;
-    auto offsets = record.cutover.offsets;
-    offsets.resize(std::max(offsets.size(), static_cast<std::size_t>(partitions)), -1);
-    std::exception_ptr error;
-    try {
-      auto sealing = for_each(std::views::iota(0, partitions),
-                              [&](std::int32_t index) { return seal_partition({topic, index}, record, offsets); });
-      co_await sealing;
-    } catch (const std::exception&) {
-      error = std::current_exception();
-    }
-    if (offsets != record.cutover.offsets) {
-      auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = offsets; });
+  Async<> restore(std::string topic) {
+    Work work{topic, claim_.owned(topic)};
+    if (work.record.unrestored) co_return;
+    work.metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
+    work.config = co_await destination_.describe_config(topic);
+    work.unavailable = unavailable_partitions(work.metadata, destination_.metadata().brokers,
+                                              number_of(work.config, min_in_sync_key, 1));
+    work.content.resize(work.metadata.leaders.size());
+    work.cutover = work.record.cutover.offsets;
+    if (!work.record.is_sealed()) work.cutover.resize(std::max(work.cutover.size(), work.content.size()), -1);
+    auto closing = for_each(std::views::iota(0, work.metadata.partitions()),
+                            [&](std::int32_t index) { return close(work, index); });
+    co_await closing;
+    // Applications may write after a partial result, so it is stored: a repetition must not seal those partitions
+    // again.
+    if (work.cutover != work.record.cutover.offsets) {
+      auto storing = claim_.update(topic, [&](TopicRecord& sealed) { sealed.cutover.offsets = work.cutover; });
       co_await storing;
     }
-    if (error) std::rethrow_exception(error);
+
+    auto plan = plan_restoration(work.record, work.config, work.metadata,
+                                 work.obstacle.empty() ? std::optional(work.content) : std::nullopt);
+    co_await apply(work, plan);
+    usable_.insert(topic);
+    if (!work.obstacle.empty()) throw RetriableError(work.obstacle);
+    // The ACLs that are released next may keep this principal from the topic's settings.
+    auto storing = claim_.update(topic, [&](TopicRecord& restored) {
+      restored.unrestored = plan.unrestored;
+      restored.promoted_starts.clear();
+      for (const auto& log : work.content) restored.promoted_starts.push_back(log.start);
+    });
+    co_await storing;
   }
 
-  Async<> seal_partition(TopicPartition partition, const TopicRecord& record, std::vector<std::int64_t>& offsets) {
-    auto& offset = offsets[static_cast<std::size_t>(partition.partition)];
-    if (offset >= 0) co_return;
-    auto pending = seal(destination_, partition, record, records_.guard(partition.topic), run_.report);
-    offset = co_await pending;
+  // Ends the partition's life as a copy, and looks at what it holds.
+  Async<> close(Work& work, std::int32_t index) {
+    const TopicPartition partition{work.topic, index};
+    const auto i = static_cast<std::size_t>(index);
+    if (std::ranges::binary_search(work.unavailable, index)) {
+      work.obstacle = to_string(partition) + " has no leader or too few replicas in sync";
+      co_return;
+    }
+    const auto permit = co_await readers_.acquire(1);
+    const auto guard = records_.guard(work.topic);
+    try {
+      if (i < work.cutover.size() && work.cutover[i] < 0) {
+        const auto offset = co_await seal(destination_, partition, work.record, guard, report_);
+        if (has_delete_policy(work.config)) co_await delete_padding(destination_, partition, offset, guard, report_);
+        work.cutover[i] = offset;
+      }
+      work.content[i] = co_await inspect_content(destination_, partition, work.record, work.config);
+      // A marker's timestamp rolls the segment, so the applications' records will not expire with the padding's.
+      if (work.content[i].begins_without_timestamp) co_await seal(destination_, partition, work.record, guard, report_);
+    } catch (const kafka::Error& error) {
+      if (!error.is_retriable()) throw;
+      work.obstacle = to_string(partition) + ": " + error.what();
+    } catch (const RetriableError& error) {
+      work.obstacle = error.what();
+    }
   }
 
-  // The first record of an application must already get the real timestamp type and compression.
-  Async<> confirm(const std::string& topic, std::int32_t node, const kafka::Configs& configs) {
-    if (configs.empty()) co_return;
+  // False: the cluster refuses the values.
+  Async<bool> try_to_set(const std::string& topic, kafka::Configs values) {
+    try {
+      auto pending =
+          destination_.alter_config(topic, {std::move(values)}, kafka::AdminMode::apply, records_.guard(topic));
+      co_await pending;
+      co_return true;
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable() || error.is_authorization_failure()) throw;
+      co_return false;
+    }
+  }
+
+  // A setting that the cluster refuses must not keep the topic from the applications.
+  Async<> apply(const Work& work, Restoration& plan) {
+    if (plan.changes.empty()) co_return;
+    const bool is_accepted = co_await try_to_set(work.topic, plan.changes);
+    for (const auto& change : is_accepted ? kafka::Configs() : plan.changes) {
+      // With the copy's delete policy, retention would delete from a compacted topic.
+      bool is_set = !change.first.starts_with("retention.") || !plan.unrestored.contains("cleanup.policy");
+      const kafka::Configs one{change};
+      if (is_set) is_set = co_await try_to_set(work.topic, one);
+      if (is_set) continue;
+      plan.unrestored[change.first] = work.config.value(change.first);
+      plan.changes.erase(change.first);
+    }
+    // The first record of an application must already get the real timestamp type and compression.
     co_await destination_.scheduler().sleep(100ms);
-    const auto reported = co_await destination_.describe_config_at(node, topic);
-    for (const auto& change : config_changes(configs, reported))
-      if (configs.contains(change.first) && reported.values.contains(change.first))
-        throw RetriableError(fmt::format("broker {} does not report the restored {} of {}", node, change.first, topic));
+    const auto reported = co_await destination_.describe_config_at_leaders(work.topic);
+    for (const auto& [node, config] : reported)
+      for (const auto& change : config_changes(plan.changes, config))
+        if (plan.changes.contains(change.first) && config.values.contains(change.first))
+          throw RetriableError(
+              fmt::format("broker {} does not report the restored {} of {}", node, change.first, work.topic));
+  }
+
+  Async<> release_access(std::set<std::string> topics, AccessStage stage) {
+    const auto skipped = co_await release_write_access(destination_, records_, topics, stage);
+    for (const auto& line : skipped.meaningless) report_.warn(line);
+    withheld_.insert(skipped.withheld.begin(), skipped.withheld.end());
   }
 
   Async<> release(std::string topic) {
-    if (!is_sealed(claim_.owned(topic))) co_return;
-    auto storing = claim_.update(topic, [](TopicRecord& record) {
-      record.state = State::promoted;
-      record.owner.clear();
-    });
-    co_await storing;
+    const auto record = claim_.owned(topic);
+    for (const auto& entry : *record.unrestored)
+      report_.warn(topic + ": " + assessment::describe_unrestored(record, entry.first));
+    co_await claim_.enter(topic, State::promoted);
     remaining_.erase(topic);
   }
 
-  Run& run_;
+  Report& report_;
   kafka::Client& destination_;
   TopicRecords& records_;
   Claim& claim_;
-  std::set<std::string> remaining_, restored_;
+  Semaphore readers_;
+  std::set<std::string> remaining_;
+  std::set<std::string> usable_, opened_;  // in part: before and after their ACLs are released
+  std::set<std::string> withheld_;
 };
 
 }  // namespace
@@ -126,25 +189,10 @@ Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Cl
   auto step = run.final_step("activate", "restoring settings and write access at the destination",
                              [&] { return activation.attempt(); });
   co_await step;
-}
-
-bool is_sealed(const TopicRecord& record) {
-  return !record.cutover.offsets.empty() && std::ranges::min(record.cutover.offsets) >= 0;
-}
-
-void report_records(Report& report, const TopicRecords& records, const Topics& topics) {
-  for (const auto& topic : topics) {
-    auto& entry = report.topics[topic.destination_name];
-    entry.partitions.resize(static_cast<std::size_t>(topic.destination_partitions));
-    entry.state = topic.destination_partitions == 0 ? "missing" : "unrecorded";
-    const auto found = records.all().find(topic.destination_name);
-    if (found == records.all().end() || !found->second || found->second->destination_topic_id != topic.destination_id)
-      continue;
-    entry.state = to_string(found->second->state);
-    const auto& offsets = found->second->cutover.offsets;
-    for (std::size_t i = 0; i < std::min(offsets.size(), entry.partitions.size()); ++i)
-      entry.partitions[i].end_offset = offsets[i];
-  }
+  if (activation.withheld().empty()) co_return;
+  for (const auto& line : activation.withheld()) run.report.warn(line);
+  run.report.advice = "The topics are promoted. Give the applications the access that the warnings name.";
+  throw FatalError("the destination lacks ACLs that applications had at the source");
 }
 
 }  // namespace proxy::cutover

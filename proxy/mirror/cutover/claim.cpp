@@ -32,13 +32,22 @@ Async<> Claim::update(std::string topic, std::function<void(TopicRecord&)> chang
   co_await store(topic, current, changed);
 }
 
+Async<> Claim::enter(std::string topic, State state) {
+  return update(std::move(topic), [state](TopicRecord& record) { record = in_state(record, state); });
+}
+
+Async<> Claim::put_back(std::string topic, std::optional<TopicRecord> record) {
+  const auto current = owned(topic);
+  co_await store(topic, current, record);
+}
+
 TopicRecord Claim::owned(const std::string& topic) const {
   if (!records_.may_change(topic)) throw taken_over(topic);
   return *records_.find(topic);
 }
 
 // Retries here, because after a lost response only the same change can tell whether it took effect.
-Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, TopicRecord desired) {
+Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, std::optional<TopicRecord> desired) {
   for (;;) {
     try {
       const auto stored = co_await records_.replace(topic, expected, desired);
@@ -46,9 +55,9 @@ Async<> Claim::store(std::string topic, std::optional<TopicRecord> expected, Top
       if (stored == TopicRecords::Stored::yes) co_return;
       // A mirror may change a released record before it is read back.
       const auto current = records_.find(topic);
-      if (desired.owner.empty() && (desired.is_synced() || desired.state == State::reversing) && current &&
-          current->is_synced())
-        co_return;
+      const bool is_released =
+          !desired || (desired->owner.empty() && (desired->is_synced() || desired->state == State::reversing));
+      if (is_released && current && current->is_synced()) co_return;
       throw taken_over(topic);
     } catch (const kafka::Error& error) {
       log::debug(std::string("cannot store the topic record: ") + error.what(), {{"topic", topic}});
@@ -63,17 +72,19 @@ Async<> read_records(TopicRecords& records) {
 }
 
 std::optional<TopicRecord> current_record(const TopicRecords& records, const SelectedTopic& topic) {
-  auto record = records.find(topic.destination_name);
-  if (record && record->destination_topic_id != topic.destination_id && record->state != State::recopying)
-    record.reset();
-  return record;
+  records.find(topic.destination_name);  // throws if the record is not understood
+  return record_about(records.all(), topic.destination_name, topic.destination_id);
 }
 
-bool is_superseded(const TopicRecord& promoted, const std::optional<TopicRecord>& other) {
-  if (!other || !other->is_promoted() || other->source_topic_id != promoted.destination_topic_id) return false;
-  if (promoted.source_topic_id != other->destination_topic_id) return true;  // it was recopied
-  return std::pair(other->generation, other->cutover.timestamp) >
-         std::pair(promoted.generation, promoted.cutover.timestamp);
+void report_records(Report& report, const TopicRecords& records, const Topics& topics) {
+  for (const auto& topic : topics) {
+    const auto record = record_about(records.all(), topic.destination_name, topic.destination_id);
+    auto& entry = report.topics[topic.destination_name];
+    entry.partitions.resize(static_cast<std::size_t>(topic.destination_partitions));
+    entry.state = record ? to_string(record->state) : topic.destination_partitions == 0 ? "missing" : "unrecorded";
+    for (std::size_t i = 0; record && i < std::min(record->cutover.offsets.size(), entry.partitions.size()); ++i)
+      entry.partitions[i].end_offset = record->cutover.offsets[i];
+  }
 }
 
 }  // namespace proxy::cutover

@@ -21,12 +21,18 @@ class Claim {
   Async<> await_exclusive();
   // Changes an owned record. Clearing its owner releases the topic.
   Async<> update(std::string topic, std::function<void(TopicRecord&)> change);
+  // The same for a change of the state alone.
+  Async<> enter(std::string topic, State state);
+
+  // Releases the topic, with the record that it had.
+  Async<> put_back(std::string topic, std::optional<TopicRecord> record);
+
   // Throws FatalError if another command has taken the topic over.
   TopicRecord owned(const std::string& topic) const;
 
  private:
   Async<> take(std::string topic, Change change);
-  Async<> store(std::string topic, std::optional<TopicRecord> expected, TopicRecord desired);
+  Async<> store(std::string topic, std::optional<TopicRecord> expected, std::optional<TopicRecord> desired);
 
   Scheduler& scheduler_;
   TopicRecords& records_;
@@ -38,7 +44,7 @@ class Claim {
 Async<> read_records(TopicRecords& records);
 // The record of the destination topic that exists now.
 std::optional<TopicRecord> current_record(const TopicRecords& records, const SelectedTopic& topic);
-// Whether `other`, the record of the same topic in its former source, shows that the promotion has been undone since.
-bool is_superseded(const TopicRecord& promoted, const std::optional<TopicRecord>& other);
+// Copies the states and cutover offsets of the records, as last read, into the report.
+void report_records(Report& report, const TopicRecords& records, const Topics& topics);
 
 }  // namespace proxy::cutover

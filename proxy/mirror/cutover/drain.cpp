@@ -2,14 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/cutover/claim.hpp"
-#include "proxy/mirror/readiness/group_comparison.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/log_start_sync.hpp"
+#include "proxy/mirror/verify/group_comparison.hpp"
 
 namespace proxy::cutover {
-namespace {
 
 using namespace std::chrono_literals;
 
@@ -24,12 +22,27 @@ Async<> require_settable(kafka::Client& destination, const GroupComparison& comp
   }
 }
 
-}  // namespace
+void Drain::add(const assessment::TopicFacts& topic) {
+  settings_[topic.topic.name] = std::make_shared<const TopicSettings>(
+      topic_settings(topic.topic, topic.destination.record, topic.source.config, topic.destination.config));
+}
 
-void Drain::add(const SelectedTopic& topic, const kafka::TopicConfig& source, const kafka::TopicConfig& copy) {
-  const TopicRecord adopted{"", topic.name, topic.id, topic.destination_id, State::mirroring, true};
-  const auto record = current_record(clusters_.records, topic).value_or(adopted);
-  settings_[topic.name] = std::make_shared<const TopicSettings>(topic_settings(record, source, copy));
+Async<bool> Drain::add_partitions() {
+  std::vector<Async<bool>> pending;
+  pending.reserve(topics_.size());
+  for (auto& topic : topics_) pending.push_back(add_partitions(topic));
+  const auto results = co_await gather(std::move(pending));
+  co_return std::ranges::count(results, true) > 0;
+}
+
+Async<bool> Drain::add_partitions(SelectedTopic& topic) {
+  const auto source = co_await clusters_.source.topic(topic.name, kafka::Freshness::refreshed);
+  if (source.id != topic.id) throw FatalError("topic " + topic.name + " was recreated meanwhile");
+  if (source.partitions() <= topic.destination_partitions) co_return false;
+  const auto guard = clusters_.records.guard(topic.destination_name);
+  co_await clusters_.destination.create_partitions(topic.destination_name, source.partitions(), guard);
+  topic.partitions = topic.destination_partitions = source.partitions();
+  co_return true;
 }
 
 Async<std::int64_t> Drain::inspect(const TopicPartition& partition) {
@@ -129,12 +142,12 @@ Async<> Drain::sync_final_groups() {
   auto settling =
       for_each(listing.groups, [this](const kafka::Group& group) { return require_no_pending_offsets(group); });
   co_await settling;
-  auto surveying = note_active(listing.groups);
+  auto surveying = find_active_groups(clusters_.source, names(), clusters_.group);
   co_await sync_groups();
   const auto topics = names();
   const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
-  co_await surveying;
-  for (const auto& line : compared.unchecked) report_.warn(line);
+  const auto active = co_await surveying;
+  report_.active_groups = active.all();
   co_await require_settable(clusters_.destination, compared);
   for (const auto& difference : compared.differences) {
     const auto& id = difference.group;
@@ -147,43 +160,6 @@ Async<> Drain::sync_final_groups() {
       throw RetriableError(
           fmt::format("group {} is behind at the destination on {}", id, to_string(difference.partition)));
   }
-}
-
-Async<> Drain::note_if_active(const kafka::Group& group) {
-  if (group.is_empty || group.id == clusters_.group || group.id.starts_with(mirror_group_prefix)) co_return;
-  try {
-    const auto subscription = co_await clusters_.source.subscription(group);
-    auto topics = subscription.topics;
-    if (!subscription.is_complete) {
-      const auto offsets = co_await clusters_.source.group_offsets(group);
-      for (const auto& entry : *offsets) topics.insert(entry.first.topic);
-    }
-    const auto is_read = [&](const SelectedTopic& topic) {
-      return topics.contains(topic.name) || matches(subscription.patterns, topic.name);
-    };
-    if (std::ranges::any_of(topics_, is_read)) report_.active_groups.push_back(group.id);
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    report_.warn("cannot tell whether group " + group.id + " is active at the source: " + error.what());
-  }
-}
-
-Async<> Drain::note_active(const std::vector<kafka::Group>& groups) {
-  report_.active_groups.clear();
-  return for_each(groups, [this](const kafka::Group& group) { return note_if_active(group); });
-}
-
-Async<std::size_t> Drain::survey_groups() {
-  const auto listing = co_await clusters_.source.list_groups();
-  co_await note_active(listing.groups);
-  const auto topics = names();
-  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
-  try {
-    co_await require_settable(clusters_.destination, compared);
-  } catch (const RetriableError& error) {
-    report_.warn(std::string(error.what()) + ". The promotion waits for that");
-  }
-  co_return compared.groups.size();
 }
 
 Async<> Drain::presync_groups() {

@@ -10,13 +10,15 @@ class Drain {
  public:
   using Offsets = std::vector<std::int64_t>;
 
-  Drain(MirrorClusters& clusters, StandIn& stand_in, const Topics& topics, Report& report)
+  Drain(MirrorClusters& clusters, StandIn& stand_in, Topics& topics, Report& report)
       : clusters_(clusters), stand_in_(stand_in), topics_(topics), report_(report), groups_(clusters) {}
 
   // Must be called for each topic first.
-  void add(const SelectedTopic& topic, const kafka::TopicConfig& source, const kafka::TopicConfig& copy);
-  // Compares the ends of the logs record by record, and returns the copy's end. Throws FatalError if they differ.
-  Async<std::int64_t> inspect(const TopicPartition& partition);
+  void add(const assessment::TopicFacts& topic);
+
+  // Gives the copies the partitions that their sources have now, which mirrors leave to the command. Returns whether
+  // there were new ones. Throws FatalError if a source was recreated.
+  Async<bool> add_partitions();
   // Throws FatalError if a copy has lost its first records.
   Async<> sync_log_starts();
   // Requires that the copies reach the source's last stable offsets within two seconds.
@@ -27,25 +29,26 @@ class Drain {
   Async<> presync_groups();
   // Copies them and reads them back.
   Async<> sync_final_groups();
-  // Names the groups that have members at the source, and counts the selected groups that have offsets.
-  Async<std::size_t> survey_groups();
 
  private:
   Async<> sync_groups();
-  Async<> note_active(const std::vector<kafka::Group>& groups);
+  Async<std::int64_t> inspect(const TopicPartition& partition);
+  Async<bool> add_partitions(SelectedTopic& topic);
   Async<Offsets> copy_ends();
   Async<CopiedPartitions> positions();
   Async<> require_no_pending_offsets(const kafka::Group& group);
-  Async<> note_if_active(const kafka::Group& group);
   std::set<std::string> names() const;
 
   MirrorClusters& clusters_;
   StandIn& stand_in_;
-  const Topics& topics_;
+  Topics& topics_;
   Report& report_;
   GroupSync groups_;
   std::map<std::string, std::shared_ptr<const TopicSettings>> settings_;
   std::map<TopicPartition, std::int64_t> inspected_ends_;
 };
+
+// Throws RetriableError if a group that is behind at the destination has members there.
+Async<> require_settable(kafka::Client& destination, const GroupComparison& compared);
 
 }  // namespace proxy::cutover

@@ -1,50 +1,81 @@
 #pragma once
-#include "proxy/mirror/cutover/run.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
+#include "proxy/mirror/cutover/claim.hpp"
 
 namespace proxy::cutover {
 
-// Makes the topics of one cluster refuse writes, through max.message.bytes.
+// Makes the topics of one cluster refuse writes. lifecycle/fence_marks.hpp has the settings and ACLs that it uses.
 //
-// It closes in two stages, because a transaction whose marker is refused stays unfinished until its coordinator moves.
-// The first stage admits markers, and with them records of a few bytes. Each call is one attempt, and throws
-// RetriableError if it has to be repeated.
+// It closes in stages, because a transaction whose marker is refused stays unfinished until its coordinator moves. A
+// DENY, where that is possible, stops producers and new transactions. A size limit then admits only markers and records
+// of a few bytes, also from super users. At last it admits nothing.
+//
+// Settings have no compare-and-set, so ownership rests on time: a command changes a topic only within a lease of seeing
+// that it is free or its own, and takes it for its own only if it still is a lease after its claim.
+//
+// Each call is one attempt, and throws RetriableError if it has to be repeated.
 class Fence {
  public:
-  using GuardOf = std::function<kafka::SendGuard(const SelectedTopic&)>;
+  struct Target {
+    std::string name;
+    std::int32_t partitions;
+    std::string record;                             // the key of the record that has `original`
+    std::string owner;                              // see fence_owner()
+    std::optional<TopicRecord::Unfenced> original;  // empty: the topic is not to be fenced
+  };
+  using Targets = std::vector<Target>;
+  using GuardOf = std::function<kafka::SendGuard(const std::string& record)>;
 
-  // Topics are addressed by `name` and `partitions`.
-  Fence(kafka::Client& client, GuardOf guard_of)
-      : client_(client),
-        guard_of_(std::move(guard_of)),
-        is_old_(client.scheduler(), [this] { return is_before_2_6(); }) {}
+  Fence(kafka::Client& client, GuardOf guard_of) : client_(client), guard_of_(std::move(guard_of)) {}
 
-  Async<> refuse_records(const Topics& topics);
+  // Records the owner. Throws FatalError if a topic has another.
+  Async<> claim(const Targets& targets);
+  // Waits until a rival's claim would have arrived. Throws FatalError if one has.
+  Async<> await_ownership(const Targets& targets);
+
+  Async<> refuse_records(const Targets& targets);
   // Requires that no transaction is open, and that nothing is appended for a second.
-  Async<> require_quiet(const Topics& topics);
-  Async<> refuse_markers(const Topics& topics);
-  Async<> lift(const SelectedTopic& topic, TopicRecord::Unfenced original);
+  Async<> require_quiet(const Targets& targets);
+  Async<> refuse_markers(const Targets& targets);
+  Async<> require_closed(const Target& target);
 
-  Async<std::vector<kafka::TopicConfig>> configs_at_leaders(const std::string& topic);
-  // Throws FatalError if the fence would harm the topic, and kafka::Error if it is not permitted.
-  Async<> check(const SelectedTopic& topic);
-  // The log end offsets, in the order of partitions_of(). Requires that they are replicated and committed.
-  Async<std::vector<std::int64_t>> stable_ends(const Topics& topics);
+  // Returns the topics that are left as they are, because their fence has another owner.
+  Async<std::set<std::string>> lift(Targets targets);
+  // Removes only the ACLs, which outlive a deleted topic.
+  Async<> admit_writers(const Targets& targets);
+
+  // The log end offsets of all partitions, in order. Requires that they are replicated and committed.
+  Async<std::vector<std::int64_t>> stable_ends(const Targets& targets);
   // Warns of the transactions that still owe these topics a marker.
-  Async<> report_unfinished(const Topics& topics, Report& report);
+  Async<> report_unfinished(const Targets& targets, Report& report);
 
  private:
-  Async<bool> is_before_2_6();
-  Async<> set(const SelectedTopic& topic, std::int64_t size);
+  enum class Ownership { none, own, other };
+  struct Observation {
+    Ownership ownership;
+    kafka::SendGuard guard;  // holds while that is recent
+  };
+
+  Async<Observation> observe(const Target& target);
+  Async<kafka::SendGuard> own(const Target& target);
+  Async<> claim(const Target& target);
+  Async<> change_acls(Targets targets, bool denies);
+  Async<> set(const Target& target, std::int64_t size);
   Async<> probe(TopicPartition partition, kafka::Leader leader, std::int64_t size);
-  Async<std::vector<std::int64_t>> require_no_transactions(const Topics& topics);
+  Async<> restore(const Target& target, bool releases, std::set<std::string>& foreign);
+  Async<std::vector<std::int64_t>> require_no_transactions(const Targets& targets);
 
   kafka::Client& client_;
   GuardOf guard_of_;
-  Coalesced<bool> is_old_;
+  Scheduler::Time owned_at_;
   std::map<std::string, Scheduler::Time> ending_since_;  // by transactional id
 };
 
-TopicRecord::Unfenced unfenced_value(const kafka::TopicConfig& config);
+// What a topic with this configuration is like without its fence. `earlier` is from a command that may have set one.
+TopicRecord::Unfenced unfenced_state(const kafka::TopicConfig& config,
+                                     const std::optional<TopicRecord::Unfenced>& earlier, bool adds_owner,
+                                     bool adds_acl);
+
+// The sources of claimed copies at `destination`.
+Fence::Targets fence_targets(const kafka::Client& destination, const Claim& claim, const Topics& topics);
 
 }  // namespace proxy::cutover

@@ -2,9 +2,9 @@
 
 #include <fmt/ranges.h>
 
-#include <boost/algorithm/string/replace.hpp>
+#include "config/patterns.hpp"
 
-#include "proxy/mirror/readiness/reports.hpp"
+#include "proxy/mirror/lifecycle/reports.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -15,17 +15,12 @@ bool may_copy(const kafka::GroupMember& member, const SelectedTopic& topic) {
 
 }  // namespace
 
-Async<std::set<std::string>> older_instances(kafka::Client& source, std::string group, const Topics& topics) {
-  std::set<std::string> hosts;
-  const auto members = co_await source.members(group);
+Async<> require_no_older_instances(MirrorClusters& clusters, const Topics& topics) {
+  const auto members = co_await clusters.source.members(clusters.group);
   for (const auto& topic : topics)
-    for (auto& host : proxy::older_instances(members, topic.name)) hosts.insert(std::move(host));
-  co_return hosts;
-}
-
-std::string older_instances_problem(const std::set<std::string>& hosts) {
-  return fmt::format("an instance of an older release ({}) mirrors these topics and would not stop. Stop or upgrade it",
-                     fmt::join(hosts, ", "));
+    if (const auto older = older_instances(members, topic.name); !older.empty())
+      throw FatalError("an instance of an older release (" + older.front() + ") mirrors topic " + topic.name +
+                       " and would not stop. Stop or upgrade it");
 }
 
 Async<> StandIn::start_if_needed(const Topics& topics) {
@@ -41,11 +36,11 @@ Async<> StandIn::start_if_needed(const Topics& topics) {
 
 Async<> StandIn::copy_once(const Run& run, const Topics& topics) {
   start(topics, true);
-  while (!mirror_->has_ended()) {
+  while (mirror_().outcome == MirrorOutcome::running) {
     run.check_signals();
     co_await clusters_.scheduler.sleep(std::chrono::milliseconds(100));
   }
-  const auto status = mirror_->status();
+  const auto status = mirror_();
   if (status.outcome == MirrorOutcome::failed || status.refused_topics > 0)
     throw FatalError("copying failed: the log has the reasons");
 }
@@ -57,9 +52,8 @@ void StandIn::start(const Topics& topics, bool is_once) {
     if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
   config.groups = options.groups;
   config.topics.clear();
-  for (const auto& topic : topics) config.topics.push_back(boost::replace_all_copy(topic.name, ".", "\\."));
-  if (const auto started = mirror_.emplace(std::move(config), destination_, is_once).start(); !started)
-    throw FatalError(started.error().reason);
+  for (const auto& topic : topics) config.topics.push_back(config::escape_dots(topic.name));
+  mirror_ = start_(std::move(config), is_once);
 }
 
 }  // namespace proxy::cutover

@@ -7,12 +7,16 @@ namespace proxy::cutover {
 struct Context {
   Run& run;
   config::Mirror config;
-  const config::Cluster& destination_config;
   kafka::Client& source;
   kafka::Client& destination;
+  StartMirror start_mirror;
 
-  std::string destination_address() const { return to_string(destination_config.bootstrap_servers.front()); }
+  std::string destination_address() const { return to_string(destination.cluster().bootstrap_servers().front()); }
 };
+
+// Assesses the topics, and puts the findings and the topics into the report. Throws RetriableError if only errors that
+// may pass stop the command.
+Async<assessment::Facts> assess_for(Context& context, assessment::Request request);
 
 // Fills in the options that the command was not given from those of a topic's mirror.
 inline void inherit_options(config::Mirror& config, const std::vector<TopicRecord>& records) {

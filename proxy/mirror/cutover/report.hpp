@@ -6,20 +6,15 @@
 #include <string>
 #include <vector>
 
-namespace proxy::cutover {
+#include "proxy/mirror/assessment/findings.hpp"
 
-// The offsets [from, to) of a former source that the promoted topic does not share, and the committed records in them.
-struct DivergedRange {
-  std::int64_t from;
-  std::int64_t to;
-  std::int64_t records = 0;
-};
+namespace proxy::cutover {
 
 struct PartitionReport {
   std::int64_t end_offset = -1;  // of the copied records; -1: unknown
   std::optional<std::int64_t> lag = {};
   std::int64_t lag_age_ms = 0;
-  std::optional<DivergedRange> diverged = {};
+  std::optional<assessment::DivergedRange> diverged = {};
 };
 
 struct TopicReport {
@@ -29,8 +24,9 @@ struct TopicReport {
 
 // What a command has found and done.
 struct Report {
-  std::vector<std::string> plan;      // empty: there is nothing to do
-  std::vector<std::string> problems;  // with any, the plan is not carried out
+  std::vector<std::string> plan;         // empty: there is nothing to do
+  std::vector<std::string> problems;     // with any, the plan is not carried out
+  std::vector<std::string> left_behind;  // topics that make the command fail after it has dealt with the others
   std::vector<std::string> warnings;
   std::map<std::string, TopicReport> topics;  // by the name at the destination
   std::vector<std::string> active_groups;     // at the source
@@ -42,7 +38,10 @@ struct Report {
     if (std::ranges::find(warnings, text) == warnings.end()) warnings.push_back(std::move(text));
   }
   bool has_diverged() const {
-    return std::ranges::any_of(topics, [](const auto& entry) { return entry.second.state == "diverged"; });
+    return std::ranges::any_of(topics, [](const auto& entry) {
+      return std::ranges::any_of(entry.second.partitions,
+                                 [](const PartitionReport& one) { return one.diverged.has_value(); });
+    });
   }
 };
 

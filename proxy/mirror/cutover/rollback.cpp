@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
-#include "proxy/clusters/client/probes.hpp"
+#include "proxy/clusters/client/client.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/mirror/lease.hpp"
 #include "proxy/mirror/verify/discovery.hpp"
 
 namespace proxy::cutover {
@@ -15,71 +14,91 @@ namespace {
 
 class Rollback {
  public:
-  Rollback(Run& run, kafka::Client& source, TopicRecords& records, Claim& claim, const Topics& topics)
-      : run_(run), source_(source), records_(records), claim_(claim), topics_(topics) {}
+  Rollback(Run& run, kafka::Client& source, const kafka::Client& destination, TopicRecords& records, Claim& claim,
+           const Topics& topics)
+      : run_(run), source_(source), destination_(destination), records_(records), claim_(claim), topics_(topics) {}
 
-  Async<> run() {
-    const auto each = [this](auto work) {
-      return for_each(topics_, [this, work](const SelectedTopic& topic) { return if_owned(work, topic); });
-    };
-    auto deciding = each(&Rollback::decide);
+  Async<bool> run() {
     const bool is_decided =
-        co_await finishes_within(source_.scheduler(), std::chrono::seconds(15), std::move(deciding));
-    auto step = run_.final_step("unfence", "lifting the fence",
-                                [&] { return each(is_decided ? &Rollback::finish : &Rollback::lift_undecided); });
+        co_await finishes_within(source_.scheduler(), std::chrono::seconds(15), enter_all(State::cancelling));
+    auto step =
+        run_.final_step("unfence", "lifting the fence", [&] { return is_decided ? finish() : lift_undecided(); });
     co_await step;
     if (!is_decided) throw FatalError("the destination does not respond, so the cancellation is not recorded");
+    for (const auto& name : foreign_)
+      run_.report.warn("topic " + name + " stays fenced by a promotion to another cluster");
+    co_return foreign_.empty() && std::ranges::all_of(topics_, [this](const SelectedTopic& topic) {
+      return records_.find(topic.destination_name).value_or(TopicRecord()).is_synced();
+    });
   }
 
  private:
-  Async<> if_owned(Async<> (Rollback::*work)(const SelectedTopic&, const TopicRecord&), const SelectedTopic& topic) {
-    if (!records_.may_change(topic.destination_name)) co_return;
-    const auto record = claim_.owned(topic.destination_name);
-    try {
-      if (!record.is_promoted()) co_await (this->*work)(topic, record);
-    } catch (const FatalError&) {
-      if (records_.may_change(topic.destination_name)) throw;  // otherwise its new owner decides
-    }
-  }
-
-  Async<> decide(const SelectedTopic& topic, const TopicRecord&) {
-    return claim_.update(topic.destination_name, [](TopicRecord& record) { record.state = State::cancelling; });
-  }
-
-  Async<> finish(const SelectedTopic& topic, const TopicRecord& record) {
-    Fence fence(source_, [this](const SelectedTopic& one) { return records_.guard(one.destination_name); });
-    if (record.unfenced) {
-      co_await fence.lift(topic, *record.unfenced);
-      co_await claim_.await_exclusive();  // until then a previous owner may set the fence again
-      co_await fence.lift(topic, *record.unfenced);
-    }
-    auto storing = claim_.update(topic.destination_name, [](TopicRecord& cancelled) {
-      cancelled.state = State::mirroring;
-      cancelled.owner.clear();
-      cancelled.unfenced.reset();
-      cancelled.cutover = {};
+  // For the others, their new owner decides.
+  Topics owned() const {
+    auto topics = topics_;
+    std::erase_if(topics, [this](const SelectedTopic& topic) {
+      return !records_.may_change(topic.destination_name) || claim_.owned(topic.destination_name).is_promoted();
     });
+    return topics;
+  }
+
+  Async<> enter(std::string topic, State state) {
+    try {
+      co_await claim_.enter(topic, state);
+    } catch (const FatalError&) {
+      if (records_.may_change(topic)) throw;
+    }
+  }
+
+  Async<> enter_all(State state) {
+    const auto topics = owned();
+    auto storing = for_each(topics, [&](const SelectedTopic& topic) { return enter(topic.destination_name, state); });
     co_await storing;
   }
 
-  // The standby's outage must not keep the source closed. No command commits before the fence's second stage, so the
-  // first can be lifted without the records. After that, a command that does reach the destination may have committed.
-  Async<> lift_undecided(const SelectedTopic& topic, const TopicRecord& record) {
-    if (!record.unfenced) co_return;
-    const auto deadline = Lease::now() + undecided_lease;
-    Fence fence(source_, [deadline](const SelectedTopic&) { return [deadline] { return Lease::now() < deadline; }; });
-    const auto configs = co_await fence.configs_at_leaders(topic.name);
-    if (std::ranges::none_of(configs, [](const kafka::TopicConfig& config) { return config.value(fence_key) == "0"; }))
-      co_return co_await fence.lift(topic, *record.unfenced);
-    run_.report.warn(fmt::format("topic {} stays fenced. If nobody else has promoted it, set its {} back to {}",
-                                 topic.name, fence_key, record.unfenced->value));
+  Async<> finish() {
+    Fence fence(source_, [this](const std::string& record) { return records_.guard(record); });
+    auto lifting = fence.lift(fence_targets(destination_, claim_, owned()));
+    co_await lifting;
+    co_await claim_.await_exclusive();  // until then a previous owner may set the fence again
+    lifting = fence.lift(fence_targets(destination_, claim_, owned()));
+    foreign_ = co_await lifting;
+    co_await enter_all(State::mirroring);
+  }
+
+  // The standby's outage must not keep the source closed. No command commits before the fence's last stage, so the
+  // others can be lifted without the records. After that, a command that does reach the destination may have committed.
+  Async<> lift_undecided() {
+    const auto targets = fence_targets(destination_, claim_, owned());
+    auto lifting = for_each(targets, [this](const Fence::Target& target) { return lift_if_open(target); });
+    co_await lifting;
+  }
+
+  Async<> lift_if_open(const Fence::Target& target) {
+    if (!target.original) co_return;
+    auto& scheduler = source_.scheduler();
+    const kafka::SendGuard is_recent = [&scheduler, deadline = scheduler.uptime() + undecided_lease] {
+      return scheduler.uptime() < deadline;
+    };
+    const auto configs = co_await source_.describe_config_at_leaders(target.name);
+    if (std::ranges::any_of(configs, [](const auto& entry) { return entry.second.value(fence_key) == "0"; }))
+      co_return run_.report.warn(
+          fmt::format("topic {} stays fenced. If nobody else has promoted it, run `promote --cancel` when the "
+                      "destination is back, or "
+                      "lift the fence by hand as the manual describes: {} was {}",
+                      target.name, fence_key, target.original->value));
+    Fence fence(source_, [&](const std::string&) { return is_recent; });
+    const Fence::Targets one{target};
+    co_await fence.lift(one);
   }
 
   Run& run_;
   kafka::Client& source_;
+  const kafka::Client& destination_;
   TopicRecords& records_;
   Claim& claim_;
   const Topics& topics_;
+  std::set<std::string> foreign_;
 };
 
 // `promote --cancel`
@@ -92,7 +111,7 @@ class Cancellation final : public Operation {
 
   Async<> plan() override {
     const auto selection = co_await verification::discover_topics(context_.config, context_.source,
-                                                                  context_.destination, kafka::Client::Use::write);
+                                                                  context_.destination, kafka::Use::write);
     topics_ = selection.topics;
     co_await read_records(records_);
     report_records(report_, records_, topics_);
@@ -107,7 +126,7 @@ class Cancellation final : public Operation {
       else if (record->source_cluster_id != context_.source.metadata().cluster_id)
         report_.problems.push_back("topic " + topic.name + " is the copy of cluster " + record->source_cluster_id +
                                    ": check --from");
-      else if (record->state <= State::promoted)
+      else if (record->phase() != TopicRecord::Phase::reversing)
         cancelled_.push_back(topic);
     }
     auto& list = cancelled_.empty() ? report_.problems : report_.warnings;
@@ -126,17 +145,19 @@ class Cancellation final : public Operation {
       if (!record || record->is_synced()) continue;
       const bool is_final = co_await is_past_commit(topic, *record);
       if (is_final) throw FatalError("topic " + topic.name + " has been promoted or recreated meanwhile");
-      (changes[topic.destination_name] = {record, *record}).desired.state = State::cancelling;
+      changes[topic.destination_name] = {record, in_state(*record, State::cancelling)};
     }
     Claim claim(context_.source.scheduler(), records_);
     auto step = context_.run.final_step("claim", "recording the cancellation", [&] { return claim.take(changes); });
     co_await step;
-    co_await roll_back(context_.run, context_.source, records_, claim, cancelled_);
+    const bool is_open =
+        co_await roll_back(context_.run, context_.source, context_.destination, records_, claim, cancelled_);
     for (const auto& topic : cancelled_)
       if (const auto record = current_record(records_, topic); record && !record->is_synced())
         throw FatalError("another command has taken over topic " + topic.name);
-    report_.advice =
-        "The source accepts writes to the " + count_of(cancelled_.size(), "topic") + " whose promotion was cancelled.";
+    if (is_open)
+      report_.advice = "The source accepts writes to the " + count_of(cancelled_.size(), "topic") +
+                       " whose promotion was cancelled.";
   }
 
  private:
@@ -144,7 +165,7 @@ class Cancellation final : public Operation {
   Async<bool> is_past_commit(const SelectedTopic& topic, const TopicRecord& record) {
     if (record.is_copied()) co_return false;
     if (topic.destination_partitions > 0) co_return true;
-    const auto permissions = co_await kafka::topic_permissions(context_.destination, topic.destination_name);
+    const auto permissions = co_await context_.destination.topic_permissions(topic.destination_name);
     co_return permissions.exists || permissions.is_hidden;
   }
 
@@ -162,9 +183,10 @@ class Cancellation final : public Operation {
 
 }  // namespace
 
-Async<> roll_back(Run& run, kafka::Client& source, TopicRecords& records, Claim& claim, const Topics& topics) {
-  Rollback rollback(run, source, records, claim, topics);
-  co_await rollback.run();
+Async<bool> roll_back(Run& run, kafka::Client& source, const kafka::Client& destination, TopicRecords& records,
+                      Claim& claim, const Topics& topics) {
+  Rollback rollback(run, source, destination, records, claim, topics);
+  co_return co_await rollback.run();
 }
 
 std::unique_ptr<Operation> make_cancellation(Context& context) {

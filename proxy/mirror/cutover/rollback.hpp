@@ -7,6 +7,8 @@ namespace proxy::cutover {
 inline constexpr std::chrono::seconds undecided_lease{2};
 
 // Lifts the fence from those of the topics that the run owns and has not committed, and returns them to the mirrors.
-Async<> roll_back(Run& run, kafka::Client& source, TopicRecords& records, Claim& claim, const Topics& topics);
+// Returns whether all of them now accept writes at the source.
+Async<bool> roll_back(Run& run, kafka::Client& source, const kafka::Client& destination, TopicRecords& records,
+                      Claim& claim, const Topics& topics);
 
 }  // namespace proxy::cutover

@@ -2,24 +2,14 @@
 
 #include <fmt/format.h>
 
-#include <random>
-
 #include "proxy/base/finally.hpp"
 
 namespace proxy::cutover {
-namespace {
 
 using namespace std::chrono_literals;
 
-std::string random_id() {
-  std::random_device random;
-  return fmt::format("{:08x}{:08x}", random(), random());
-}
-
-}  // namespace
-
 Run::Run(Scheduler& scheduler, std::chrono::milliseconds timeout, std::function<bool()> is_interrupted)
-    : id(random_id()),
+    : id(fmt::format("{:08x}{:08x}", scheduler.random(), scheduler.random())),
       scheduler_(scheduler),
       timeout_(timeout),
       is_interrupted_(std::move(is_interrupted)),

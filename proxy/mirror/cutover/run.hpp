@@ -1,7 +1,7 @@
 #pragma once
-#include "proxy/mirror/clusters.hpp"
 #include "proxy/mirror/cutover/report.hpp"
-#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/model/selection.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 
 // The commands that move applications between a source and its copy. docs/failover.md describes their steps.
@@ -9,6 +9,11 @@ namespace proxy::cutover {
 
 using Topics = std::vector<SelectedTopic>;
 using State = TopicRecord::State;
+
+// A mirror that runs for as long as this function exists, which returns its status.
+using RunningMirror = std::function<MirrorStatus()>;
+// Starts a mirror to the command's destination. With `is_once` it ends when it has copied what the source had.
+using StartMirror = std::function<RunningMirror(config::Mirror config, bool is_once)>;
 
 // One run of a command: its report, and the limits of its steps.
 class Run {

@@ -2,6 +2,7 @@
 
 #include "codec/frame.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
+#include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/replication/read.hpp"
 
 namespace proxy::cutover {
@@ -25,6 +26,31 @@ Async<Writer> writer_at(LogView view, std::int64_t offset) {
 }
 
 }  // namespace
+
+Async<std::optional<BatchFacts>> batch_from(LogView view, std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 16 << 10};
+  auto slice = co_await read_slice(view, request);
+  const auto batch = codec::take_batch(slice.fetched.records);
+  if (batch.empty()) co_return std::nullopt;
+  co_return BatchFacts{codec::load<codec::RecordBatchHeader>(batch), is_padding(batch)};
+}
+
+Async<> delete_padding(kafka::Client& destination, TopicPartition partition, std::int64_t end, kafka::SendGuard guard,
+                       Report& report) {
+  KafkaLog<> log(destination, partition);
+  const auto leader = co_await log.leader(kafka::Freshness::cached);
+  const LogView view{destination.scheduler(), log, leader, true, "destination"};
+  const auto start = co_await log.list_offset(leader, kafka::OffsetSpec::log_start);
+  if (start >= end) co_return;
+  const auto last = co_await batch_from(view, end - 1);
+  if (!last || !last->is_padding) co_return;
+  try {
+    co_await destination.delete_records(partition, leader, end, guard);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    report.warn(fmt::format("{} has null records before offset {}: {}", to_string(partition), end, error.what()));
+  }
+}
 
 Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, const TopicRecord& record,
                          kafka::SendGuard guard, Report& report) {

@@ -4,16 +4,18 @@
 
 #include "codec/record_batch.hpp"
 #include "codec/varint.hpp"
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/topic_config.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/replication/read.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
 
 namespace proxy {
 
 namespace {
 
 using kafka::Freshness;
+
+constexpr std::chrono::milliseconds retention = std::chrono::days(30);  // of reports and journal entries
 
 std::span<const codec::Record> first_batch(std::span<const codec::Record> records) {
   constexpr std::size_t batch_size = 256 << 10;
@@ -76,12 +78,18 @@ Async<std::optional<kafka::Leader>> InternalTopic::find(Freshness freshness) {
   }
 }
 
+// Every topic depends on this one at a restart, so it gets replicas whatever the cluster's default is.
+Async<> InternalTopic::create(kafka::AdminMode mode) {
+  kafka::TopicShape shape{1};
+  if (const auto brokers = client_.metadata().brokers.size(); brokers > 1)
+    shape.replication_factor = brokers > 2 ? 3 : 2;
+  co_await apply_config(client_, partition_.topic, shape, configs_, mode);
+}
+
 Async<kafka::Leader> InternalTopic::find_or_create(Freshness freshness) {
   const auto found = co_await find(freshness);
   if (found) co_return *found;
-  kafka::TopicShape shape{1};
-  if (client_.metadata().brokers.size() >= 3) shape.replication_factor = 3;  // every topic depends on it at a restart
-  co_await apply_config(client_, partition_.topic, shape, configs_, kafka::AdminMode::apply);
+  co_await create(kafka::AdminMode::apply);
   co_return co_await client_.leader(partition_, Freshness::refreshed);
 }
 
@@ -168,6 +176,43 @@ Async<bool> InternalTopic::produce_at(std::int64_t end, std::span<const codec::R
   const auto batch = encode(records, options);
   co_await client_.produce(partition_, leader, batch, nullptr);
   co_return true;
+}
+
+InternalTopic records_topic(kafka::Client& client, std::string mirror) {
+  return {client,
+          std::move(mirror),
+          records_topic_name,
+          {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
+          "topics cannot be promoted, a source topic that is recreated while no mirror runs may go unnoticed, and "
+          "follow_log_start defaults to off"};
+}
+
+// Readers read the whole topic while an operator waits, so its segments are small and its size is limited.
+InternalTopic report_topic(kafka::Client& client, std::string mirror) {
+  return {client,
+          std::move(mirror),
+          "__mirrorpid_progress",
+          {{"cleanup.policy", "compact,delete"},
+           {"retention.ms", std::to_string(retention.count())},
+           {"retention.bytes", std::to_string(32 << 20)},
+           {"segment.bytes", std::to_string(1 << 20)}},
+          "`status` and `failover` cannot report the last known lag or older instances when the source is down"};
+}
+
+InternalTopic journal_topic(kafka::Client& client, std::string mirror) {
+  return {client,
+          std::move(mirror),
+          "__mirrorpid_group_offsets",
+          {{"cleanup.policy", "compact,delete"}, {"retention.ms", std::to_string(retention.count())}},
+          "a group that is reset at the source while no mirror runs is not reset at the destination"};
+}
+
+InternalTopic ledger_topic(kafka::Client& client, std::string mirror) {
+  return {client,
+          std::move(mirror),
+          ledger_topic_name,
+          {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
+          "ACLs and quotas cannot be synced"};
 }
 
 }  // namespace proxy

@@ -29,6 +29,11 @@ class InternalTopic {
   // Appends the first records, as many as fit in a batch, unless the log has grown beyond `end`. The broker refuses
   // a late request after another such append. Read the topic to learn what was written.
   Async<bool> append_at(std::int64_t end, std::vector<codec::Record> records);
+  // Throws kafka::Error if the cluster refuses the topic.
+  Async<> create(kafka::AdminMode mode);
+
+  const std::string& name() const { return partition_.topic; }
+
   // Why a call last returned false.
   const std::string& refusal() const { return refusal_; }
 
@@ -50,5 +55,13 @@ class InternalTopic {
   std::vector<codec::Record> unsent_;
   Coalesced<bool> flush_;
 };
+
+// The mirror's own topics at the destination; docs/formats.md describes them.
+inline constexpr const char* records_topic_name = "__mirrorpid_topics";
+inline constexpr const char* ledger_topic_name = "__mirrorpid_access";
+InternalTopic records_topic(kafka::Client& client, std::string mirror);
+InternalTopic report_topic(kafka::Client& client, std::string mirror);
+InternalTopic journal_topic(kafka::Client& client, std::string mirror);
+InternalTopic ledger_topic(kafka::Client& client, std::string mirror);
 
 }  // namespace proxy

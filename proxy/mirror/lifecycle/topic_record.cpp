@@ -7,9 +7,6 @@ namespace proxy {
 namespace {
 
 constexpr std::int64_t version = 1;
-constexpr std::array<std::string_view, 12> state_names{"padding",   "seeding",   "rolling",   "cleaning",
-                                                       "mirroring", "promoting", "prepared",  "cancelling",
-                                                       "committed", "promoted",  "reversing", "recopying"};
 
 template <typename T>
 boost::json::array to_array(const std::vector<T>& values) {
@@ -31,43 +28,99 @@ Cutover read_cutover(const boost::json::value& json) {
   return {read_offsets(json.at("offsets")), json.at("timestamp").as_int64()};
 }
 
+boost::json::object to_json(const kafka::Configs& configs) {
+  boost::json::object json;
+  for (const auto& [key, value] : configs) json[key] = value;
+  return json;
+}
+
+kafka::Configs read_configs(const boost::json::value& json) {
+  kafka::Configs configs;
+  for (const auto& entry : json.as_object()) configs[entry.key()] = entry.value().as_string();
+  return configs;
+}
+
+std::vector<std::string> read_strings(const boost::json::value& json) {
+  std::vector<std::string> strings;
+  for (const auto& element : json.as_array()) strings.emplace_back(element.as_string());
+  return strings;
+}
+
+TopicRecord::Unfenced read_unfenced(const boost::json::value& json) {
+  TopicRecord::Unfenced unfenced{std::string(json.at("value").as_string()), json.at("override").as_bool()};
+  for (const auto& [key, value] : json.as_object()) {
+    if (key == "flush_ms") unfenced.flush_ms = value.as_string();
+    if (key == "owned") unfenced.has_owner = value.as_bool();
+    if (key == "acl") unfenced.has_acl = value.as_bool();
+  }
+  return unfenced;
+}
+
+TopicRecord::MirrorOptions read_options(const boost::json::value& json) {
+  TopicRecord::MirrorOptions options{std::string(json.at("group").as_string()), read_strings(json.at("groups")),
+                                     json.at("acls").as_bool(), json.at("quotas").as_bool()};
+  for (const auto& [key, value] : json.as_object()) {
+    if (key == "name") options.name = value.as_string();
+    if (key == "source") options.source = read_strings(value);
+  }
+  return options;
+}
+
 void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
   for (const auto& [key, value] : json) {
     if (value.is_null()) continue;
     if (key == "follow_log_start") record.follow_log_start = value.as_bool();
     if (key == "seed_ends") record.seed_ends = read_offsets(value);
+    if (key == "mirror") record.mirror = read_options(value);
     if (key == "owner") record.owner = value.as_string();
-    if (key == "unfenced")
-      record.unfenced = {std::string(value.at("value").as_string()), value.at("override").as_bool()};
+    if (key == "unfenced") record.unfenced = read_unfenced(value);
     if (key == "cutover") record.cutover = read_cutover(value);
     if (key == "reversed_at") record.reversed_at = read_cutover(value);
     if (key == "generation") record.generation = value.as_int64();
     if (key == "replication_factor") record.replication_factor = value.to_number<std::int16_t>();
+    if (key == "source_configs") record.source_configs = read_configs(value);
+    if (key == "retained_from") record.retained_from = read_offsets(value);
+    if (key == "log_start_delay_ms") record.log_start_delay = std::chrono::milliseconds(value.as_int64());
+    if (key == "promoted_starts") record.promoted_starts = read_offsets(value);
+    if (key == "unrestored") record.unrestored = read_configs(value);
   }
-  const auto* mirror = json.if_contains("mirror");
-  if (mirror == nullptr) return;
-  record.mirror = {
-      std::string(mirror->at("group").as_string()), {}, mirror->at("acls").as_bool(), mirror->at("quotas").as_bool()};
-  for (const auto& pattern : mirror->at("groups").as_array()) record.mirror.groups.emplace_back(pattern.as_string());
 }
 
 }  // namespace
 
 void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
   group = other.group;
+  if (!other.name.empty()) name = other.name;
+  if (name.empty() || !other.name.empty()) source = other.source;  // a file outlives a command line
   for (const auto& pattern : other.groups)
     if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
   acls = acls || other.acls;
   quotas = quotas || other.quotas;
 }
 
-std::string_view to_string(TopicRecord::State state) {
-  return state_names.at(static_cast<std::size_t>(state));
+kafka::Configs TopicRecord::real_configs() const {
+  auto configs = source_configs;
+  configs.insert(original_configs.begin(), original_configs.end());
+  return configs;
+}
+
+std::optional<TopicRecord> record_about(const StoredRecords& records, const std::string& name, mapping::TopicId id) {
+  const auto found = records.find(name);
+  if (found == records.end() || !found->second) return std::nullopt;
+  // A topic that is being recopied changes its id.
+  const bool applies =
+      found->second->destination_topic_id == id || found->second->state == TopicRecord::State::recopying;
+  return applies ? found->second : std::nullopt;
+}
+
+bool is_superseded(const TopicRecord& promoted, const std::optional<TopicRecord>& other) {
+  if (!other || !other->is_promoted() || other->source_topic_id != promoted.destination_topic_id) return false;
+  if (promoted.source_topic_id != other->destination_topic_id) return true;  // it was recopied
+  return std::pair(other->generation, other->cutover.timestamp) >
+         std::pair(promoted.generation, promoted.cutover.timestamp);
 }
 
 std::string serialize(const TopicRecord& record) {
-  boost::json::object configs;
-  for (const auto& [key, value] : record.original_configs) configs[key] = value;
   const auto& mirror = record.mirror;
   boost::json::object json{
       {"version", version},
@@ -81,20 +134,31 @@ std::string serialize(const TopicRecord& record) {
        record.follow_log_start ? boost::json::value(*record.follow_log_start) : boost::json::value()},
       {"initial_offsets", to_array(record.initial_offsets)},
       {"seed_ends", to_array(record.seed_ends)},
-      {"original_configs", std::move(configs)},
+      {"original_configs", to_json(record.original_configs)},
+      {"source_configs", to_json(record.source_configs)},
       {"mirror",
        {{"group", mirror.group},
         {"groups", to_array(mirror.groups)},
         {"acls", mirror.acls},
-        {"quotas", mirror.quotas}}},
+        {"quotas", mirror.quotas},
+        {"name", mirror.name},
+        {"source", to_array(mirror.source)}}},
       {"generation", record.generation},
   };
   if (!record.owner.empty()) json["owner"] = record.owner;
-  if (record.unfenced)
-    json["unfenced"] = {{"value", record.unfenced->value}, {"override", record.unfenced->is_override}};
+  if (const auto& fence = record.unfenced)
+    json["unfenced"] = {{"value", fence->value},
+                        {"override", fence->is_override},
+                        {"flush_ms", fence->flush_ms},
+                        {"owned", fence->has_owner},
+                        {"acl", fence->has_acl}};
   if (record.cutover != Cutover()) json["cutover"] = to_json(record.cutover);
   if (record.reversed_at != Cutover()) json["reversed_at"] = to_json(record.reversed_at);
   if (record.replication_factor >= 0) json["replication_factor"] = record.replication_factor;
+  if (record.retained_from) json["retained_from"] = to_array(*record.retained_from);
+  if (record.log_start_delay.count() > 0) json["log_start_delay_ms"] = record.log_start_delay.count();
+  if (!record.promoted_starts.empty()) json["promoted_starts"] = to_array(record.promoted_starts);
+  if (record.unrestored) json["unrestored"] = to_json(*record.unrestored);
   return boost::json::serialize(json);
 }
 
@@ -102,18 +166,17 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
   try {
     const auto json = boost::json::parse(text);
     const auto string = [&](const char* key) { return std::string(json.at(key).as_string()); };
-    const auto* state = std::ranges::find(state_names, string("state"));
-    if (json.at("version") != version || state == state_names.end()) return std::nullopt;
+    const auto state = parse_state(string("state"));
+    if (json.at("version") != version || !state) return std::nullopt;
     TopicRecord record{string("source_cluster_id"),
                        string("source_topic"),
                        mapping::TopicId::parse(string("source_topic_id")).value(),
                        mapping::TopicId::parse(string("destination_topic_id")).value(),
-                       static_cast<TopicRecord::State>(state - state_names.begin()),
+                       *state,
                        json.at("adopted").as_bool()};
     record.initial_offsets = read_offsets(json.at("initial_offsets"));
     read_optional_keys(json.as_object(), record);
-    for (const auto& entry : json.at("original_configs").as_object())
-      record.original_configs[entry.key()] = entry.value().as_string();
+    record.original_configs = read_configs(json.at("original_configs"));
     return record;
   } catch (const std::exception&) {
     return std::nullopt;

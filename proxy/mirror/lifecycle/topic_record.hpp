@@ -1,4 +1,6 @@
 #pragma once
+#include <algorithm>
+
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
@@ -21,10 +23,16 @@ struct TopicRecord {
     recopying,  // the same, by deleting and recreating it
   };
 
-  // A topic's max.message.bytes before it was fenced.
+  // What the states amount to. Compare these rather than the order of the states.
+  enum class Phase { first_copy, mirroring, promoting, promoted, reversing };
+
+  // What a topic was like before it was fenced, and which parts the fence has.
   struct Unfenced {
-    std::string value;
-    bool is_override = false;  // false: it was the broker's default
+    std::string value;          // of max.message.bytes
+    bool is_override = false;   // false: it was the broker's default
+    std::string flush_ms = {};  // the topic's own value, which the fence's owner replaces; empty: none
+    bool has_owner = false;
+    bool has_acl = false;
 
     bool operator==(const Unfenced&) const = default;
   };
@@ -35,8 +43,10 @@ struct TopicRecord {
     std::vector<std::string> groups = {};
     bool acls = false;
     bool quotas = false;
+    std::string name = {};                 // in its configuration file
+    std::vector<std::string> source = {};  // its bootstrap servers
 
-    // Takes the group of `other`, and syncs what either does.
+    // Takes the group and the source of `other`, and syncs what either does.
     void add(const MirrorOptions& other);
     bool operator==(const MirrorOptions&) const = default;
   };
@@ -61,15 +71,50 @@ struct TopicRecord {
   std::int64_t generation = 0;            // how often the direction has been reversed
   std::int16_t replication_factor = -1;   // while recopying
 
+  // Release 0.2 rewrites a record whose `original_configs` differ from its own, so these settings have their own key.
+  kafka::Configs source_configs = {};                           // retention and min.insync.replicas
+  std::optional<std::vector<std::int64_t>> retained_from = {};  // see RetentionRules
+  std::chrono::milliseconds log_start_delay = {};               // the last explicit setting
+  std::vector<std::int64_t> promoted_starts = {};               // the log start offsets at the cutover
+  // Set once the real settings are restored. Has those that got another value, to keep records or to stay writable.
+  std::optional<kafka::Configs> unrestored = {};
+
+  Phase phase() const;
   // Whether mirrors write the topic's records.
-  bool is_copied() const { return state <= State::cancelling; }
+  bool is_copied() const { return is_synced() || phase() == Phase::promoting; }
   // Whether mirrors also change its settings, log start, group offsets and ACLs.
-  bool is_synced() const { return state <= State::mirroring; }
-  bool is_promoted() const { return state == State::committed || state == State::promoted; }
+  bool is_synced() const { return phase() == Phase::first_copy || phase() == Phase::mirroring; }
+  bool is_promoted() const { return phase() == Phase::promoted; }
+  // Whether every partition has its cutover offset.
+  bool is_sealed() const { return !cutover.offsets.empty() && std::ranges::min(cutover.offsets) >= 0; }
+  bool follows_log_start() const { return follow_log_start.value_or(!is_adopted); }
+  // The source's values of all settings in which the copy differs on purpose.
+  kafka::Configs real_configs() const;
   bool operator==(const TopicRecord&) const = default;
 };
 
+// By topic name. An empty entry is a record that is not understood.
+using StoredRecords = std::map<std::string, std::optional<TopicRecord>>;
+
+// The record under the name, if it is understood and about the topic with this id.
+std::optional<TopicRecord> record_about(const StoredRecords& records, const std::string& name, mapping::TopicId id);
+
+// Whether `other`, the record of the same topic in its former source, shows that the promotion has been undone since.
+bool is_superseded(const TopicRecord& promoted, const std::optional<TopicRecord>& other);
+
+// ---- The transitions (topic_states.cpp)
+
+// Whether the table allows the change. TopicRecords stores no other.
+bool is_valid_change(const std::optional<TopicRecord>& before, const std::optional<TopicRecord>& after);
+
+// The record in another state, without what belongs only to the earlier ones.
+TopicRecord in_state(TopicRecord record, TopicRecord::State state);
+
 std::string_view to_string(TopicRecord::State state);
+std::optional<TopicRecord::State> parse_state(std::string_view name);
+
+// ---- The stored form
+
 std::string serialize(const TopicRecord& record);
 // Empty if the text is malformed, or has a version or state of a later release.
 std::optional<TopicRecord> parse_topic_record(std::string_view text);

@@ -1,6 +1,6 @@
 #include "proxy/mirror/lifecycle/topic_records.hpp"
 
-#include "proxy/mirror/lease.hpp"
+#include <fmt/format.h>
 
 namespace proxy {
 
@@ -9,15 +9,12 @@ using namespace std::chrono_literals;
 TopicRecords::TopicRecords(kafka::Client& client, std::string mirror, std::string owner)
     : scheduler_(client.scheduler()),
       owner_(std::move(owner)),
-      topic_(client, std::move(mirror), topic_name,
-             {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
-             "topics cannot be promoted, a source topic that is recreated while no mirror runs may go unnoticed, and "
-             "follow_log_start defaults to off"),
+      topic_(records_topic(client, std::move(mirror))),
       refresh_(scheduler_, [this] { return read(); }),
       write_(scheduler_, [this] { return write(); }) {}
 
 Async<bool> TopicRecords::read() {
-  const auto began_at = Lease::now();
+  const auto began_at = scheduler_.uptime();
   const bool is_readable = co_await topic_.update(table_);
   if (const std::pair end(table_.topic_id, table_.offset); std::exchange(parsed_up_to_, end) != end) {
     records_.clear();
@@ -46,18 +43,17 @@ std::optional<TopicRecord> TopicRecords::find(const std::string& topic) const {
   const auto found = records_.find(topic);
   if (found == records_.end()) return std::nullopt;
   if (!found->second)
-    throw FatalError(std::string("its record in ") + topic_name +
+    throw FatalError(std::string("its record in ") + records_topic_name +
                      " is damaged or from a later release: upgrade mirrorpid, or write a tombstone for key " + topic);
   return found->second;
 }
 
-Async<std::optional<TopicRecord>> TopicRecords::load(std::string topic) {
-  co_await refresh();
-  co_return find(topic);
-}
-
 Async<TopicRecords::Stored> TopicRecords::replace(std::string topic, std::optional<TopicRecord> expected,
-                                                  TopicRecord desired) {
+                                                  std::optional<TopicRecord> desired) {
+  if (!is_valid_change(expected, desired))
+    throw FatalError(fmt::format("internal error: the record of topic {} cannot go from {} to {}", topic,
+                                 expected ? to_string(expected->state) : "none",
+                                 desired ? to_string(desired->state) : "none"));
   const auto change = std::make_shared<Change>(Change{std::move(expected), std::move(desired)});
   for (const auto deadline = scheduler_.now() + 20s; scheduler_.now() < deadline;) {
     unsent_[topic] = change;
@@ -68,7 +64,7 @@ Async<TopicRecords::Stored> TopicRecords::replace(std::string topic, std::option
     if (current != change->expected) co_return Stored::outdated;
     co_await scheduler_.sleep_until(scheduler_.next_tick(20ms));
   }
-  throw RetriableError(std::string("cannot write to ") + topic_name +
+  throw RetriableError(std::string("cannot write to ") + records_topic_name +
                        ": its followers lag, or others keep writing to it");
 }
 
@@ -81,7 +77,7 @@ Async<bool> TopicRecords::write() {
     if (!change || change->desired == change->expected) continue;
     const auto current = records_.find(entry.first);
     if (current == records_.end() ? !change->expected : current->second && current->second == change->expected)
-      records.push_back({scheduler_.timestamp(), entry.first, serialize(change->desired)});
+      records.push_back({scheduler_.timestamp(), entry.first, change->desired ? serialize(*change->desired) : ""});
   }
   if (records.empty()) co_return true;
   const bool is_writable = co_await topic_.append_at(parsed_up_to_.second, std::move(records));
@@ -98,7 +94,7 @@ bool TopicRecords::may_change(const std::string& topic) const {
 
 kafka::SendGuard TopicRecords::guard(std::set<std::string> topics) const {
   return [this, topics = std::move(topics)] {
-    return Lease::now() < valid_until_ &&
+    return scheduler_.uptime() < valid_until_ &&
            std::ranges::all_of(topics, [this](const auto& topic) { return may_change(topic); });
   };
 }

@@ -11,7 +11,6 @@ namespace proxy {
 // anything on the strength of the old one.
 class TopicRecords {
  public:
-  static constexpr const char* topic_name = "__mirrorpid_topics";
   static constexpr std::chrono::seconds lease{4};
 
   enum class Stored { yes, outdated, refused };
@@ -25,12 +24,11 @@ class TopicRecords {
   Async<> watch();
   // As last read. Throws FatalError if the record is not understood: it may forbid mirroring.
   std::optional<TopicRecord> find(const std::string& topic) const;
-  Async<std::optional<TopicRecord>> load(std::string topic);
-  // As last read. An empty entry is a record that is not understood.
-  const std::map<std::string, std::optional<TopicRecord>>& all() const { return records_; }
+  // As last read.
+  const StoredRecords& all() const { return records_; }
 
-  // Replaces the record if it still is `expected`. If this throws, it may yet take effect.
-  Async<Stored> replace(std::string topic, std::optional<TopicRecord> expected, TopicRecord desired);
+  // Replaces or deletes the record if it still is `expected`. If this throws, it may yet take effect.
+  Async<Stored> replace(std::string topic, std::optional<TopicRecord> expected, std::optional<TopicRecord> desired);
   const std::string& refusal() const { return topic_.refusal(); }
 
   const std::string& owner() const { return owner_; }
@@ -43,7 +41,7 @@ class TopicRecords {
  private:
   struct Change {
     std::optional<TopicRecord> expected;
-    TopicRecord desired;
+    std::optional<TopicRecord> desired;
   };
 
   Async<bool> read();
@@ -53,9 +51,9 @@ class TopicRecords {
   std::string owner_;
   InternalTopic topic_;
   InternalTopic::Table table_;
-  std::map<std::string, std::optional<TopicRecord>> records_;
+  StoredRecords records_;
   std::pair<mapping::TopicId, std::int64_t> parsed_up_to_;
-  std::chrono::nanoseconds valid_until_{};               // on the clock of Lease
+  std::chrono::nanoseconds valid_until_{};               // in uptime
   std::map<std::string, std::weak_ptr<Change>> unsent_;  // a cancelled replace() withdraws its change
   Coalesced<bool> refresh_, write_;
 };

@@ -20,7 +20,7 @@ std::string_view name_of(Permission permission) {
 }  // namespace
 
 Async<kafka::Permissions> permissions_to_own(kafka::Client& client, MissingAcls& acls, std::string topic) {
-  auto permissions = co_await kafka::topic_permissions(client, topic);
+  auto permissions = co_await client.topic_permissions(topic);
   if (!permissions.lacks(Permission::create)) co_return permissions;
   if (!permissions.exists) {
     auto probe = acls.is_denied(client.create_topic(topic, {1}, {}, kafka::AdminMode::validate_only));
@@ -53,13 +53,14 @@ void MissingAcls::report(const kafka::Client& client, Report& report) const {
     std::ranges::transform(need.operations, names.begin(), name_of);
     const auto arguments =
         fmt::format("--operation {} {}", fmt::join(names, " --operation "), fmt::join(resources, " "));
-    report.add(need.severity, fmt::format("not authorized at the {}: {}, needed {}: {}", role_of(client),
-                                          fmt::join(names, ", "), need.purpose, grant_command(client, arguments)));
+    report.add(need.severity,
+               fmt::format("not authorized at the {}: {}, needed {}: {}", client.cluster().role(),
+                           fmt::join(names, ", "), need.purpose, client.cluster().grant_command(arguments)));
   }
   for (const auto& reason : inconclusive_) report.add(Severity::warning, "an ACL was not checked: " + reason);
   if (is_incomplete_)
-    report.add(Severity::warning,
-               "the " + role_of(client) + " does not report authorized operations, so not all ACLs were checked");
+    report.add(Severity::warning, "the " + client.cluster().role() +
+                                      " does not report authorized operations, so not all ACLs were checked");
 }
 
 std::string topic_resource(const std::string& topic) {

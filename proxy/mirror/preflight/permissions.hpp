@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/clusters/client/probes.hpp"
+#include "proxy/clusters/client/client.hpp"
 #include "proxy/mirror/preflight/report.hpp"
 
 namespace proxy::preflight {

@@ -5,9 +5,10 @@
 #include <variant>
 
 #include "config/patterns.hpp"
-#include "proxy/clusters/client/security_requests.hpp"
+#include "proxy/clusters/client/security_types.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/mirror/preflight/permissions.hpp"
-#include "proxy/mirror/preflight/topic_check.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy::preflight {
@@ -15,16 +16,15 @@ namespace {
 
 using enum Severity;
 using kafka::Permission;
-using Use = kafka::Client::Use;
+using kafka::Use;
 
-constexpr const char* records_topic = "__mirrorpid_topics";
 constexpr const char* cluster_resource = "--cluster";
 
 // Returns the brokers that are not usable.
 Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers,
                                             Report& report) {
-  std::map<std::int32_t, Async<>> pending;
-  for (const auto& broker : brokers) pending[broker.first] = kafka::probe_broker(client, broker.first);
+  std::map<std::int32_t, Async<kafka::Features>> pending;
+  for (const auto& broker : brokers) pending[broker.first] = client.probe_broker(broker.first);
   std::set<std::int32_t> unusable;
   for (auto& probe : pending) {
     try {
@@ -32,8 +32,8 @@ Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std:
     } catch (const kafka::Error& error) {
       unusable.insert(probe.first);
       const auto* hint = error.code() == kafka::Code::no_response ? "; check its advertised.listeners" : "";
-      report.add(problem, fmt::format("cannot connect to broker {} of the {}: {}{}", probe.first, role_of(client),
-                                      error.what(), hint));
+      report.add(problem, fmt::format("cannot connect to broker {} of the {}: {}{}", probe.first,
+                                      client.cluster().role(), error.what(), hint));
     }
   }
   co_return unusable;
@@ -69,6 +69,7 @@ class MirrorCheck {
     if (source_.is_usable) {
       if (config_.quotas) checks.push_back(check_source_quotas());
       checks.push_back(check_topics());
+      if (clusters_ && same_cluster().empty()) checks.push_back(assess_copies());
       co_await check_unmatched();
       checks.push_back(check_own_group());
       if (!config_.groups.empty()) checks.push_back(check_groups());
@@ -92,13 +93,12 @@ class MirrorCheck {
     const auto brokers = side.client.metadata().brokers;
     const auto unusable = co_await check_brokers(side.client, brokers, report_);
     side.is_usable = unusable.size() < brokers.size();
-    if (!side.is_usable) throw FatalError("no broker of the " + role_of(side.client) + " is usable");
+    if (!side.is_usable) throw FatalError("no broker of the " + side.client.cluster().role() + " is usable");
     co_await apis;
   }
 
-  bool is_own_copy() const {
-    return source_.client.metadata().cluster_id == destination_.client.metadata().cluster_id &&
-           config_.topic_prefix.empty();
+  std::string same_cluster() const {
+    return same_cluster_problem(config_, source_.client.metadata(), destination_.client.metadata());
   }
 
   void select() {
@@ -106,13 +106,12 @@ class MirrorCheck {
     for (const auto& topic : report_.selection.topics) topic_names_.insert(topic.name);
     for (const auto& name : report_.selection.reserved)
       report_.add(problem, "its name at the destination is reserved: choose another prefix", name);
-    if (is_own_copy())
-      report_.add(problem, "the source and the destination are the same cluster: topics need a prefix there");
+    if (!same_cluster().empty()) report_.add(problem, same_cluster());
   }
 
   // Brokers do not list a topic that may not be described.
   Async<> check_unmatched_topic(std::string name) {
-    const auto permissions = co_await topic_permissions(source_.client, name);
+    const auto permissions = co_await source_.client.topic_permissions(name);
     has_hidden_topics_ = has_hidden_topics_ || permissions.is_hidden;
     require_at_source(name, permissions);
     const SelectedTopic topic{name, config_.topic_prefix + name};
@@ -126,13 +125,12 @@ class MirrorCheck {
     for (auto& check : checks) co_await report_failure(std::move(check), report_);
   }
 
-  bool require_at_source(const std::string& topic, const kafka::Permissions& permissions) {
-    return source_.acls.require({problem, "to read the topics", {Permission::read, Permission::describe_configs}},
-                                topic_resource(topic), permissions);
+  void require_at_source(const std::string& topic, const kafka::Permissions& permissions) {
+    source_.acls.require({problem, "to read the topics", {Permission::read, Permission::describe_configs}},
+                         topic_resource(topic), permissions);
   }
 
-  // Returns whether the copy can be inspected.
-  Async<bool> require_at_destination(const SelectedTopic& topic) {
+  Async<> require_at_destination(const SelectedTopic& topic) {
     const auto permissions =
         co_await permissions_to_own(destination_.client, destination_.acls, topic.destination_name);
     MissingAcls::Need now{problem,
@@ -145,31 +143,25 @@ class MirrorCheck {
     (must_grow ? now : later).operations.push_back(Permission::alter);
     destination_.acls.require(now, topic_resource(topic.destination_name), permissions);
     destination_.acls.require(later, topic_resource(topic.destination_name), permissions);
-    co_return !permissions.lacks(Permission::create) && !permissions.lacks(Permission::read) &&
-        !permissions.lacks(Permission::describe_configs);
   }
 
-  void check_leaders(const kafka::Client& client, const std::string& name, const SelectedTopic& topic) {
+  void check_leaders(const kafka::Client& client, const SelectedTopic& topic) {
     const auto& metadata = client.metadata();
-    const auto found = metadata.topics.find(name);
+    const auto found = metadata.topics.find(topic.name);
     if (found == metadata.topics.end()) return;
     const auto offline = std::ranges::count_if(
         found->second.leaders, [&](const auto& leader) { return !metadata.brokers.contains(leader.node); });
     if (offline > 0)
-      report_.add(problem, fmt::format("partitions without a leader at the {}: {}", role_of(client), offline),
+      report_.add(problem, fmt::format("partitions without a leader at the {}: {}", client.cluster().role(), offline),
                   topic.name);
   }
 
   Async<std::monostate> check_topic(const SelectedTopic& topic) {
     if (topic.partitions == 0) report_.add(failure, "the source reports no partitions", topic.name);
-    check_leaders(source_.client, topic.name, topic);
-    check_leaders(destination_.client, topic.destination_name, topic);
-    const auto permissions = co_await topic_permissions(source_.client, topic.name);
-    const bool is_readable = require_at_source(topic.name, permissions);
-    if (clusters_ && !is_own_copy()) {
-      const bool is_visible = co_await require_at_destination(topic);
-      if (is_readable && is_visible) co_await check_copy(*clusters_, topic, report_);
-    }
+    check_leaders(source_.client, topic);
+    const auto permissions = co_await source_.client.topic_permissions(topic.name);
+    require_at_source(topic.name, permissions);
+    if (clusters_ && same_cluster().empty()) co_await require_at_destination(topic);
     co_return std::monostate();
   }
 
@@ -181,12 +173,14 @@ class MirrorCheck {
   }
 
   Async<> check_internal_topics() {
-    std::vector<std::string> names{records_topic, "__mirrorpid_progress"};
-    if (!config_.groups.empty()) names.emplace_back("__mirrorpid_group_offsets");
-    if (config_.acls || config_.quotas) names.emplace_back("__mirrorpid_access");
+    std::vector topics{&records_topic, &report_topic};
+    if (!config_.groups.empty()) topics.push_back(&journal_topic);
+    if (config_.acls || config_.quotas) topics.push_back(&ledger_topic);
     std::vector<Async<kafka::Permissions>> pending;
-    pending.reserve(names.size());
-    for (const auto& name : names) pending.push_back(permissions_to_own(destination_.client, destination_.acls, name));
+    pending.reserve(topics.size());
+    for (const auto make : topics)
+      pending.push_back(
+          permissions_to_own(destination_.client, destination_.acls, make(destination_.client, "").name()));
     const auto all = co_await gather(std::move(pending));
     const MissingAcls::Need need{
         config_.acls || config_.quotas ? problem : warning,
@@ -194,13 +188,40 @@ class MirrorCheck {
         {Permission::create, Permission::read, Permission::write}};
     for (const auto& permissions : all)
       destination_.acls.require(need, "--topic __mirrorpid_ --resource-pattern-type prefixed", permissions);
-    if (clusters_ && !all.front().lacks(Permission::read)) co_await clusters_->records.refresh();
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      if (all[i].exists || all[i].lacks(Permission::create)) continue;
+      auto topic = topics[i](destination_.client, config_.name);
+      try {
+        co_await topic.create(kafka::AdminMode::validate_only);
+      } catch (const kafka::Error& error) {
+        if (error.code() == kafka::Code::no_response) throw;
+        report_.add(problem, fmt::format("the destination refuses the mirror's topic {}: {}. Allow it in the cluster's "
+                                         "policy, or create it as the manual's page on formats describes",
+                                         topic.name(), error.what()));
+      }
+    }
+  }
+
+  // A finding about several topics is repeated for each, as the JSON has a row per topic.
+  Async<> assess_copies() {
+    const assessment::Request request{config_, assessment::Purpose::preflight};
+    const auto facts = co_await assessment::survey(request, source_.client, destination_.client);
+    const auto findings = assess(facts);
+    for (auto finding : findings.all()) {
+      const auto severity = findings.effect_of(finding) == assessment::Effect::stop ? problem : warning;
+      for (const auto& subject : std::exchange(finding.subjects, {})) {
+        const auto topic = topic_names_.contains(subject) ? subject : subject.substr(0, subject.rfind('-'));
+        const bool is_selected = topic_names_.contains(topic);
+        report_.add(severity, (is_selected && topic == subject ? "" : subject + ": ") + finding.text(),
+                    is_selected ? topic : "");
+      }
+    }
   }
 
   Async<> check_own_group() {
     const auto group = clusters_ ? clusters_->group : config_.group;
     if (group.empty()) co_return;
-    const bool denied = co_await source_.acls.is_denied(kafka::probe_group(source_.client, group));
+    const bool denied = co_await source_.acls.is_denied(source_.client.probe_group(group, Permission::read));
     if (denied)
       source_.acls.add({problem, "for the mirror's own consumer group", {Permission::read}}, group_resource(group));
   }
@@ -226,7 +247,7 @@ class MirrorCheck {
 
   Async<> check_destination_group(std::string group) {
     if (!destination_.is_usable) co_return;
-    const bool denied = co_await destination_.acls.is_denied(kafka::probe_group(destination_.client, group));
+    const bool denied = co_await destination_.acls.is_denied(destination_.client.probe_group(group, Permission::read));
     if (denied) destination_.acls.add({problem, "to sync group offsets", {Permission::read}}, group_resource(group));
   }
 
@@ -238,7 +259,7 @@ class MirrorCheck {
                   "the source lists no group that matches " + pattern + "; it lists only those with a Describe ACL");
       co_return;
     }
-    const bool denied = co_await source_.acls.is_denied(kafka::probe_group_description(source_.client, *name));
+    const bool denied = co_await source_.acls.is_denied(source_.client.probe_group(*name, Permission::describe));
     if (denied)
       source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(*name));
     else
@@ -264,9 +285,9 @@ class MirrorCheck {
   // Returns false if the cluster is known to have no authorizer.
   static Async<bool> check_authorizer(Side& side, Permission operation) {
     if (!side.is_usable) co_return true;
-    const auto permissions = co_await cluster_permissions(side.client);
+    const auto permissions = co_await side.client.cluster_permissions();
     if (!side.acls.require({problem, "to sync ACLs", {operation}}, cluster_resource, permissions)) co_return true;
-    const auto acls = co_await kafka::describe_acls(side.client, side.client.metadata().controller);
+    const auto acls = co_await side.client.describe_acls();
     co_return acls.has_value();
   }
 
@@ -280,18 +301,16 @@ class MirrorCheck {
   }
 
   Async<> check_source_quotas() {
-    const bool denied =
-        co_await source_.acls.is_denied(kafka::describe_quotas(source_.client, source_.client.metadata().controller));
+    const bool denied = co_await source_.acls.is_denied(source_.client.describe_quotas());
     if (denied) source_.acls.add({problem, "to sync quotas", {Permission::describe_configs}}, cluster_resource);
   }
 
   Async<> check_destination_cluster() {
     auto& client = destination_.client;
-    const auto permissions = co_await cluster_permissions(client);
+    const auto permissions = co_await client.cluster_permissions();
     if (config_.quotas) {
       // Without Describe on the cluster, the broker does not say whether AlterConfigs is allowed.
-      const bool denied =
-          co_await destination_.acls.is_denied(kafka::describe_quotas(client, client.metadata().controller));
+      const bool denied = co_await destination_.acls.is_denied(client.describe_quotas());
       if (permissions.is_hidden && !denied)
         destination_.acls.add({warning, "to check the ACL for quota sync", {Permission::describe}}, cluster_resource);
       else
@@ -301,7 +320,7 @@ class MirrorCheck {
     if (!permissions.lacks(Permission::cluster_action)) co_return;
     // Whether Alter suffices depends on the broker's version. Partition -1 cannot exist, so nothing is written.
     auto probe = destination_.acls.is_denied(
-        client.write_markers({records_topic, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr));
+        client.write_markers({records_topic_name, -1}, {client.metadata().controller}, {0, 0, 0, 0, 1}, nullptr));
     const bool denied = co_await probe;
     report_.may_write_markers = !denied;
     if (!denied) co_return;

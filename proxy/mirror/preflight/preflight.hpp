@@ -1,6 +1,6 @@
 #pragma once
+#include "proxy/mirror/model/selection.hpp"
 #include "proxy/mirror/preflight/report.hpp"
-#include "proxy/mirror/selection.hpp"
 
 // Finds out what would keep a mirror or the proxy from working, without changing either cluster. A check that fails is
 // reported, and those that do not depend on it still run.

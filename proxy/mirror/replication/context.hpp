@@ -4,8 +4,8 @@
 #include "mapping/producer_id.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/scheduler.hpp"
+#include "proxy/mirror/model/status.hpp"
 #include "proxy/mirror/replication/logs.hpp"
-#include "proxy/mirror/status.hpp"
 
 namespace proxy {
 
@@ -32,6 +32,24 @@ struct Cutover {
   bool operator==(const Cutover&) const = default;
 };
 
+// What can explain that a copy lacks records which its source has.
+struct RetentionRules {
+  std::int64_t retention_ms = -1;     // of the source; negative: unlimited
+  std::int64_t retention_bytes = -1;  // likewise
+  // By partition, the offset from which the copy has had no retention of its own. Empty: it still has.
+  std::optional<std::vector<std::int64_t>> retained_from = {};
+
+  // Only before this offset can a record have expired in the copy.
+  std::int64_t expirable_end(std::int32_t partition) const {
+    return retained_from ? offset_of(*retained_from, partition) : INT64_MAX;
+  }
+  // A record without a timestamp has no known age.
+  bool is_past_retention(std::int64_t timestamp, std::int64_t now) const {
+    return retention_ms >= 0 && timestamp >= 0 && now - timestamp >= retention_ms;
+  }
+  bool operator==(const RetentionRules&) const = default;
+};
+
 // What the topic task tells the replicators of one topic. It updates the object in place, and creates a new one for a
 // recreated destination topic.
 struct TopicSettings {
@@ -46,8 +64,11 @@ struct TopicSettings {
   std::int64_t delete_retention_ms = 0;  // of the source
   std::size_t batch_size_max = 1 << 20;  // of the destination
   std::string write_block = {};          // why nothing may be written now
-  // The age up to which the destination keeps every record. 0 if it has a size limit.
-  std::int64_t assured_retention_ms = 0;
+  RetentionRules retention = {};
+  bool may_be_emptied = false;  // to catch up with the source's log start
+  std::chrono::milliseconds log_start_delay = {};
+  // Set by a replicator whose write was refused. The topic task then checks the settings at once, which clears it.
+  mutable bool is_doubted = false;
   bool allows_deletion = true;  // brokers refuse DeleteRecords without the delete policy
   SeedPhase seed_phase = SeedPhase::none;
   std::vector<std::int64_t> seed_ends = {};  // by partition, the last hole of the source; 0: none
@@ -100,10 +121,12 @@ struct FatalError : std::runtime_error {
 };
 // The replicator stops, because the destination's log is not a copy of the source's.
 struct DivergedError : std::runtime_error {
-  explicit DivergedError(const std::string& finding)
-      : runtime_error(
-            finding +
-            ". To copy the topic again, delete it at the destination; to keep it, exclude it or use a prefix") {}
+  static constexpr std::string_view advice =
+      ". The destination may have the only copy of some records. To keep them, exclude the topic or mirror it under a "
+      "prefix; `mirrorpid failover` makes the copy an ordinary topic. Only if nobody needs them, remove the copy, and "
+      "it is made again";
+
+  explicit DivergedError(const std::string& finding) : runtime_error(finding + std::string(advice)) {}
 };
 
 // The source's log had leader epoch `epoch` up to at least `offset`.

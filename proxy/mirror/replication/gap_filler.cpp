@@ -38,14 +38,15 @@ Async<> fill_with_markers(DestinationWriter& writer, std::int64_t to) {
 }
 
 Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination, DestinationWriter& writer,
-                                 std::int64_t source_start) {
+                                 std::int64_t source_start, bool may_empty) {
   const auto& settings = *link.settings;
   const auto from = writer.end();
   const auto initial = settings.initial_offset(link.name.partition);
   const auto start = co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::log_start);
   // A compacted topic refuses padding. Its copy has the delete policy only until it reaches the initial offset.
+  const bool is_emptied = start >= from || (may_empty && source_start - from > unqueued_padding_max);
   const bool can_pad =
-      !settings.is_destination_compacted && (from < initial || (start >= from && !settings.is_source_compacted));
+      !settings.is_destination_compacted && (from < initial || (is_emptied && !settings.is_source_compacted));
   auto subscribers = Subscribers::none;
   const std::int64_t count_max = padding_count_max(settings.batch_size_max);
   Semaphore::Permit permit;
@@ -63,8 +64,13 @@ Async<bool> advance_to_log_start(const PartitionLink& link, LogView destination,
     co_return is_visible;
   }
 
-  // Deletes nothing, but proves the permission before there is padding to delete.
-  co_await link.destination->delete_records(destination.leader, start);
+  // This also proves the permission before there is padding to delete.
+  co_await link.destination->delete_records(destination.leader, from);
+  if (start < from && from > initial)
+    link.context.log(log::Level::warn, "deleted the rest of the copy, which the source has deleted too",
+                     {{"mirror", link.context.mirror},
+                      {"partition", to_string(link.name)},
+                      {"offsets", std::to_string(from - start)}});
   auto to = std::min(source_start, from + count_max * padding_batches_per_round);
   if (settings.is_source_compacted) to = std::min(to, initial);
   co_await fill_with_padding(writer, to, count_max);

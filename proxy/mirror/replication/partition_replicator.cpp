@@ -72,9 +72,19 @@ PartitionReplicator::State PartitionReplicator::handle(const std::exception_ptr&
     // Another instance may have ended the writing phase, and a compacted topic refuses null records.
     const bool may_be_outdated =
         failed.code() == Code::invalid_record && link_.settings->seed_phase == SeedPhase::writing;
-    if (!is_invalid || may_be_outdated || ++refusals_ <= refusals_max) {
+    if (is_invalid && refusals_ == 0) link_.settings->is_doubted = true;
+    if (!is_invalid || may_be_outdated || ++refusals_ <= refusals_max || link_.settings->is_doubted) {
       progress_.retrying(failed.what());
       return State::backing_off;
+    }
+    // Of what a source holds, a compacted topic refuses only records without a key.
+    if (failed.code() == Code::invalid_record && link_.settings->is_destination_compacted) {
+      progress_.stuck(fmt::format(
+          "the source has a record without a key from before it was compacted, which the compacted copy refuses. The "
+          "copy continues when the source's log cleaner has removed it. To hasten that, lower max.compaction.lag.ms at "
+          "the source, and write a record to the partition afterwards ({})",
+          failed.what()));
+      return State::blocked;
     }
     progress_.stopped(failed.what());
   } catch (const RetriableError& retriable) {
@@ -216,8 +226,10 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
                       {{"mirror", link_.context.mirror},
                        {"partition", to_string(link_.name)},
                        {"offsets", std::to_string(target - writer_->end())}});
+  const auto deletable_at = scheduler_.now() + link_.settings->log_start_delay;
   for (bool has_warned = false; writer_->end() < target;) {
-    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, target);
+    const bool may_empty = link_.settings->may_be_emptied && scheduler_.now() >= deletable_at;
+    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, target, may_empty);
     progress_.advanced(writer_->end());
     if (is_slow && writer_->end() < start && !std::exchange(has_warned, true))
       progress_.warn(

@@ -111,6 +111,7 @@ void PartitionProgress::succeeded() {
     link_.context.log(log::Level::info, "going on " + to_string(link_.name), {{"mirror", link_.context.mirror}});
   status_.state = State::copying;
   status_.reason.clear();
+  status_.is_stuck = false;
   failing_since_.reset();
 }
 
@@ -127,6 +128,11 @@ void PartitionProgress::blocked(const std::string& reason) {
                       {{"mirror", link_.context.mirror}});
   status_.state = State::waiting;
   status_.reason = reason;
+}
+
+void PartitionProgress::stuck(const std::string& reason) {
+  if (!std::exchange(status_.is_stuck, true)) status_.state = State::copying;  // so that the new reason is logged
+  blocked(reason);
 }
 
 void PartitionProgress::stopped(const std::string& reason) {

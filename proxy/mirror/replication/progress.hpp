@@ -31,6 +31,7 @@ class PartitionProgress {
   // Most errors end within seconds, so only lasting ones are reported.
   void retrying(const std::string& reason);
   void blocked(const std::string& reason);
+  void stuck(const std::string& reason);
   void stopped(const std::string& reason);
   void diverged(const std::string& reason);
   void warn(std::string_view message, std::int64_t offsets) const;

@@ -25,6 +25,13 @@ DivergedError foreign_write(std::int64_t offset, std::int64_t producer_id) {
                   describe_producer(producer_id), offset));
 }
 
+DivergedError restamped(std::int64_t offset) {
+  return DivergedError(fmt::format(
+      "the destination replaced the timestamp of offset {}, because somebody set the copy's message.timestamp.type to "
+      "LogAppendTime: keep tools that manage topic settings away from copies",
+      offset));
+}
+
 class TailComparison {
  public:
   TailComparison(const PartitionLink& link, LogPair logs, std::int64_t end, std::optional<Checkpoint> checkpoint)
@@ -139,7 +146,7 @@ class TailComparison {
       note_copied(copied, producer_id);
       while (source.entry() && source.entry()->from < copied.to) {
         const auto original = *source.entry();
-        if (original.to > std::max(first, copied.from)) compare_entries(original, copied, producer_id);
+        if (original.to > std::max(first, copied.from)) compare_entries(original, copied, *copy.batch());
         if (original.to > copied.to) break;
         co_await source.advance();
       }
@@ -173,13 +180,16 @@ class TailComparison {
   }
 
   // Takes entries whose offsets overlap.
-  void compare_entries(const Entry& original, const Entry& copied, std::int64_t producer_id) {
+  void compare_entries(const Entry& original, const Entry& copied, const codec::RecordBatchHeader& batch) {
     using enum Entry::Kind;
+    const auto producer_id = batch.producer_id.value();
     if (original.kind != record) {
       if (copied.kind == record && original.kind == uncommitted) throw difference(copied.from, producer_id);
     } else if (copied.kind == record) {
-      if (original.record.timestamp != copied.record.timestamp || original.record.content != copied.record.content)
-        throw difference(copied.from, producer_id);
+      if (original.record.content != copied.record.content) throw difference(copied.from, producer_id);
+      if (original.record.timestamp != copied.record.timestamp)
+        throw batch.has_append_time() && is_own(producer_id) ? restamped(copied.from)
+                                                             : difference(copied.from, producer_id);
       has_same_record_ = is_last_record_same_ = true;
       if (!is_own(producer_id)) foreign_record_.reset();
       forget_inherited_record();

@@ -55,53 +55,6 @@ Async<> await_setting(MirrorClusters& clusters, const SelectedTopic& topic, cons
 
 }  // namespace
 
-SeedPhase seed_phase(State state) {
-  switch (state) {
-    case State::seeding: return SeedPhase::writing;
-    case State::rolling: return SeedPhase::rolling;
-    case State::cleaning: return SeedPhase::cleaning;
-    default: return SeedPhase::none;
-  }
-}
-
-ConfigPolicy config_policy(const TopicRecord& record) {
-  return {record.follow_log_start.value_or(!record.is_adopted),
-          record.state == State::padding || record.state == State::seeding, seed_phase(record.state)};
-}
-
-TopicSettings topic_settings(const TopicRecord& record, const kafka::TopicConfig& source,
-                             const kafka::TopicConfig& destination) {
-  TopicSettings settings{record.source_topic_id, record.destination_topic_id, record.is_adopted};
-  const bool has_delete_policy = destination.value("cleanup.policy").find("delete") != std::string::npos;
-  settings.follows_log_start = config_policy(record).follows_log_start;
-  settings.allows_deletion = has_delete_policy;
-  settings.initial_offsets = record.initial_offsets;
-  settings.is_source_compacted = is_compacted(source);
-  settings.is_destination_compacted = is_compacted(destination);
-  settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
-  settings.batch_size_max = static_cast<std::size_t>(std::min(number_of(destination, "max.message.bytes", 1 << 20),
-                                                              number_of(destination, "segment.bytes", INT32_MAX)));
-  if (has_delete_policy && number_of(destination, "retention.bytes", 0) < 0) {
-    const auto retention = number_of(destination, "retention.ms", 0);
-    settings.assured_retention_ms = retention < 0 ? INT64_MAX : retention;
-  }
-  settings.seed_phase = seed_phase(record.state);
-  settings.seed_ends = record.seed_ends;
-  settings.reversed_at = record.reversed_at;
-  return settings;
-}
-
-kafka::Configs original_configs(const kafka::TopicConfig& source, const TopicRecord& record) {
-  auto policy = config_policy(record);
-  policy.needs_padding = !record.initial_offsets.empty() || !record.seed_ends.empty();
-  if (!record.seed_ends.empty()) policy.seed_phase = SeedPhase::rolling;
-  auto originals = overridden_config(source, desired_config(source, policy));
-  // Not every broker takes an empty policy, and unlimited retention means the same.
-  if (source.value("cleanup.policy").empty())
-    for (const auto* key : {"cleanup.policy", "retention.ms", "retention.bytes"}) originals.erase(key);
-  return originals;
-}
-
 Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic) {
   const auto setting = clusters.config.seeding;
   std::vector<std::int64_t> ends;
@@ -119,10 +72,13 @@ Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const Se
   const auto broker = co_await broker_without_cleaner(clusters.destination);
   if (broker) obstacle = fmt::format("the log cleaner of destination broker {} is off", *broker);
   try {
-    static const kafka::Configs temporary{
-        {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}};
-    if (topic.destination_partitions > 0)  // a dry run has not created the topic
-      co_await clusters.destination.alter_config(topic.destination_name, temporary, kafka::AdminMode::validate_only);
+    kafka::ConfigChanges temporary{
+        {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"min.cleanable.dirty.ratio", "0"}}};
+    for (const std::int64_t segment_ms : {std::int64_t{1}, INT64_MAX}) {
+      temporary.values["segment.ms"] = std::to_string(segment_ms);
+      if (topic.destination_partitions > 0)  // a dry run has not created the topic
+        co_await clusters.destination.alter_config(topic.destination_name, temporary, kafka::AdminMode::validate_only);
+    }
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
     obstacle = fmt::format("its temporary settings are refused ({})", error.what());
@@ -140,7 +96,7 @@ Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const Se
 // A KRaft broker reports a value before its logs use it, but applies one change before it reports the next. So the
 // dirty ratio is set last, and vouches for segment.ms.
 Async<> begin_rolling_config(MirrorClusters& clusters, const SelectedTopic& topic, kafka::SendGuard guard) {
-  auto pending = clusters.destination.alter_config(topic.destination_name, {{"segment.ms", "1"}},
+  auto pending = clusters.destination.alter_config(topic.destination_name, {{{"segment.ms", "1"}}},
                                                    kafka::AdminMode::apply, std::move(guard));
   co_await pending;
   co_await await_setting(clusters, topic, "segment.ms", 1);

@@ -1,18 +1,11 @@
 #pragma once
-#include "proxy/mirror/clusters.hpp"
-#include "proxy/mirror/selection.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/mirror/model/selection.hpp"
 
 // The states that a new copy of a compacted topic passes through before `mirroring`. Each step follows from the logs
 // alone, so any instance can take it, and again after a crash.
 namespace proxy {
-
-SeedPhase seed_phase(TopicRecord::State state);
-ConfigPolicy config_policy(const TopicRecord& record);
-TopicSettings topic_settings(const TopicRecord& record, const kafka::TopicConfig& source,
-                             const kafka::TopicConfig& destination);
-// The settings that a promotion restores. They include those of earlier states, which the copy may still have.
-kafka::Configs original_configs(const kafka::TopicConfig& source, const TopicRecord& record);
 
 // By partition, the hole up to which the empty copy of a compacted topic is seeded. Empty: it gets markers.
 Async<std::vector<std::int64_t>> plan_seeding(MirrorClusters& clusters, const SelectedTopic& topic);

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
-#include "proxy/mirror/selection.hpp"
+#include "proxy/mirror/model/selection.hpp"
 
 namespace proxy {
 namespace {
@@ -14,7 +14,6 @@ using kafka::Code;
 constexpr auto interval = 3s;
 constexpr auto check_interval = 15s;   // of the destination, for a group that does not move
 constexpr auto renewal_interval = 1h;  // brokers expire the offsets of a group without members
-constexpr std::chrono::milliseconds journal_retention = 24h * 30;
 
 std::string journal_key(const std::string& group, const TopicPartition& partition) {
   return fmt::format("{}:{}:{}", partition.topic, partition.partition, group);
@@ -22,36 +21,9 @@ std::string journal_key(const std::string& group, const TopicPartition& partitio
 
 }  // namespace
 
-std::vector<kafka::Group> select_groups(const std::string& pattern, const std::vector<kafka::Group>& listed,
-                                        const std::string& mirror_group) {
-  const std::vector one{pattern};
-  std::vector<kafka::Group> selected;
-  for (const auto& group : listed)
-    if (matches(one, group.id)) selected.push_back(group);
-  auto name = pattern;
-  std::erase(name, '\\');
-  if (selected.empty() && name.find_first_of("^$*+?()[]{}|") == std::string::npos && matches(one, name))
-    selected.push_back({name});
-  std::erase_if(selected, [&](const auto& group) {
-    return group.id == mirror_group || group.id.starts_with(mirror_group_prefix);
-  });
-  return selected;
-}
-
-void require_complete(const kafka::GroupListing& listing, const kafka::Metadata& source) {
-  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
-  // No broker lists the groups of an offline partition of the offsets topic.
-  if (const auto offsets = source.topics.find("__consumer_offsets"); offsets != source.topics.end())
-    for (const auto& leader : offsets->second.leaders)
-      if (!source.brokers.contains(leader.node))
-        throw kafka::Error(Code::leader_not_available, "a group coordinator of the source is offline");
-}
-
 GroupSync::GroupSync(MirrorClusters& clusters)
     : clusters_(clusters),
-      journal_(clusters.destination, clusters.config.name, "__mirrorpid_group_offsets",
-               {{"cleanup.policy", "compact,delete"}, {"retention.ms", std::to_string(journal_retention.count())}},
-               "a group that is reset at the source while no mirror runs is not reset at the destination"),
+      journal_(journal_topic(clusters.destination, clusters.config.name)),
       journal_table_(clusters.scheduler, [this] { return read_journal(); }),
       tasks_(clusters.scheduler, clusters.config.name) {}
 

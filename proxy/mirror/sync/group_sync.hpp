@@ -1,17 +1,11 @@
 #pragma once
-#include "proxy/mirror/clusters.hpp"
-#include "proxy/mirror/readiness/group_lag.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/groups.hpp"
+#include "proxy/mirror/model/group_lag.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 #include "proxy/mirror/sync/offset_decision.hpp"
 
 namespace proxy {
-
-// The groups that a pattern selects, without those of mirrors. Brokers list only the groups that may be described, so
-// a plain name is selected even if it is not listed: requesting its offsets reveals the missing ACL.
-std::vector<kafka::Group> select_groups(const std::string& pattern, const std::vector<kafka::Group>& listed,
-                                        const std::string& mirror_group);
-// Throws if the source may have groups that are missing from the listing.
-void require_complete(const kafka::GroupListing& listing, const kafka::Metadata& source);
 
 // The group task: copies the committed offsets of the selected groups, each group independently; see decide().
 //

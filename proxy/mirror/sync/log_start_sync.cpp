@@ -5,6 +5,7 @@
 #include "codec/frame.hpp"
 #include "codec/record_batch.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
+#include "proxy/mirror/verify/lost_records.hpp"
 
 namespace proxy {
 namespace {
@@ -45,7 +46,7 @@ Async<> LogStartSync::sync_now(const CopiedPartitions& copied) {
 }
 
 Async<> LogStartSync::start_round(const CopiedPartitions& copied) {
-  std::erase_if(accepted_, [&](const auto& entry) { return !copied.contains(entry.first); });
+  std::erase_if(memories_, [&](const auto& entry) { return !copied.contains(entry.first); });
   // Starting the partitions in slices keeps the memory of most of them free.
   const auto slice = std::max<std::size_t>(500, copied.size() / 10);
   std::size_t started = 0;
@@ -66,14 +67,16 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   if (copy.source_start == copy_start || (copy.source_start > copy_start && !copy.settings->follows_log_start))
     co_return;
   const auto source_start = co_await clusters_.source.offset(partition, OffsetSpec::log_start);
-  const std::pair starts(source_start, copy_start);
-  if (source_start == copy_start || accepted_[partition] == starts) co_return;
+  const std::tuple starts(source_start, copy_start, copy.settings->retention);
+  if (source_start == copy_start || memories_[partition].accepted == starts) co_return;
   if (copy_start > source_start) {
-    co_await check_expired(partition, copy, copy_start);
-    accepted_[partition] = starts;
+    co_await check_missing(partition, copy, copy_start);
+    memories_[partition].accepted = starts;
     co_return;
   }
-  auto before = std::min(source_start, copy.position);
+  const auto delayed =
+      memories_[partition].source_start.update(source_start, clusters_.scheduler.now(), copy.settings->log_start_delay);
+  auto before = std::min(delayed, copy.position);
   if (!copy.settings->follows_log_start || before <= copy_start) co_return;
   if (!copy.settings->allows_deletion) {
     if (source_start > copy.settings->initial_offset(partition.partition))
@@ -82,17 +85,25 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
                       "cleanup.policy=compact. If they were erased, give the source topic the delete policy too until "
                       "the copy has followed",
                       to_string(partition), source_start));
-    accepted_[partition] = starts;
+    memories_[partition].accepted = starts;
     co_return;
   }
   if (before == copy.settings->initial_offset(partition.partition)) {
     // Markers have the time of the copy. If a segment's markers are all deleted, a lookup by time still picks that
     // segment and finds nothing; with one left, it lands early.
     const auto last = co_await batch_at(clusters_.destination, destination, before - 1);
-    if (last && last->is_control()) accepted_[partition] = {source_start, --before};
+    if (last && last->is_control()) memories_[partition].accepted = {source_start, --before, copy.settings->retention};
   }
+  const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);
   auto pending = clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });
   co_await pending;
+  if (!is_early) co_return;
+  deleted_within_retention_ += static_cast<std::uint64_t>(before - copy_start);
+  log_.write(log::Level::info, "deleted records within their retention, as the source did",
+             {{"mirror", clusters_.config.name},
+              {"partition", to_string(partition)},
+              {"from", std::to_string(copy_start)},
+              {"to", std::to_string(before)}});
 }
 
 Async<> LogStartSync::delete_records(const TopicPartition& partition, const CopiedPartition& copy,
@@ -103,19 +114,35 @@ Async<> LogStartSync::delete_records(const TopicPartition& partition, const Copi
   co_await link.destination->delete_records(logs.destination.leader, before);
 }
 
-// Segments end at other offsets than the source's, so retention may delete a record from the copy first.
-Async<> LogStartSync::check_expired(const TopicPartition& partition, const CopiedPartition& copy,
+// Goes by the last records of the range, since reading all would double the traffic. A size limit explains their
+// deletion unless nothing is left.
+Async<bool> LogStartSync::is_within_retention(const TopicPartition& partition, const CopiedPartition& copy,
+                                              std::int64_t from, std::int64_t to) {
+  constexpr std::int64_t look_back = 100;  // the last offsets may be markers
+  const auto rules = copy.settings->retention;
+  if (rules.retention_bytes >= 0 && to < copy.position) co_return false;
+  const verification::Log log{clusters_.destination, partition, "destination", copy.settings->is_destination_compacted};
+  verification::ReadShare share{budget_};
+  verification::LogScanner scanner(log, share, std::max(from, to - look_back), to);
+  for (;; scanner.skip_record()) {
+    const auto record = co_await scanner.find_record();
+    if (!record) co_return false;
+    if (!rules.is_past_retention(record->timestamp, clusters_.scheduler.timestamp())) co_return true;
+  }
+}
+
+// Evidence for a size limit means reading that much of the source, so that is left to `status` and `verify`.
+Async<> LogStartSync::check_missing(const TopicPartition& partition, const CopiedPartition& copy,
                                     std::int64_t copy_start) {
-  constexpr std::chrono::milliseconds clock_skew_max = 1min;
-  const auto retention_ms = copy.settings->assured_retention_ms - clock_skew_max.count();
-  if (retention_ms <= 0) co_return;
-  const auto last = co_await batch_at(clusters_.source, partition, copy_start - 1);
-  if (last && last->max_timestamp > clusters_.scheduler.timestamp() - retention_ms)
-    throw BlockedError(
-        fmt::format("records before offset {} were deleted from the copy, but the source has them and "
-                    "they are within the retention. To copy them again, delete the topic at the "
-                    "destination",
-                    copy_start));
+  auto rules = copy.settings->retention;
+  rules.retention_bytes = std::min<std::int64_t>(rules.retention_bytes, 0);
+  const verification::Log source{clusters_.source, partition, "source", copy.settings->is_source_compacted};
+  const auto lost = co_await verification::find_lost_record(source, budget_, rules, copy_start);
+  if (lost)
+    throw BlockedError(fmt::format(
+        "records before offset {} were deleted from the copy, but the source has them. To copy them again, delete the "
+        "topic at the destination",
+        copy_start));
 }
 
 }  // namespace proxy

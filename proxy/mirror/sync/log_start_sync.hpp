@@ -1,6 +1,8 @@
 #pragma once
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/sync/delayed_offset.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
+#include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy {
 
@@ -9,7 +11,7 @@ namespace proxy {
 class LogStartSync {
  public:
   explicit LogStartSync(MirrorClusters& clusters)
-      : clusters_(clusters), tasks_(clusters.scheduler, clusters.config.name) {}
+      : clusters_(clusters), budget_(clusters.scheduler), tasks_(clusters.scheduler, clusters.config.name) {}
 
   // Runs until it is cancelled.
   Async<> run(std::function<CopiedPartitions()> copied);
@@ -18,15 +20,28 @@ class LogStartSync {
 
   Problem problem() const { return tasks_.problem(); }
 
+  // The offsets that were deleted from copies although the source's retention does not explain that.
+  std::uint64_t deleted_within_retention() const { return deleted_within_retention_; }
+
  private:
+  struct Memory {
+    // Unequal log start offsets, the source's and the copy's, that need no action under these rules.
+    std::tuple<std::int64_t, std::int64_t, RetentionRules> accepted;
+    DelayedOffset source_start;
+  };
+
   Async<> start_round(const CopiedPartitions& copied);
   Async<> sync(TopicPartition partition, CopiedPartition copy);
   Async<> delete_records(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t before);
-  Async<> check_expired(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t copy_start);
+  Async<> check_missing(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t copy_start);
+  Async<bool> is_within_retention(const TopicPartition& partition, const CopiedPartition& copy, std::int64_t from,
+                                  std::int64_t to);
 
   MirrorClusters& clusters_;
-  // Unequal log start offsets, the source's and the copy's, that need no action.
-  std::map<TopicPartition, std::pair<std::int64_t, std::int64_t>> accepted_;
+  verification::ReadBudget budget_;
+  std::map<TopicPartition, Memory> memories_;
+  std::uint64_t deleted_within_retention_ = 0;
+  log::Limit log_;
   ItemTasks tasks_;
 };
 

@@ -33,6 +33,12 @@ bool is_refusal(const kafka::Error& error) {
   return !error.is_retriable() && !error.is_authorization_failure() && error.code() != Code::offset_out_of_range;
 }
 
+// An instance of release 0.2 in the group keeps changing two of the settings back, which must not hold up the phases.
+bool has_phase_settings(SeedPhase phase, kafka::Configs changes) {
+  changes.erase("retention.ms");
+  return phase == SeedPhase::none || changes.size() == (phase == SeedPhase::writing ? changes.count("segment.ms") : 0);
+}
+
 // An offline partition must not keep the others from starting.
 Async<std::int64_t> unless_offline(Async<std::int64_t> offset, std::int64_t otherwise) {
   try {
@@ -51,9 +57,13 @@ bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration inter
     interval = phase_ == TopicRecord::State::mirroring
                    ? 0s
                    : std::min<Scheduler::Duration>((clusters_.scheduler.now() - phase_began_at_) / 10, 10s);
-  return clusters_.scheduler.now() >= checked_at_ + interval || has_record_changed() || topic.id != topic_.id ||
+  return clusters_.scheduler.now() >= checked_at_ + interval || is_urgent() || topic.id != topic_.id ||
          topic.destination_id != topic_.destination_id || topic.partitions != topic_.partitions ||
          topic.destination_partitions != topic_.destination_partitions;
+}
+
+bool MirroredTopic::is_urgent() const {
+  return has_record_changed() || (settings_ && settings_->is_doubted);
 }
 
 bool MirroredTopic::has_record_changed() const {
@@ -83,8 +93,13 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
   } catch (const OutdatedRecord&) {
     state_ = State::pending;
   } catch (const DivergedError& error) {
-    enter(State::frozen,
-          std::string("its partitions and configuration at the destination stay as they are: ") + error.what());
+    const bool is_of_other = seen_record_ && seen_record_->destination_topic_id == topic_.destination_id &&
+                             seen_record_->source_cluster_id != clusters_.source.metadata().cluster_id;
+    enter(State::frozen, fmt::format("its partitions and configuration at the destination stay as they are: {}{}",
+                                     is_of_other ? "it is the copy of cluster " + seen_record_->source_cluster_id +
+                                                       ", and the source is a new or another cluster: "
+                                                 : "",
+                                     error.what()));
   } catch (const FatalError& error) {
     enter(State::refused, std::string("not copied: ") + error.what());
   } catch (const kafka::Error& error) {
@@ -106,15 +121,15 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   if (stored && !stored->is_synced()) co_return co_await follow_command(*stored);
   if (topic_.partitions == 0) throw RetriableError("the source does not list its partitions");
   if (topic_.destination_partitions > topic_.partitions)
-    throw FatalError(
-        fmt::format("it has {} partitions at the destination and {} at the source: delete it at the "
-                    "destination, or use a prefix",
-                    topic_.destination_partitions, topic_.partitions));
-  const auto source = co_await clusters_.source.describe_config(topic_.name);
+    throw FatalError(fmt::format("it has {} partitions at the destination and {} at the source{}",
+                                 topic_.destination_partitions, topic_.partitions, DivergedError::advice));
+  auto probing = clusters_.destination.topic_permissions(topic_.destination_name);
+  const auto source = co_await describe_source();
+  const auto permissions = co_await probing;
   if (topic_.destination_partitions == 0) {
     const bool is_returning = co_await is_copy_of_destination();
     if (is_returning) co_return State::left_out;
-    co_await create(source);
+    co_await create(source, permissions);
   }
   auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
   stored = co_await load_record();
@@ -131,7 +146,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   if (stored)
     record_ = settled_record_ = stored;
   else if (is_new)
-    co_await begin_record(source);
+    co_await begin_record(source, destination);
+  if (clusters_.config.follow_log_start) record_->follow_log_start = clusters_.config.follow_log_start;
+  retention_ = retention_for(record_->follows_log_start(), permissions, destination);
 
   // Replicators start only after this attempt, so that the topic is configured before their first write.
   std::exception_ptr error;
@@ -152,6 +169,15 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   co_return record_->state == TopicRecord::State::mirroring ? State::in_sync : State::pending;
 }
 
+Async<kafka::TopicConfig> MirroredTopic::describe_source() {
+  auto pending = clusters_.source_record(topic_);
+  auto config = co_await clusters_.source.describe_config(topic_.name);
+  const auto record = co_await pending;
+  if (auto disputes = disputed_settings(config); std::exchange(disputes_, disputes) != disputes)
+    for (const auto& line : disputes) clusters_.warn("topic " + topic_.name + ": " + line);
+  co_return real_config(std::move(config), record);
+}
+
 // While a command has the topic, a mirror at most copies its records.
 Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& record) {
   if (!record.is_copied()) {
@@ -169,8 +195,9 @@ Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& rec
   if (settings_ && settings_->seed_phase == SeedPhase::none && settings_->write_block.empty() &&
       settings_->destination_id == topic_.destination_id && settings_->reversed_at == record.reversed_at)
     co_return State::in_sync;
-  const auto source = co_await clusters_.source.describe_config(topic_.name);
+  const auto source = co_await describe_source();
   const auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
+  retention_ = Retention::source;  // the least that the copy must keep; the command sets the rest
   publish(settings_for(source, destination));
   co_return settings_->write_block.empty() ? State::in_sync : State::pending;
 }
@@ -184,13 +211,12 @@ Async<bool> MirroredTopic::is_original_at_destination() {
            (record->is_promoted() || record->generation > 0);
   };
   if (std::ranges::none_of(records_.all(), has_moved)) co_return false;
-  auto other = co_await clusters_.source_record(topic_.name);
+  auto other = co_await clusters_.source_record(topic_);
   if (!other) {  // the other mirror stores its record a moment after it creates the copy
     co_await clusters_.scheduler.sleep(3s);
-    other = co_await clusters_.source_record(topic_.name);
+    other = co_await clusters_.source_record(topic_);
   }
-  co_return other && other->is_copied() && other->destination_topic_id == topic_.id &&
-      other->source_topic_id == topic_.destination_id;
+  co_return other && other->is_copied() && other->source_topic_id == topic_.destination_id;
 }
 
 // Two mirrors that copied each other's copies would never end. The other one's group at the destination has this
@@ -214,12 +240,12 @@ Async<bool> MirroredTopic::is_copy_of_destination() {
   co_return false;
 }
 
-Async<> MirroredTopic::create(const kafka::TopicConfig& source) {
+Async<> MirroredTopic::create(const kafka::TopicConfig& source, const kafka::Permissions& permissions) {
   auto& client = clusters_.destination;
-  const kafka::TopicShape shape{topic_.partitions};
-  const auto configs = desired_config(source, {clusters_.config.follow_log_start.value_or(true)});
-  const auto adjustments =
-      co_await apply_config(client, topic_.destination_name, shape, configs, kafka::AdminMode::apply);
+  const ConfigPolicy policy{retention_for(clusters_.config.follow_log_start.value_or(true), permissions, {})};
+  const auto original = co_await clusters_.source.topic(topic_.name, kafka::Freshness::cached);
+  const auto adjustments = co_await create_copy(clusters_.config, client, topic_.destination_name, original, source,
+                                                policy, kafka::AdminMode::apply);
   keep(adjustments);
   auto pending =
       client.retry([&](kafka::Freshness freshness) { return client.topic(topic_.destination_name, freshness); });
@@ -229,20 +255,16 @@ Async<> MirroredTopic::create(const kafka::TopicConfig& source) {
   log::info("created a topic at the destination", {{"mirror", clusters_.config.name},
                                                    {"topic", topic_.destination_name},
                                                    {"partitions", std::to_string(topic_.partitions)}});
+  if (const auto replicas = replication_factor_of(created); replicas < replication_factor_of(original))
+    clusters_.warn(fmt::format("topic {}: the copy has {} replicas, and the source {}", topic_.name, replicas,
+                               replication_factor_of(original)));
 }
 
-// A record of a deleted topic does not count. Neither does one of another source: the last cluster of a chain can be
-// switched to the first, which has the same offsets.
 Async<std::optional<TopicRecord>> MirroredTopic::load_record() {
   co_await records_.refresh();
   seen_record_.reset();  // stays so if the record is not understood
   seen_record_ = records_.find(topic_.destination_name);
-  if (!seen_record_ || seen_record_->state == TopicRecord::State::recopying) co_return seen_record_;
-  const bool is_of_topic = seen_record_->destination_topic_id == topic_.destination_id;
-  const bool is_of_source = seen_record_->source_cluster_id == clusters_.source.metadata().cluster_id;
-  // Applications that delete a promoted topic, to reset it for example, must not get the old source's records again.
-  if (seen_record_->is_promoted() && is_of_source && seen_record_->source_topic_id == topic_.id) co_return seen_record_;
-  co_return is_of_topic && (is_of_source || !seen_record_->is_synced()) ? seen_record_ : std::nullopt;
+  co_return record_for_mirror(seen_record_, topic_, clusters_.source.metadata().cluster_id);
 }
 
 // False: the destination refuses topic records.
@@ -260,7 +282,7 @@ Async<bool> MirroredTopic::store(const TopicRecord& record) {
 }
 
 // Stores the record of an empty topic. A topic with records is adopted, and update() stores its record after comparing.
-Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
+Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source, const kafka::TopicConfig& destination) {
   std::vector<Async<std::int64_t>> starts, ends;
   for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
     // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
@@ -280,11 +302,13 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
     record.initial_offsets[i] = 0;
   }
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
+  record.log_start_delay = clusters_.config.log_start_delay.value_or(0ms);
+  if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
   if (is_compacted(source) && !record.initial_offsets.empty()) record.state = TopicRecord::State::padding;
   auto planned = record;
   if (is_compacted(source) && !record.is_adopted) planned.seed_ends = co_await plan_seeding(clusters_, topic_);
   if (!planned.seed_ends.empty()) planned.state = TopicRecord::State::seeding;
-  planned.original_configs = original_configs(source, planned);
+  note_source_config(planned, source);
 
   co_await records_.refresh();  // another instance stores its record before it writes
   if (has_record_changed()) throw OutdatedRecord();
@@ -299,29 +323,46 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source) {
   record_ = settled_record_.value_or(record);
 }
 
-Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
-  if (is_source_recreated()) throw DivergedError("the source topic was deleted and recreated");
+// Brings the record up to date with the source and the mirror's options.
+void MirroredTopic::note_settings(const kafka::TopicConfig& source) {
   auto& record = *record_;
-  if (seed_phase(record.state) != SeedPhase::none && !is_compacted(source))
-    throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
-  if (clusters_.config.follow_log_start) record.follow_log_start = clusters_.config.follow_log_start;
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
-  record.original_configs = original_configs(source, record);
   // Only at the start, so that instances with different options do not keep replacing each other's.
   if (!settings_) note_options(record.mirror, clusters_);
+  record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
+  const auto earlier = record.source_configs;
+  note_source_config(record, source);
+  // A failover within the delay must not restore the retention that was lowered by mistake.
+  const auto is_lowered = [&](const auto& entry) {
+    return retains_less(entry.first, source.value(entry.first), entry.second);
+  };
+  const auto now = clusters_.scheduler.now();
+  retention_lowered_at_ =
+      std::ranges::any_of(earlier, is_lowered) ? std::optional(retention_lowered_at_.value_or(now)) : std::nullopt;
+  for (const auto& entry : earlier)
+    if (is_lowered(entry) && now < *retention_lowered_at_ + record.log_start_delay)
+      record.source_configs[entry.first] = entry.second;
+}
+
+Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
+  auto& record = *record_;
+  if (is_source_recreated(record, topic_)) throw DivergedError("the source topic was deleted and recreated");
+  if (seed_phase(record.state) != SeedPhase::none && !is_compacted(source))
+    throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
+  note_settings(source);
+
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
-  const bool is_configured = config_changes(desired(source), destination).empty();
+  const auto changes = config_changes(desired(source), destination);
   if (std::exchange(phase_, record.state) != record.state) phase_began_at_ = clusters_.scheduler.now();
   const bool is_overdue = clusters_.scheduler.now() > phase_began_at_ + cleaning_patience;
   // A phase's settings come first: looking for its end fails while a replica is offline.
   auto next = record.state;
-  if (is_configured || seed_phase(next) == SeedPhase::none)
-    next = co_await next_state(clusters_, topic_, record, is_overdue);
-  if (record_ == settled_record_ && next == record.state && !lacks_partitions && is_configured) co_return;
+  if (has_phase_settings(seed_phase(next), changes)) next = co_await next_state(clusters_, topic_, record, is_overdue);
+  if (record_ == settled_record_ && next == record.state && !lacks_partitions && changes.empty())
+    co_return co_await note_retention(destination);
 
   const bool has_begun = co_await check_copy(settings_for(source, destination));
-  auto updated = record;
-  if (has_begun) updated.state = next;
+  const auto updated = has_begun ? in_state(record, next) : record;
   if (updated != settled_record_) co_await store(updated);
   if (updated.state != record.state && !record.seed_ends.empty())
     log::info("seeding", {{"mirror", clusters_.config.name},
@@ -330,7 +371,27 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
   if (updated.state != record.state) phase_began_at_ = clusters_.scheduler.now();
   settled_record_ = record = updated;
   co_await alter(source, destination);
-  if (!lacks_partitions) co_return;
+  if (lacks_partitions) co_await add_partitions();
+  co_await note_retention(destination);
+}
+
+// What the copy's own retention has deleted until it was turned off is no loss.
+Async<> MirroredTopic::note_retention(const kafka::TopicConfig& destination) {
+  auto noted = *record_;
+  if (has_retention(destination) == !noted.retained_from) co_return;
+  noted.retained_from.reset();
+  if (!has_retention(destination)) {
+    std::vector<Async<std::int64_t>> starts;
+    for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.destination_partitions;
+         ++copy.partition)
+      starts.push_back(clusters_.destination.offset(copy, OffsetSpec::log_start));
+    noted.retained_from = co_await gather(std::move(starts));
+  }
+  co_await store(noted);
+  settled_record_ = record_ = noted;
+}
+
+Async<> MirroredTopic::add_partitions() {
   auto pending = clusters_.destination.create_partitions(topic_.destination_name, topic_.partitions, guard());
   const bool has_added = co_await pending;
   topic_.destination_partitions = topic_.partitions;
@@ -373,8 +434,13 @@ Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfi
   co_await records_.refresh();
   if (has_record_changed()) throw OutdatedRecord();
   const auto holds = guard();
+  for (const auto& [key, value] : changes)
+    if (retains_less(key, value, destination.value(key)))
+      clusters_.warn(fmt::format("topic {}: lowering {} of the copy from {} to {}, as at the source", topic_.name, key,
+                                 destination.value(key), value));
   if (record_->state == TopicRecord::State::rolling) co_await begin_rolling_config(clusters_, topic_, holds);
-  auto pending = apply_config(client, topic_.destination_name, std::nullopt, changes, kafka::AdminMode::apply, holds);
+  auto pending = apply_config(client, topic_.destination_name, std::nullopt, changes, kafka::AdminMode::apply, holds,
+                              retention_of(source));
   const auto adjustments = co_await pending;
   keep(adjustments);
   if (config_changes(desired(source), destination).empty()) co_return;
@@ -390,13 +456,8 @@ Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfi
             {{"mirror", clusters_.config.name}, {"topic", topic_.destination_name}});
 }
 
-bool MirroredTopic::is_source_recreated() const {
-  const mapping::TopicId none;
-  return record_->source_topic_id != topic_.id && record_->source_topic_id != none && topic_.id != none;
-}
-
 kafka::Configs MirroredTopic::desired(const kafka::TopicConfig& source) const {
-  auto configs = desired_config(source, config_policy(*record_));
+  auto configs = desired_config(source, config_policy(*record_, retention_));
   for (const auto& [key, adjustment] : adjustments_) adjustment.apply(configs);
   return configs;
 }
@@ -410,13 +471,15 @@ void MirroredTopic::keep(const std::vector<ConfigAdjustment>& adjustments) {
 
 TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                           const kafka::TopicConfig& destination) const {
-  auto settings = topic_settings(*record_, source, destination);
+  auto settings = topic_settings(topic_, record_, source, destination);
+  settings.may_be_emptied = retention_ == Retention::none;
   const auto changes = config_changes(desired(source), destination);
   if (const auto key = harmful_setting(changes, destination))
     settings.write_block = fmt::format("{}={} at the destination would delete or change records; it must be {}", *key,
                                        destination.value(*key), changes.at(*key));
-  if (settings.seed_phase == SeedPhase::cleaning && changes.contains("segment.ms"))
-    settings.write_block = "segment.ms at the destination is not restored after seeding";
+  if ((settings.seed_phase == SeedPhase::writing || settings.seed_phase == SeedPhase::cleaning) &&
+      changes.contains("segment.ms"))
+    settings.write_block = "segment.ms at the destination is not what this phase of seeding needs";
   return settings;
 }
 

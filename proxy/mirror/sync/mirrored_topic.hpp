@@ -1,7 +1,7 @@
 #pragma once
-#include "proxy/mirror/clusters.hpp"
-#include "proxy/mirror/selection.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/mirror/model/selection.hpp"
 
 namespace proxy {
 
@@ -26,7 +26,8 @@ class MirroredTopic {
       : clusters_(clusters), records_(clusters.records), find_owned_(find_owned) {}
 
   bool is_due(const SelectedTopic& topic, Scheduler::Duration interval) const;
-  bool has_record_changed() const;
+  // Whether something has happened that must not wait for the next listing of the topics.
+  bool is_urgent() const;
   // Throws the errors that may end; the others become the state.
   Async<> reconcile(SelectedTopic topic);
 
@@ -36,21 +37,25 @@ class MirroredTopic {
   std::shared_ptr<const TopicSettings> settings() const;
 
  private:
+  bool has_record_changed() const;
   Async<State> synchronize();
+  Async<kafka::TopicConfig> describe_source();
   Async<bool> is_copy_of_destination();
   Async<bool> is_original_at_destination();
-  Async<> create(const kafka::TopicConfig& source);
+  Async<> create(const kafka::TopicConfig& source, const kafka::Permissions& permissions);
   Async<std::optional<TopicRecord>> load_record();
   Async<bool> store(const TopicRecord& record);
   Async<State> follow_command(const TopicRecord& record);
-  Async<> begin_record(const kafka::TopicConfig& source);
+  Async<> begin_record(const kafka::TopicConfig& source, const kafka::TopicConfig& destination);
+  void note_settings(const kafka::TopicConfig& source);
+  Async<> note_retention(const kafka::TopicConfig& destination);
+  Async<> add_partitions();
   Async<> update(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<bool> check_copy(TopicSettings settings);
   Async<> alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<std::int64_t> copied_up_to(std::int32_t partition, std::shared_ptr<const TopicSettings> settings);
 
   kafka::SendGuard guard() const;
-  bool is_source_recreated() const;
   kafka::Configs desired(const kafka::TopicConfig& source) const;
   TopicSettings settings_for(const kafka::TopicConfig& source, const kafka::TopicConfig& destination) const;
   void publish(TopicSettings settings);
@@ -67,6 +72,9 @@ class MirroredTopic {
   Scheduler::Time checked_at_;
   TopicRecord::State phase_ = TopicRecord::State::mirroring;  // the record's state at the last check
   Scheduler::Time phase_began_at_;
+  Retention retention_ = Retention::none;
+  std::optional<Scheduler::Time> retention_lowered_at_;  // at the source, while the record has the earlier value
+  std::vector<std::string> disputes_;                    // the last ones logged
   std::optional<TopicRecord> seen_record_;  // the last one read under this name, whichever topic it is about
   std::optional<TopicRecord> record_;
   std::optional<TopicRecord> settled_record_;            // the last one stored, or refused by the destination

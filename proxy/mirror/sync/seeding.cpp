@@ -1,7 +1,7 @@
 #include "proxy/mirror/sync/seeding.hpp"
 
 #include "codec/record_reader.hpp"
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/replication/read.hpp"
 

@@ -21,7 +21,7 @@ Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
   for (;;) {
     if (scheduler.now() >= next_listing_) tasks_.start("listing topics", [this] { return start_round(); });
     for (const auto& entry : topics_)
-      if (entry.second.state() == State::pending || entry.second.has_record_changed()) start_due(entry.second.topic());
+      if (entry.second.state() == State::pending || entry.second.is_urgent()) start_due(entry.second.topic());
     // Each change of the subscription is a rebalance, so topics that are ready within moments join together.
     co_await finishes_within(scheduler, 3s, tasks_.wait_for_all());
     std::set<std::string> ready;
@@ -44,6 +44,9 @@ Async<> TopicSync::start_round() {
     for (const auto& name : selection.reserved)
       log::error("topic " + name + ": left out: its name at the destination is reserved; choose another prefix",
                  {{"mirror", clusters_.config.name}});
+  if (!selection_ || selection_->left_out != selection.left_out)
+    for (const auto& name : selection.left_out)
+      clusters_.warn(fmt::format("topic {} is left out: {}. Name it to copy it, or exclude it", name, left_out_reason));
   selection_ = std::move(selection);
   next_listing_ = clusters_.scheduler.now() + metadata_interval(clusters_.source.metadata());
   for (auto& entry : missed_listings_) ++entry.second;

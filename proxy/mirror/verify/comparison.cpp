@@ -5,10 +5,10 @@
 #include <cstring>
 
 #include "codec/frame.hpp"
-#include "proxy/mirror/clusters.hpp"
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
-#include "proxy/mirror/verify/log_scanner.hpp"
+#include "proxy/mirror/verify/lost_records.hpp"
 
 namespace proxy::verification {
 namespace {
@@ -75,7 +75,12 @@ constexpr const char* lost_in_failover = "was not copied before the promotion";
 class PartitionComparer {
  public:
   PartitionComparer(const Log& source, const Log& copy, const ComparedTopic& topic, ReadBudget& budget)
-      : source_(source), copy_(copy), topic_(topic), rules_(topic.rules), share_{budget}, judge_(result_, rules_) {}
+      : source_(source),
+        copy_(copy),
+        topic_(topic),
+        rules_(topic.rules),
+        share_{budget},
+        judge_(result_, rules_, source.partition.partition) {}
 
   Async<Comparison> run() {
     co_await compare_bounds();
@@ -121,8 +126,7 @@ class PartitionComparer {
 
   // A cutover leaves markers on one side only: those of fenced transactions, and the one that `failover` appends.
   Async<> report_uncopied() {
-    const bool has_cutover =
-        topic_.is_promoted() || (topic_.record != nullptr && topic_.record->reversed_at != Cutover());
+    const bool has_cutover = topic_.is_promoted() || (topic_.record && topic_.record->reversed_at != Cutover());
     if (has_cutover && copy_bounds_.end >= source_bounds_.start) {
       LogScanner rest(source_, share_, copy_bounds_.end, source_bounds_.stable_end);
       auto record = co_await rest.find_record();
@@ -152,7 +156,6 @@ class PartitionComparer {
       else if (!compare_batch(source, copy))
         compare_record(source, copy);
     }
-    copy_bytes_ = copy.bytes();
     if (const auto offset = copy.padding_offset())
       result_.add_difference(*offset, "the mirror's padding is visible to consumers at the destination");
   }
@@ -228,10 +231,12 @@ class PartitionComparer {
   Async<> explain_absences() {
     co_await find_evidence(Side::source, source_, source_bounds_.start);
     co_await find_evidence(Side::copy, copy_, copy_bounds_.start);
-    if (copy_bytes_ < rules_.retention_bytes) co_await measure_rest_of_copy();
+    bool is_beyond_size = false;
+    if (const auto limit = rules_.retention.retention_bytes; limit >= 0 && judge_.expired_end() > 0)
+      is_beyond_size = co_await has_bytes_from(source_, share_, judge_.expired_end(), limit);
     const auto copy_start = co_await offset_of(copy_, OffsetSpec::log_start);
     const auto source_start = co_await offset_of(source_, OffsetSpec::log_start);
-    judge_.finish({now(), source_start, copy_start, copy_bytes_});
+    judge_.finish({now(), source_start, copy_start, is_beyond_size});
   }
 
   // Reads to the log's current end: on a live topic, the record that replaced another may be beyond the compared range.
@@ -245,46 +250,29 @@ class PartitionComparer {
     }
   }
 
-  Async<> measure_rest_of_copy() {
-    const auto end = co_await offset_of(copy_, OffsetSpec::last_stable);
-    LogScanner scanner(copy_, share_, result_.to, end);
-    for (; !scanner.is_at_end(); scanner.skip_batch())
-      if (!scanner.advance()) co_await scanner.fetch();
-    copy_bytes_ += scanner.bytes();
-  }
-
   const Log& source_;
   const Log& copy_;
   const ComparedTopic& topic_;
-  CleanupRules rules_;
+  const CleanupRules& rules_;
   ReadShare share_;
   Bounds source_bounds_, copy_bounds_;
-  std::int64_t copy_bytes_ = 0;
   Comparison result_;
   Judge judge_;
 };
 
-std::int64_t retention_limit(const kafka::TopicConfig& config, const std::string& key) {
-  return config.value("cleanup.policy").find("delete") == std::string::npos ? -1 : number_of(config, key, -1);
-}
-
 }  // namespace
 
-CleanupRules cleanup_rules(const kafka::TopicConfig& source, const kafka::TopicConfig& copy) {
-  const auto source_bytes = retention_limit(source, "retention.bytes");
-  const auto copy_bytes = retention_limit(copy, "retention.bytes");
-  return {is_compacted(source), number_of(source, "delete.retention.ms", INT64_MAX),
-          retention_limit(source, "retention.ms"), source_bytes >= 0 && copy_bytes >= source_bytes ? copy_bytes : -1};
-}
-
-Async<ComparedTopic> describe_topic(kafka::Client& source, kafka::Client& destination, SelectedTopic topic) {
-  ComparedTopic result{std::move(topic)};
+Async<ComparedTopic> describe_topic(kafka::Client& source, kafka::Client& destination, SelectedTopic topic,
+                                    std::optional<TopicRecord> record, std::optional<TopicRecord> source_record) {
+  ComparedTopic result{std::move(topic), std::move(record)};
   if (result.selected.destination_partitions == 0) co_return result;
   auto pending = destination.describe_config(result.selected.destination_name);
-  const auto source_config = co_await source.describe_config(result.selected.name);
-  const auto copy_config = co_await pending;
-  result.rules = cleanup_rules(source_config, copy_config);
-  result.is_copy_compacted = is_compacted(copy_config);
+  const auto described = co_await source.describe_config(result.selected.name);
+  const auto copy = co_await pending;
+  const auto original = real_config(described, source_record);
+  result.rules = {is_compacted(original), number_of(original, "delete.retention.ms", INT64_MAX),
+                  retention_rules(result.record, original, copy)};
+  result.is_copy_compacted = is_compacted(copy);
   co_return result;
 }
 

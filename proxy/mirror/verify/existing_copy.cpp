@@ -1,8 +1,8 @@
 #include "proxy/mirror/verify/existing_copy.hpp"
 
-#include "proxy/mirror/readiness/group_comparison.hpp"
+#include "proxy/mirror/lifecycle/groups.hpp"
+#include "proxy/mirror/lifecycle/topic_config.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
-#include "proxy/mirror/sync/topic_config.hpp"
 
 namespace proxy::verification {
 namespace {
@@ -13,21 +13,6 @@ struct SourceWithoutGroup final : KafkaLog<SourceLog> {
 };
 
 }  // namespace
-
-std::shared_ptr<const TopicSettings> inspection_settings(const SelectedTopic& topic,
-                                                         const kafka::TopicConfig& source_config,
-                                                         const TopicRecord* record) {
-  auto settings = std::make_shared<TopicSettings>(TopicSettings{topic.id, topic.destination_id});
-  settings->is_adopted = record == nullptr || record->is_adopted;
-  settings->is_source_compacted = is_compacted(source_config);
-  settings->delete_retention_ms = number_of(source_config, "delete.retention.ms", 0);
-  if (record != nullptr) {
-    settings->source_id = record->source_topic_id;
-    settings->initial_offsets = record->initial_offsets;
-    settings->reversed_at = record->reversed_at;
-  }
-  return settings;
-}
 
 Async<std::int64_t> inspect_partition(MirrorClusters& clusters, TopicPartition partition,
                                       std::shared_ptr<const TopicSettings> settings) {

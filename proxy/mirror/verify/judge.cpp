@@ -50,11 +50,12 @@ void Judge::before_copy_start(const RecordDigest& original, std::int64_t now) {
 }
 
 void Judge::add_deleted(const Absent& records, std::int64_t now) {
-  if (is_older_than(rules_.retention_ms, records.timestamp, now))
+  const bool is_expirable = records.offset < expirable_end_;
+  auto& range = is_expirable ? deleted_ : lost_;
+  if (is_expirable && rules_.retention.is_past_retention(records.timestamp, now))
     result_.expired += records.count;
   else
-    deleted_ = {std::min(deleted_.first, records.offset), std::max(deleted_.last, records.offset),
-                deleted_.count + records.count};
+    range = {std::min(range.first, records.offset), std::max(range.last, records.offset), range.count + records.count};
 }
 
 bool Judge::lacks_tombstones(Side side) const {
@@ -94,16 +95,14 @@ void Judge::settle(Side lacking, const Absent& records, const Outcome& outcome) 
 void Judge::finish(const Outcome& outcome) {
   for (const auto side : {Side::source, Side::copy})
     for (const auto& entry : absent_from(side)) settle(side, entry.second, outcome);
-  if (deleted_.last < outcome.source_start) return;  // none, or the source has deleted them too
-  // A broker deletes a segment for size only if the rest of the log still reaches the limit.
-  if (rules_.retention_bytes >= 0 && outcome.copy_bytes >= rules_.retention_bytes)
-    result_.expired += deleted_.count;
-  else
-    result_.add_difference(
-        deleted_.first,
-        fmt::format("{} records up to offset {} were deleted at the destination within the topic's retention",
-                    deleted_.count, deleted_.last),
-        deleted_.count);
+  if (outcome.is_beyond_size) result_.expired += std::exchange(deleted_, {}).count;
+  for (const auto& range : {deleted_, lost_})
+    if (range.last >= outcome.source_start)  // otherwise the source has deleted them too
+      result_.add_difference(
+          range.first,
+          fmt::format("{} records up to offset {} were deleted at the destination, and the source has them",
+                      range.count, range.last),
+          range.count);
 }
 
 }  // namespace proxy::verification

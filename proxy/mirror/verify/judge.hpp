@@ -3,7 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "proxy/mirror/record_digest.hpp"
+#include "proxy/mirror/model/record_digest.hpp"
+#include "proxy/mirror/replication/context.hpp"
 
 namespace proxy::verification {
 
@@ -36,8 +37,7 @@ enum class Side { source, copy };
 struct CleanupRules {
   bool is_compacted = false;
   std::int64_t delete_retention_ms = INT64_MAX;
-  std::int64_t retention_ms = -1;     // negative: unlimited
-  std::int64_t retention_bytes = -1;  // of the copy; negative: unlimited
+  RetentionRules retention = {};
 };
 
 // Decides which records are differences. A record that one side lacks is one, unless the logs hold evidence that
@@ -51,10 +51,11 @@ class Judge {
     std::int64_t now = 0;  // milliseconds since 1970
     std::int64_t source_start = 0;
     std::int64_t copy_start = 0;
-    std::int64_t copy_bytes = 0;
+    bool is_beyond_size = false;  // the source has retention.bytes or more after the offsets of expired_end()
   };
 
-  Judge(Comparison& result, CleanupRules rules) : result_(result), rules_(rules) {}
+  Judge(Comparison& result, const CleanupRules& rules, std::int32_t partition)
+      : result_(result), rules_(rules), expirable_end_(rules.retention.expirable_end(partition)) {}
 
   void on_both(const RecordDigest& original, const RecordDigest& copy);
   // The other log covers the record's offset but has no record there.
@@ -69,7 +70,9 @@ class Judge {
   void add_evidence(Side side, const RecordDigest& record);
 
   std::size_t remembered_keys() const { return absent_[0].size() + absent_[1].size(); }
-  bool has_unexplained() const { return remembered_keys() > 0 || deleted_.count > 0; }
+  bool has_unexplained() const { return remembered_keys() > 0 || deleted_.count + lost_.count > 0; }
+  // The offset after the missing records that only retention.bytes could explain; 0: there are none.
+  std::int64_t expired_end() const { return deleted_.last + 1; }
   void finish(const Outcome& outcome);
 
  private:
@@ -97,8 +100,9 @@ class Judge {
 
   Comparison& result_;
   CleanupRules rules_;
+  std::int64_t expirable_end_;
   std::array<AbsentKeys, 2> absent_;
-  Deleted deleted_;
+  Deleted deleted_, lost_;  // before and from `expirable_end_`
 };
 
 }  // namespace proxy::verification

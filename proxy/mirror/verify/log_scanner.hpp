@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
-#include "proxy/mirror/record_digest.hpp"
+#include "proxy/mirror/model/record_digest.hpp"
 #include "proxy/mirror/replication/committed_filter.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 

@@ -1,0 +1,21 @@
+#pragma once
+#include <boost/json/array.hpp>
+
+#include "proxy/mirror/verify/group_comparison.hpp"
+
+// Output that `status`, `verify` and `mirror` share.
+namespace proxy {
+
+inline constexpr std::size_t terminal_width = 80;
+
+// Printable lines of at most `width` bytes, each with its newline. `lead` begins the first and indents the others.
+std::string wrap_text(std::string_view lead, std::string_view text, std::size_t width = terminal_width);
+// A count in at most `width` characters, from 4 on: 1234567, or 1234k.
+std::string count_text(std::uint64_t count, std::size_t width);
+
+// Each compared group with the offsets that differ.
+std::map<std::string, std::vector<GroupDifference>> differences_by_group(const GroupComparison& comparison);
+boost::json::array groups_json(const GroupComparison& comparison);
+std::string describe(const GroupDifference& difference);
+
+}  // namespace proxy

@@ -1,0 +1,15 @@
+# One library per folder. Each uses those before it; tests/scripts/test_folders.py holds the includes to the same order.
+# None of them uses sockets, so they compile without Asio and run on the in-memory cluster.
+set(previous kafka_client_lib)
+foreach(folder model replication lifecycle verify sync access instance assessment preflight cutover)
+  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
+  add_library(mirror_${folder} ${sources})
+  target_link_libraries(mirror_${folder} PUBLIC ${previous})
+  target_precompile_headers(mirror_${folder} REUSE_FROM kafka_client_lib)
+  set(previous mirror_${folder})
+endforeach()
+
+# The threads and the group membership of a running mirror.
+add_library(mirror_service service/membership.cpp service/mirror.cpp)
+target_link_libraries(mirror_service PUBLIC mirror_instance clusters)
+target_precompile_headers(mirror_service REUSE_FROM clusters)

@@ -1,0 +1,125 @@
+#pragma once
+#include "proxy/mirror/access/access_sync.hpp"
+#include "proxy/mirror/assessment/divergence.hpp"
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/mirror/lifecycle/groups.hpp"
+#include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/verify/group_comparison.hpp"
+
+// The one assessment of a mirror's topics: survey() gathers facts and changes nothing, assess() turns them into
+// findings without I/O, and a table says what each kind of finding means to each command.
+namespace proxy::assessment {
+
+enum class Purpose { preflight, status, promote, failover, reverse };
+
+struct Request {
+  config::Mirror config;
+  Purpose purpose;
+  bool prepares = true;    // promote: the reversible half is still to be done
+  bool fences = true;      // promote
+  bool is_forced = false;  // failover
+  bool recopies = false;   // reverse
+};
+
+// A check that reached no result.
+struct CheckError {
+  enum class Cause { retriable, denied, other };
+
+  std::string subject;
+  std::string text;
+  Cause cause;
+};
+
+struct PartitionFacts {
+  enum class Progress { unknown, level, in_transaction, behind };
+
+  std::optional<std::int64_t> source_end = {}, destination_end = {};
+  std::optional<std::int64_t> behind_ms = {};    // the age of the oldest record that is not copied
+  std::optional<std::int64_t> reported_at = {};  // set if `source_end` is from `report`, and not measured
+  Progress progress = Progress::unknown;
+  LastKnown report = {};
+  std::string divergence = {};                   // why the destination's log is not a copy
+  std::optional<std::int64_t> lost_offset = {};  // of a record that only the source still has
+  std::optional<DivergedRange> diverged = {};    // reverse: what only the former source has
+
+  std::optional<std::int64_t> lag() const {
+    if (!source_end || !destination_end) return std::nullopt;
+    return std::max<std::int64_t>(*source_end - *destination_end, 0);
+  }
+};
+
+// A topic in one cluster.
+struct TopicSide {
+  kafka::TopicMetadata metadata = {};   // without partitions if the topic is not listed
+  kafka::Permissions permissions = {};  // at the source, only if it is not listed
+  kafka::TopicConfig config = {};
+  std::optional<TopicRecord> record = {};  // about this very topic
+
+  bool exists() const { return metadata.partitions() > 0; }
+};
+
+// What `promote` can do at the source.
+struct FenceFacts {
+  std::string refusal = {};
+  bool has_owner = true;  // false: the source refuses the setting for it
+  bool has_acl = false;
+  std::set<std::string> transactional_ids = {};  // that write to the topic; only without an ACL
+  bool has_mirror_as_producer = false;
+};
+
+struct TopicFacts {
+  SelectedTopic topic;
+  TopicSide source = {}, destination = {};
+  std::optional<TopicRecord> stored = {};  // under the copy's name, whichever topic it is about
+  bool has_unreadable_record = false;
+  TopicRecord::MirrorOptions options = {};  // the recorded ones, unless the command gives others
+  bool may_be_running = true;               // false: the mirror's group has no member for the topic
+  std::vector<std::string> older_instances = {};
+  std::vector<PartitionFacts> partitions = {};
+  std::string config_refusal = {};  // of the settings that the command would give the copy
+  std::vector<ConfigAdjustment> adjustments = {};
+  FenceFacts fence = {};
+  bool is_growing = false;  // reverse: the destination's log
+
+  bool has_divergence() const {
+    return std::ranges::any_of(partitions, [](const PartitionFacts& one) { return !one.divergence.empty(); });
+  }
+  bool has_diverged_range() const {
+    return std::ranges::any_of(partitions, [](const PartitionFacts& one) { return one.diverged.has_value(); });
+  }
+};
+
+struct ClusterFacts {
+  std::string id = {};  // empty: it does not respond
+  std::map<std::int32_t, config::HostPort> brokers = {};
+  std::string client_file = {};
+  bool are_records_denied = false;
+};
+
+// One of the mirror's own topics that a failover writes to.
+struct OwnTopicFacts {
+  std::string name;
+  TopicSide side = {};
+};
+
+struct Facts {
+  Request request;
+  std::int64_t timestamp = 0;
+  std::string source_failure = {};
+  ClusterFacts source = {}, destination = {};
+  Selection selection = {};  // without its topics
+  std::vector<TopicFacts> topics = {};
+  std::vector<OwnTopicFacts> own_topics = {};
+  kafka::Permissions cluster_permissions = {};  // at the destination
+  std::optional<std::size_t> instances = {};    // of the mirror, if its groups could be described
+  GroupComparison groups = {};
+  ActiveGroups active_groups = {};  // promote: at the source; reverse: at the destination
+  AccessDifferences access = {};
+  std::optional<HeldAccess> held_access = {};
+  std::string ledger_refusal = {};
+  std::vector<CheckError> errors = {};
+
+  bool has_source() const { return !source.id.empty(); }
+};
+
+}  // namespace proxy::assessment

@@ -1,0 +1,144 @@
+#pragma once
+#include "proxy/mirror/assessment/facts.hpp"
+
+namespace proxy::assessment {
+
+// findings.cpp has the code and the effects of each.
+enum class Kind {
+  // The clusters and the selection
+  source_unreachable,
+  last_known,
+  source_responds,
+  unmatched,
+  reserved,
+  left_out,
+  several_sources,
+  unconfirmed_source,
+  own_topic_unavailable,
+  not_permitted,
+  read_only,
+  retriable_error,
+  denied,
+  failed_check,
+  // What a topic is
+  unreadable_record,
+  reversing,
+  promoted_deleted,
+  original,
+  some_original,
+  hidden_copy,
+  hidden_source,
+  deleted_source,
+  missing,
+  former_source,
+  stale,
+  unrecorded,
+  foreign_copy,
+  foreign_promotion,
+  replaced_source,
+  promoted,
+  some_promoted,
+  copied_back,
+  some_copied_back,
+  committed,
+  unrestored,
+  incomplete_promotion,
+  first_copy,
+  promoting,
+  // The state of a copy
+  unavailable,
+  fewer_partitions,
+  more_partitions,
+  weaker_copy,
+  disputed_default,
+  harmful_setting,
+  config_refused,
+  config_adjusted,
+  diverged,
+  records_deleted,
+  not_running,
+  idle,
+  lagging,
+  blocked,
+  stopped,
+  long_transaction,
+  open_transaction,
+  unknown_lag,
+  older_instance,
+  // The fence
+  source_fenced,
+  source_is_copy,
+  unpromotable,
+  fence_risk,
+  // Groups and access
+  no_groups,
+  group_ahead,
+  group_behind,
+  groups_unchecked,
+  acls_differ,
+  acls_unsynced,
+  acls_blocked,
+  acls_never_synced,
+  acls_withheld,
+  acls_skipped,
+  quotas_differ,
+  quotas_unsynced,
+  scram_users,
+  access_unchecked,
+  // `reverse`
+  irreversible,
+  not_reversed,
+  reversal_risk,
+};
+
+enum class Effect {
+  none,
+  warn,
+  skip,  // a warning that the topic is left out
+  fail,  // the same, and the command fails after it has dealt with the other topics
+  stop,
+};
+
+Effect effect_of(Kind kind, Purpose purpose);
+
+// Stable, for scripts. Several kinds can share one.
+const char* code_of(Kind kind);
+
+struct Finding {
+  Kind kind;
+  std::string message;
+  std::string remedy = {};
+  std::set<std::string> subjects = {};  // topics, partitions, groups or patterns
+
+  // "SUBJECTS: MESSAGE. REMEDY", with a few subjects at most. `link` replaces the colon.
+  std::string text(std::string_view link = ": ") const;
+};
+
+// The findings that have an effect on one command. Those that differ only in their subject are merged.
+class Findings {
+ public:
+  explicit Findings(Purpose purpose) : purpose_(purpose) {}
+
+  void add(Kind kind, const std::string& subject, const std::string& message, const std::string& remedy = {});
+
+  const std::vector<Finding>& all() const { return all_; }
+  Effect effect_of(const Finding& finding) const { return assessment::effect_of(finding.kind, purpose_); }
+  std::vector<Finding> with(Effect effect) const;
+  bool has(Kind kind) const { return std::ranges::count(all_, kind, &Finding::kind) > 0; }
+
+ private:
+  Purpose purpose_;
+  std::vector<Finding> all_;
+  std::map<std::tuple<Kind, std::string, std::string>, std::size_t> positions_;
+};
+
+Findings assess(const Facts& facts);
+
+// The parts of assess().
+void assess_topic(const Facts& facts, const TopicFacts& topic, Findings& findings);
+void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& findings);
+
+// Why a promotion has given the setting another value than the source's, and when to correct that.
+std::string describe_unrestored(const TopicRecord& record, const std::string& key);
+
+}  // namespace proxy::assessment

@@ -1,0 +1,147 @@
+#include "proxy/mirror/assessment/measurement.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/verify/existing_copy.hpp"
+#include "proxy/mirror/verify/lost_records.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::Freshness;
+using kafka::OffsetSpec;
+using Progress = PartitionFacts::Progress;
+
+Async<std::int64_t> stable_end(kafka::Client& client, TopicPartition partition, Freshness freshness) {
+  const auto leader = co_await client.leader(partition, freshness);
+  auto pending = client.list_offset(partition, leader, OffsetSpec::last_stable);
+  const auto end = co_await client.epoch_end(partition, leader, leader.epoch);
+  const auto stable = co_await pending;
+  if (stable != end.offset)
+    throw RetriableError(
+        fmt::format("{} has an open transaction or unreplicated records at offset {}", to_string(partition), stable));
+  co_return stable;
+}
+
+PartitionFacts& partition_of(TopicFacts& topic, std::int32_t index) {
+  return topic.partitions.at(static_cast<std::size_t>(index));
+}
+
+}  // namespace
+
+Async<std::vector<std::int64_t>> stable_ends(kafka::Client& client, std::string topic, std::int32_t partitions) {
+  std::vector<Async<std::int64_t>> pending;
+  for (TopicPartition partition{topic, 0}; partition.partition < partitions; ++partition.partition)
+    pending.push_back(
+        client.retry([&client, partition](Freshness freshness) { return stable_end(client, partition, freshness); }));
+  co_return co_await gather(std::move(pending));
+}
+
+Async<> LogMeter::inspect(MirrorClusters& clusters, TopicFacts& topic, std::int32_t index,
+                          std::shared_ptr<const TopicSettings> settings) {
+  const TopicPartition partition{topic.topic.name, index}, copy{topic.topic.destination_name, index};
+  try {
+    auto inspection =
+        source_.retry([&](Freshness) { return verification::inspect_partition(clusters, partition, settings); });
+    co_await inspection;
+  } catch (const DivergedError& error) {
+    partition_of(topic, index).divergence = error.what();
+    co_return;
+  }
+  const auto copy_start = co_await destination_.offset(copy, OffsetSpec::log_start);
+  const auto permit = co_await readers_.acquire(1);
+  const verification::Log log{source_, partition, "source", settings->is_source_compacted};
+  const auto lost = co_await verification::find_lost_record(log, budget_, settings->retention, copy_start);
+  partition_of(topic, index).lost_offset = lost;
+}
+
+Async<> LogMeter::measure_lag(TopicFacts& topic, std::int32_t index, Scheduler::Duration patience) {
+  const TopicPartition partition{topic.topic.name, index}, copy{topic.topic.destination_name, index};
+  const auto began_at = scheduler_.timestamp();
+  auto pending = source_.offset(partition, OffsetSpec::log_start);
+  const auto first_end = co_await source_.offset(partition, OffsetSpec::high_watermark);
+  const auto target = co_await source_.offset(partition, OffsetSpec::last_stable);
+  const auto start = co_await pending;
+  auto end = std::max(first_end, target);
+  auto position = start;
+  for (const auto deadline = scheduler_.now() + patience; index < topic.topic.destination_partitions;) {
+    position = co_await destination_.offset(copy, OffsetSpec::high_watermark);
+    if (position >= target || scheduler_.now() >= deadline) break;
+    co_await scheduler_.sleep_until(scheduler_.next_tick(250ms));
+    end = co_await source_.offset(partition, OffsetSpec::high_watermark);
+  }
+  auto& facts = partition_of(topic, index);
+  facts.source_end = end;
+  facts.destination_end = position;
+  facts.progress = position < target      ? Progress::behind
+                   : position < first_end ? Progress::in_transaction
+                                          : Progress::level;
+  if (facts.progress == Progress::level) {
+    facts.behind_ms = position >= end ? 0 : scheduler_.timestamp() - began_at;
+    co_return;
+  }
+  const auto permit = co_await readers_.acquire(1);
+  const verification::Log log{source_, partition, "source", is_compacted(topic.source.config)};
+  verification::ReadShare share{budget_};
+  verification::LogScanner scanner(log, share, std::max(position, start), target);
+  const auto record = co_await scanner.find_record();
+  // Records in and after an open transaction cannot be fetched, so their age is taken from the mirror's report.
+  if (const auto since = record ? record->timestamp : facts.report.reached_timestamp; since > 0)
+    facts.behind_ms = std::max<std::int64_t>(scheduler_.timestamp() - since, 0);
+}
+
+Async<> LogMeter::recall_lag(TopicFacts& topic, std::int32_t index) {
+  const TopicPartition copy{topic.topic.destination_name, index};
+  const auto end = co_await destination_.offset(copy, OffsetSpec::high_watermark);
+  auto& facts = partition_of(topic, index);
+  const auto& known = facts.report;
+  facts.destination_end = end;
+  if (known.source_end < 0) co_return;
+  facts.source_end = known.source_end;
+  facts.reported_at = known.timestamp;
+  if (facts.lag() == 0)
+    facts.behind_ms = 0;
+  else if (known.timestamp > known.reached_timestamp)
+    facts.behind_ms = known.timestamp - known.reached_timestamp;
+}
+
+Async<> LogMeter::compare_with_cutover(TopicFacts& topic) {
+  const auto ends = co_await stable_ends(destination_, topic.topic.name, topic.topic.destination_partitions);
+  topic.partitions.resize(std::max(topic.partitions.size(), ends.size()));
+  std::list<Async<>> pending;
+  for (std::int32_t index = 0; index < topic.topic.destination_partitions; ++index) {
+    partition_of(topic, index).destination_end = offset_of(ends, index);
+    pending.push_back(compare_with_cutover(topic, index));
+  }
+  for (auto& comparison : pending) co_await comparison;
+}
+
+Async<> LogMeter::compare_with_cutover(TopicFacts& topic, std::int32_t index) {
+  const auto permit = co_await readers_.acquire(1);
+  const TopicPartition partition{topic.topic.name, index};
+  const auto& promotion = *topic.source.record;
+  const bool has_holes = is_compacted(topic.source.config) || is_compacted(topic.destination.config);
+  KafkaLog<> former(destination_, partition), promoted(source_, partition);
+  const auto leader = co_await former.leader(Freshness::refreshed);
+  const LogView former_view{scheduler_, former, leader, has_holes, "destination"};
+  std::optional<LogView> promoted_view;
+  if (index < topic.topic.partitions) {
+    const auto promoted_leader = co_await promoted.leader(Freshness::refreshed);
+    promoted_view.emplace(LogView{scheduler_, promoted, promoted_leader, has_holes, "source"});
+  }
+  // A mirror may have written to the topic since an earlier run reversed it.
+  std::optional<mapping::Region> copier;
+  if (topic.stored && !topic.stored->is_promoted()) copier = region_of(source_.metadata().cluster_id);
+  const auto cutover = is_recreated(topic) ? 0 : offset_of(promotion.cutover.offsets, index);
+  auto& facts = partition_of(topic, index);
+  facts.diverged = co_await find_divergence(former_view, *facts.destination_end, promoted_view, cutover, copier);
+
+  const verification::Log log{destination_, partition, "destination", has_holes};
+  const auto rules = retention_rules(std::nullopt, topic.destination.config, topic.source.config);
+  const auto start = std::min(cutover, offset_of(promotion.promoted_starts, index));
+  facts.lost_offset = co_await verification::find_lost_record(log, budget_, rules, start);
+}
+
+}  // namespace proxy::assessment

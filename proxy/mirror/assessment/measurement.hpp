@@ -1,0 +1,43 @@
+#pragma once
+#include "proxy/mirror/assessment/facts.hpp"
+#include "proxy/mirror/verify/concurrency.hpp"
+
+namespace proxy::assessment {
+
+// The log end offsets. Throws RetriableError unless they are replicated and committed.
+Async<std::vector<std::int64_t>> stable_ends(kafka::Client& client, std::string topic, std::int32_t partitions);
+
+// Fills in the facts about partitions that need a look at their logs. Each call throws std::runtime_error if it fails.
+class LogMeter {
+ public:
+  LogMeter(kafka::Client& source, kafka::Client& destination)
+      : scheduler_(source.scheduler()),
+        source_(source),
+        destination_(destination),
+        budget_(scheduler_),
+        readers_(scheduler_, 256) {}
+
+  // Compares both ends of the copy with the source.
+  Async<> inspect(MirrorClusters& clusters, TopicFacts& topic, std::int32_t index,
+                  std::shared_ptr<const TopicSettings> settings);
+
+  // The copy gets `patience` to reach what the source has now.
+  Async<> measure_lag(TopicFacts& topic, std::int32_t index, Scheduler::Duration patience);
+
+  // Takes the source's end from the mirror's last report.
+  Async<> recall_lag(TopicFacts& topic, std::int32_t index);
+
+  // For `reverse`: compares the former source, which is the destination, with the cutover.
+  Async<> compare_with_cutover(TopicFacts& topic);
+
+ private:
+  Async<> compare_with_cutover(TopicFacts& topic, std::int32_t index);
+
+  Scheduler& scheduler_;
+  kafka::Client& source_;
+  kafka::Client& destination_;
+  verification::ReadBudget budget_;
+  Semaphore readers_;  // limits the partitions that hold a Fetch response
+};
+
+}  // namespace proxy::assessment

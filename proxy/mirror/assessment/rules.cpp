@@ -1,0 +1,209 @@
+// The findings about the clusters, the selection, groups and access.
+#include <fmt/format.h>
+
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+using kafka::Permission;
+
+void assess_selection(const Facts& facts, Findings& findings) {
+  const auto& config = facts.request.config;
+  if (!facts.has_source()) {
+    findings.add(Kind::source_unreachable, "", "the source is unreachable: " + facts.source_failure,
+                 "Check its address and the network. If it is lost, `mirrorpid failover` promotes the remaining copies "
+                 "as they are.");
+    findings.add(Kind::last_known, "",
+                 "the lag is the last one that a mirror reported. Later records, topics without a copy, group offsets "
+                 "and ACLs are not checked, and copies that follow the log start do not expire");
+  }
+  const bool goes_by_source = facts.has_source() && facts.request.purpose != Purpose::failover;
+  for (const auto& pattern : facts.selection.unmatched)
+    findings.add(
+        Kind::unmatched, pattern,
+        goes_by_source ? "the source has no topic that matches" : "the destination has no mirrored topic that matches",
+        goes_by_source ? "Check the pattern, --exclude and the Describe ACL."
+                       : "Check the pattern, --to, --prefix and the Read ACL on __mirrorpid_topics.");
+  for (const auto& name : facts.selection.reserved)
+    findings.add(Kind::reserved, name, "its name at the destination is reserved", "Exclude it, or use another prefix.");
+  for (const auto& name : facts.selection.left_out)
+    findings.add(Kind::left_out, name, left_out_reason, "Name it, or exclude it.");
+
+  std::set<std::string> unconfirmed;
+  for (const auto& topic : facts.topics) {
+    const auto& record = topic.destination.record;
+    if (!record || !record->is_copied()) continue;
+    if (record->source_cluster_id == facts.source.id)
+      findings.add(Kind::source_responds, "", "the source responds: `promote` would lose nothing");
+    else if (!topic.source.exists())
+      unconfirmed.insert(record->source_cluster_id);
+    if (record->source_cluster_id == facts.source.id || is_recorded_by(config, *record)) return;
+  }
+  if (unconfirmed.size() > 1)
+    findings.add(config.source.bootstrap_servers.empty() ? Kind::unconfirmed_source : Kind::several_sources, "",
+                 fmt::format("the topics are copies of several clusters: {}", fmt::join(unconfirmed, ", ")),
+                 "Name or exclude topics to choose those of one.");
+  else if (!unconfirmed.empty() && !config.source.bootstrap_servers.empty())
+    findings.add(
+        Kind::unconfirmed_source, "",
+        "the topics are copies of cluster " + *unconfirmed.begin() + ", which cannot be confirmed as the source");
+}
+
+// What a failover needs at the destination, apart from the copies' partitions.
+void assess_destination(const Facts& facts, Findings& findings) {
+  const bool changes_acls = facts.held_access && facts.held_access->changes_acls;
+  std::vector<std::pair<std::string, const char*>> lacking;  // resources and operations
+  for (const auto& own : facts.own_topics) {
+    if (own.name == ledger_topic_name && !changes_acls && facts.held_access) continue;
+    if (!unavailable_partitions(facts, own.side).empty())
+      findings.add(Kind::own_topic_unavailable, own.name,
+                   "it has no leader or too few replicas in sync, so the destination refuses writes to it "
+                   "(NOT_ENOUGH_REPLICAS)",
+                   "Start its brokers, or lower its min.insync.replicas.");
+    if (!own.side.permissions.lacks(Permission::write)) continue;
+    if (own.name == records_topic_name && facts.request.purpose == Purpose::status)
+      return findings.add(Kind::read_only, "",
+                          "this principal may not fail over, so the permissions for that are not checked");
+    lacking.emplace_back(own.name, "Write");
+  }
+  if (changes_acls && facts.cluster_permissions.lacks(Permission::alter)) lacking.emplace_back("the cluster", "Alter");
+  if (!facts.ledger_refusal.empty()) lacking.emplace_back(ledger_topic_name, "Read");
+  for (const auto& topic : facts.topics) {
+    if (!topic.destination.record || !topic.destination.record->is_copied()) continue;
+    if (topic.destination.permissions.lacks(Permission::read))
+      lacking.emplace_back(topic.topic.destination_name, "Read");
+    if (topic.destination.permissions.lacks(Permission::alter_configs))
+      lacking.emplace_back(topic.topic.destination_name, "AlterConfigs");
+  }
+  for (const auto& [resource, operation] : lacking)
+    findings.add(Kind::not_permitted, resource, fmt::format("a promotion needs {} at the destination", operation),
+                 "Grant it.");
+}
+
+void assess_groups(const Facts& facts, Findings& findings) {
+  for (const auto& topic : facts.topics) {
+    if (!topic.source.exists() || !is_copyable(standing_of(facts, topic))) continue;
+    if (topic.options.groups.empty())
+      findings.add(Kind::no_groups, topic.topic.name, "no group offsets are synced or compared",
+                   "Select groups with --groups.");
+    else if (facts.groups.groups.empty())
+      findings.add(Kind::no_groups, topic.topic.name, "no selected group has offsets at the source");
+  }
+  for (const auto& one : facts.groups.differences) {
+    if (one.destination > one.source)
+      findings.add(Kind::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
+                   "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
+    else
+      findings.add(Kind::group_behind, one.group, "the group's latest offsets are not at the destination",
+                   "Run `mirrorpid mirror` with --groups. It skips stopped partitions, and groups with members at the "
+                   "destination.");
+  }
+  for (const auto& group : facts.groups.unchecked)
+    findings.add(Kind::groups_unchecked, group, "a cluster has no API for the offsets of share groups",
+                 "Upgrade it, or leave the group out of --groups.");
+}
+
+// Clusters whose access is managed separately may differ on purpose, so that counts only if it is synced.
+void assess_access(const Facts& facts, Findings& findings) {
+  bool acls = false, quotas = false;
+  for (const auto& topic : facts.topics) {
+    acls = acls || topic.options.acls;
+    quotas = quotas || topic.options.quotas;
+    const auto& record = topic.destination.record;
+    if (!record || !record->is_copied() || !facts.held_access) continue;
+    const bool has_entry = facts.held_access->topics.contains(topic.topic.destination_name);
+    if (has_entry && !record->mirror.acls && !topic.options.acls)
+      findings.add(
+          Kind::acls_skipped, topic.topic.name,
+          "its mirror last ran without `acls`, so the ACLs that a promotion releases may have been revoked since",
+          "Check them.");
+    if (!has_entry && record->mirror.acls)
+      findings.add(Kind::acls_never_synced, topic.topic.name,
+                   "its ACLs have never been synced, so the destination may refuse applications",
+                   "The mirror's log says why. Otherwise create them there yourself, and mirror without --acls.");
+  }
+  const auto& access = facts.access;
+  if (!access.obstacle.empty()) findings.add(Kind::acls_blocked, "", "ACLs cannot be synced: " + access.obstacle);
+  if (!access.acls.empty())
+    findings.add(acls ? Kind::acls_differ : Kind::acls_unsynced, "",
+                 "ACLs differ between the clusters, so the destination may refuse applications",
+                 "Run `mirrorpid mirror` with --acls.");
+  const bool is_compared = facts.has_source() && facts.request.purpose != Purpose::failover;
+  const auto skipped = is_compared || !facts.held_access ? access.skipped : facts.held_access->skipped;
+  for (const auto& line : skipped.withheld)
+    findings.add(Kind::acls_withheld, "", line,
+                 "Replace the range by single hosts at the source, or upgrade the destination.");
+  for (const auto& line : skipped.meaningless) findings.add(Kind::acls_skipped, "", line);
+  if (!access.quotas.empty())
+    findings.add(quotas ? Kind::quotas_differ : Kind::quotas_unsynced, "", "client quotas differ between the clusters",
+                 "Run `mirrorpid mirror` with --quotas.");
+  if (!access.scram_users.empty())
+    findings.add(Kind::scram_users, "", "SCRAM users are missing at the destination",
+                 "`mirrorpid status` lists them. Create them with kafka-configs.sh: passwords cannot be copied.");
+  for (const auto& remark : access.unchecked)
+    if (quotas || !remark.starts_with("quotas: ")) findings.add(Kind::access_unchecked, "", remark);
+}
+
+}  // namespace
+
+Findings assess(const Facts& facts) {
+  Findings findings(facts.request.purpose);
+  assess_selection(facts, findings);
+  for (const auto& topic : facts.topics) {
+    assess_topic(facts, topic, findings);
+    if (facts.request.purpose == Purpose::reverse) assess_reversal(facts, topic, findings);
+  }
+  assess_destination(facts, findings);
+  assess_groups(facts, findings);
+  assess_access(facts, findings);
+  for (const auto& error : facts.errors) {
+    constexpr std::array kinds{Kind::retriable_error, Kind::denied, Kind::failed_check};
+    findings.add(kinds.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
+  }
+  return findings;
+}
+
+void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& findings) {
+  const auto& name = topic.topic.name;
+  const auto& promoted = topic.source.record;
+  if (!topic.source.exists()) return;
+  const auto need = reversal_need(facts, topic);
+  if (need == ReversalNeed::refused) return findings.add(Kind::irreversible, name, reversal_obstacle(facts, topic));
+  if (promoted && promoted->is_copied() && promoted->source_cluster_id == facts.destination.id)
+    findings.add(Kind::not_reversed, name, "it is the copy of a deleted topic");
+  if (need == ReversalNeed::nothing) return;
+  if (promoted->source_cluster_id != facts.destination.id)
+    findings.add(Kind::reversal_risk, name,
+                 fmt::format("it was promoted from cluster {}. The destination is a new or another cluster, {}",
+                             promoted->source_cluster_id, facts.destination.id));
+  if (need != ReversalNeed::comparison) return;
+
+  if (topic.has_diverged_range() && facts.request.recopies) {
+    const auto* remedy =
+        "Stop its applications there. If they are to stay, as after a failover test, delete the "
+        "promoted topic instead and run `promote --cancel`.";
+    if (topic.is_growing)
+      findings.add(Kind::irreversible, name, "producers still write to it at the destination", remedy);
+    if (const auto groups = facts.active_groups.by_topic.find(name); groups != facts.active_groups.by_topic.end())
+      findings.add(Kind::irreversible, name,
+                   fmt::format("these groups still read it at the destination: {}", fmt::join(groups->second, ", ")),
+                   remedy);
+  }
+  if (std::ranges::any_of(topic.partitions, [](const PartitionFacts& one) { return one.lost_offset.has_value(); }))
+    findings.add(Kind::reversal_risk, name,
+                 "the old source has records that the promoted topic already lacked at the cutover",
+                 topic.has_diverged_range() ? "--recopy deletes them, and --save-diverged does not save them."
+                                            : "To keep them, the copy will not follow the log start.");
+  // Java clients before 4.x take MESSAGE_TOO_LARGE for a reason to split and resend a batch.
+  constexpr std::chrono::milliseconds delivery_timeout = std::chrono::minutes(2);
+  if (promoted->unfenced && !promoted->unfenced->has_acl && is_fenced(topic.destination.config) &&
+      facts.timestamp < promoted->cutover.timestamp + delivery_timeout.count())
+    findings.add(Kind::reversal_risk, name,
+                 "producers at the old source may still be retrying records that the fence refused, and lifting it "
+                 "would admit those",
+                 "Stop them, or wait for their delivery.timeout.ms, two minutes by default.");
+}
+
+}  // namespace proxy::assessment

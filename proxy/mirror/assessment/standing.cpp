@@ -1,0 +1,129 @@
+#include "proxy/mirror/assessment/standing.hpp"
+
+namespace proxy::assessment {
+
+using State = TopicRecord::State;
+using Phase = TopicRecord::Phase;
+
+Standing standing_of(const Facts& facts, const TopicFacts& topic) {
+  using enum Standing;
+  const auto &record = topic.destination.record, &back = topic.source.record;
+  if (topic.has_unreadable_record) return unreadable;
+  if (record && record->phase() == Phase::reversing) return reversing;
+  const bool is_copied_back = back && !back->is_promoted() && back->source_cluster_id == facts.destination.id;
+  if (!record) {
+    if (topic.stored && topic.destination.permissions.is_hidden) return hidden;
+    if (record_for_mirror(topic.stored, topic.topic, facts.source.id)) return promoted_deleted;
+    if (is_copied_back && back->is_copied() && back->source_topic == topic.topic.destination_name) return original;
+    if (!topic.destination.exists()) return missing;
+  }
+  if (record && record->is_promoted() && is_superseded(*record, back)) return promoted_back;
+  if (is_fenced(topic.destination.config)) return former_source;
+  if (!record) return unrecorded;
+  if (record->is_promoted()) return is_copied_back ? copied_back : promoted;
+  if (!facts.has_source()) return copy;
+  if (record->source_cluster_id != facts.source.id || record->source_topic != topic.topic.name) return foreign_copy;
+  return topic.source.exists() ? copy : orphan;
+}
+
+bool is_copyable(Standing standing) {
+  using enum Standing;
+  return standing == missing || standing == unrecorded || standing == foreign_copy || standing == copy;
+}
+
+std::string state_name(const Facts& facts, const TopicFacts& topic) {
+  const auto standing = standing_of(facts, topic);
+  const auto& record = topic.destination.record;
+  if (standing == Standing::former_source && (!record || record->is_copied())) return "fenced";
+  if (topic.has_divergence() || (standing == Standing::foreign_copy && !topic.source.exists())) return "diverged";
+  if (!record || (standing == Standing::foreign_copy && record->is_synced()))
+    return topic.destination.exists() || topic.has_unreadable_record ? "unrecorded" : "missing";
+  const auto is_blocked = [&](const PartitionFacts& one) {
+    const bool is_known = one.progress != PartitionFacts::Progress::unknown;
+    return !one.report.problem.empty() &&
+           (is_known ? one.progress == PartitionFacts::Progress::behind && topic.may_be_running : !one.source_end);
+  };
+  if (record->state == State::mirroring && std::ranges::any_of(topic.partitions, is_blocked)) return "blocked";
+  return std::string(to_string(record->state));
+}
+
+bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {
+  const auto is_recorded = [&](const config::HostPort& server) {
+    return std::ranges::count(record.mirror.source, to_string(server)) > 0;
+  };
+  return (config.is_from_file && record.mirror.name == config.name) ||
+         std::ranges::any_of(config.source.bootstrap_servers, is_recorded);
+}
+
+std::set<std::string> source_clusters(const config::Mirror& config, const std::string& source_id,
+                                      const std::vector<TopicRecord>& copies) {
+  std::set<std::string> known, possible;
+  for (const auto& record : copies) {
+    if (record.source_cluster_id == source_id || is_recorded_by(config, record)) known.insert(record.source_cluster_id);
+    if (!config.is_from_file || record.mirror.name.empty()) possible.insert(record.source_cluster_id);
+  }
+  return known.empty() ? possible : known;
+}
+
+std::vector<std::int32_t> unavailable_partitions(const Facts& facts, const TopicSide& destination) {
+  auto min_in_sync = number_of(destination.config, min_in_sync_key, 1);
+  // The mirror need not be allowed to describe its own topics. They have the default, which the copies show.
+  if (destination.config.values.empty())
+    for (const auto& other : facts.topics)
+      if (!other.destination.config.overrides.contains(min_in_sync_key))
+        min_in_sync = std::max(min_in_sync, number_of(other.destination.config, min_in_sync_key, 1));
+  return proxy::unavailable_partitions(destination.metadata, facts.destination.brokers, min_in_sync);
+}
+
+bool is_recreated(const TopicFacts& topic) {
+  const auto id = topic.source.record->source_topic_id;
+  return id != topic.topic.destination_id && id != mapping::TopicId();
+}
+
+std::string reversal_obstacle(const Facts& facts, const TopicFacts& topic) {
+  const auto &promoted = topic.source.record, &record = topic.destination.record;
+  if (topic.has_unreadable_record) return "its record is damaged or from a later release. Upgrade mirrorpid";
+  if (topic.destination.permissions.is_hidden && promoted)
+    return "it may not be described at the destination. Grant Describe, or exclude it";
+  // A mirror copies a topic that was created since the promotion.
+  if (!topic.destination.exists() && (!promoted || promoted->is_copied())) return "";
+  if (!promoted || !promoted->is_promoted())
+    return "it was not promoted to this command's source. Check the direction, and name only promoted topics";
+  if (promoted->state == State::committed) return "its promotion is unfinished. Repeat `promote` or `failover`";
+  if (promoted->source_topic != topic.topic.name) return prefix_obstacle;
+  if (is_superseded(*promoted, record)) return "it has since been promoted to the --to cluster. Swap --from and --to";
+  if (record && record->is_copied() && record->source_topic_id != topic.topic.id)
+    return "at the destination it is the copy of another topic. Promote it there first";
+  // A new cluster may take the place of the old source, but nothing is deleted in one that --to names by mistake.
+  const auto has_records = [](const PartitionFacts& one) { return one.destination_end != 0; };
+  const bool is_ours = record && record->source_topic_id == topic.topic.id;
+  if (promoted->source_cluster_id != facts.destination.id && !is_ours && topic.destination.exists() &&
+      std::ranges::any_of(topic.partitions, has_records))
+    return "it was promoted from cluster " + promoted->source_cluster_id + ", and cluster " + facts.destination.id +
+           " has other records under its name. Check --to";
+  if (record && record->state == State::recopying && !facts.request.recopies)
+    return "it is being recopied. Repeat the command with --recopy";
+  const auto owner = fence_owner_in(topic.destination.config);
+  const bool has_fenced = promoted->unfenced || (record && record->phase() == Phase::reversing);
+  if ((!owner.empty() && owner != fence_owner(facts.source.id, topic.topic.name)) ||
+      (is_fenced(topic.destination.config) && !has_fenced))
+    return "it is fenced at the destination by a promotion to another cluster. If that is unfinished, cancel it";
+  return "";
+}
+
+ReversalNeed reversal_need(const Facts& facts, const TopicFacts& topic) {
+  using enum ReversalNeed;
+  const auto &promoted = topic.source.record, &record = topic.destination.record;
+  if (!reversal_obstacle(facts, topic).empty()) return refused;
+  if (!promoted || !promoted->is_promoted()) return nothing;
+  if (record && record->state == State::recopying) return deletion;
+  if (!topic.destination.exists()) return filling;
+  if (!record || !record->is_copied() || (record->state == State::mirroring && topic.has_divergence()))
+    return comparison;
+  // Joining the group again would only disturb a mirror that has caught up.
+  const auto is_level = [](const PartitionFacts& one) { return one.progress != PartitionFacts::Progress::behind; };
+  const bool is_filled = record->phase() != Phase::first_copy && std::ranges::all_of(topic.partitions, is_level);
+  return is_recreated(topic) && facts.request.recopies && !is_filled ? filling : nothing;
+}
+
+}  // namespace proxy::assessment

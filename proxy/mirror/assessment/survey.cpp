@@ -1,0 +1,508 @@
+#include "proxy/mirror/assessment/survey.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/base/finally.hpp"
+#include "proxy/mirror/assessment/measurement.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/assessment/trials.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+using namespace std::chrono_literals;
+using Cause = CheckError::Cause;
+
+// The topics whose mirrors share a group and select the same consumer groups.
+struct Cohort {
+  config::Mirror config;
+  std::vector<TopicFacts*> topics = {};
+};
+
+ClusterFacts facts_of(const kafka::Client& client) {
+  return {client.metadata().cluster_id, client.metadata().brokers, client.cluster().client_file()};
+}
+
+kafka::TopicMetadata listed(const kafka::Client& client, const std::string& name) {
+  const auto found = client.metadata().topics.find(name);
+  return found == client.metadata().topics.end() ? kafka::TopicMetadata() : found->second;
+}
+
+// One pass over the clusters, whose metadata is fresh.
+class Survey {
+ public:
+  Survey(Facts& facts, kafka::Client& source, kafka::Client& destination)
+      : facts_(facts),
+        config_(facts.request.config),
+        purpose_(facts.request.purpose),
+        source_(source),
+        destination_(destination),
+        meter_(source, destination) {}
+
+  // Everything that `failover` wants from the source, apart from the mirror's members.
+  Async<> read_source() {
+    if (const auto problem = same_cluster_problem(config_, source_.metadata(), destination_.metadata());
+        !problem.empty() && purpose_ != Purpose::failover)
+      throw std::invalid_argument(problem);
+    auto probing = source_.topic_permissions(records_topic_name);
+    auto looking = may_have_groups(source_);
+    source_records_ = co_await load_records(source_, config_.name);
+    const auto permissions = co_await probing;
+    has_groups_ = co_await looking;
+    facts_.source = facts_of(source_);
+    facts_.source.are_records_denied = permissions.lacks(kafka::Permission::read);
+  }
+
+  Async<> run() {
+    facts_.destination = facts_of(destination_);
+    co_await describe_own_topics();
+    if (!is_offline(records_topic_name)) {
+      records_ = co_await load_records(destination_, config_.name);
+      if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse && !is_offline("__mirrorpid_progress"))
+        reports_ = co_await load_last_known(destination_);
+      select();
+    }
+    std::list<Async<>> checks;
+    for (auto& topic : facts_.topics) checks.push_back(attempt(topic.topic.name, describe(topic)));
+    for (auto& check : std::exchange(checks, {})) co_await check;
+
+    const auto cohorts = form_cohorts();
+    for (const auto& cohort : cohorts) checks.push_back(check_cohort(cohort));
+    if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse)
+      checks.push_back(attempt("ACLs and quotas", check_access(cohorts)));
+    for (auto& check : checks) co_await check;
+    count_instances();
+    co_await attempt("groups and transactions", check_applications());
+  }
+
+ private:
+  bool uses_source() const { return facts_.has_source() && purpose_ != Purpose::failover; }
+
+  bool is_offline(const std::string& topic, std::int32_t index = 0) const {
+    const auto found = destination_.metadata().topics.find(topic);
+    return found != destination_.metadata().topics.end() && index < found->second.partitions() &&
+           !facts_.destination.brokers.contains(found->second.leaders[static_cast<std::size_t>(index)].node);
+  }
+
+  Async<> attempt(std::string subject, Async<> check) {
+    try {
+      co_await check;
+    } catch (const kafka::Error& error) {
+      const auto cause = error.is_retriable()               ? Cause::retriable
+                         : error.is_authorization_failure() ? Cause::denied
+                                                            : Cause::other;
+      facts_.errors.push_back({subject, error.what(), cause});
+    } catch (const RetriableError& error) {
+      facts_.errors.push_back({subject, error.what(), Cause::retriable});
+    } catch (const std::runtime_error& error) {
+      facts_.errors.push_back({subject, error.what(), Cause::other});
+    }
+  }
+
+  Async<> describe_own_topics() {
+    for (const auto* name : {records_topic_name, ledger_topic_name}) {
+      OwnTopicFacts own{name, {listed(destination_, name)}};
+      if (!own.side.exists()) continue;
+      own.side.permissions = co_await destination_.topic_permissions(name);
+      if (!own.side.permissions.lacks(kafka::Permission::describe_configs))
+        own.side.config = co_await destination_.describe_config(name);
+      facts_.own_topics.push_back(std::move(own));
+    }
+    facts_.cluster_permissions = co_await destination_.cluster_permissions();
+  }
+
+  // ---- Which topics
+
+  // The source's topics, and the copies of those that it does not list.
+  void select() {
+    if (facts_.has_source()) facts_.selection = select_topics(config_, source_.metadata(), destination_.metadata());
+    std::map<std::string, SelectedTopic> all;
+    for (auto& topic : std::exchange(facts_.selection.topics, {})) all.emplace(topic.name, std::move(topic));
+    const auto recorded = select_recorded(config_, records_, destination_.metadata());
+    std::vector<TopicRecord> copies;
+    for (const auto& topic : recorded)
+      if (const auto record = record_about(records_, topic.destination_name, topic.destination_id))
+        copies.push_back(*record);
+    const auto sources = source_clusters(config_, facts_.source.id, copies);
+    for (const auto& topic : recorded) {
+      const auto& stored = records_.at(topic.destination_name);
+      const bool is_ours = !stored || sources.contains(stored->source_cluster_id) || topic.destination_partitions == 0;
+      if (!is_ours && !uses_source()) all.erase(topic.name);
+      if (is_ours && (!uses_source() || (stored && stored->is_copied()))) all.emplace(topic.name, topic);
+    }
+    if (purpose_ == Purpose::failover && !facts_.has_source()) add_unrecorded(all);
+    for (auto& [name, selected] : all) add_topic(std::move(selected));
+    if (!uses_source()) find_unmatched();
+  }
+
+  void add_unrecorded(std::map<std::string, SelectedTopic>& all) const {
+    kafka::Metadata as_source;
+    for (const auto& [name, topic] : destination_.metadata().topics)
+      if (name.starts_with(config_.topic_prefix) && !record_about(records_, name, topic.id))
+        as_source.topics[name.substr(config_.topic_prefix.size())] = topic;
+    for (const auto& topic : select_topics(config_, as_source, destination_.metadata()).topics)
+      all.emplace(topic.name, topic);
+  }
+
+  void add_topic(SelectedTopic selected) {
+    auto& topic = facts_.topics.emplace_back(TopicFacts{std::move(selected)});
+    const auto &name = topic.topic.name, &copy = topic.topic.destination_name;
+    if (facts_.has_source() && topic.topic.partitions > 0) {
+      topic.source.metadata = listed(source_, name);
+      topic.source.record = record_about(source_records_, name, topic.topic.id);
+    }
+    topic.destination.metadata = listed(destination_, copy);
+    topic.destination.record = record_about(records_, copy, topic.topic.destination_id);
+    if (const auto found = records_.find(copy); found != records_.end()) {
+      topic.stored = found->second;
+      topic.has_unreadable_record = !found->second;
+    }
+    topic.partitions.resize(static_cast<std::size_t>(
+        uses_source() && topic.source.exists() ? topic.topic.partitions : topic.topic.destination_partitions));
+    std::set<std::string> older;
+    for (auto at = reports_.lower_bound({copy, 0}); at != reports_.end() && at->first.topic == copy; ++at) {
+      if (at->first.partition < std::ssize(topic.partitions))
+        topic.partitions[static_cast<std::size_t>(at->first.partition)].report = at->second;
+      older.insert(at->second.older_instances.begin(), at->second.older_instances.end());
+    }
+    if (!uses_source()) topic.older_instances.assign(older.begin(), older.end());
+  }
+
+  void find_unmatched() {
+    auto& unmatched = facts_.selection.unmatched = config_.topics;
+    const auto has_record = [](const TopicFacts& topic) {
+      return topic.destination.record || topic.has_unreadable_record;
+    };
+    if (std::ranges::none_of(facts_.topics, has_record)) return;
+    const auto note = [&](const std::string& name) {
+      std::erase_if(unmatched, [&](const std::string& pattern) { return matches({pattern}, name); });
+    };
+    for (const auto& topic : facts_.topics)
+      if (has_record(topic) || topic.source.exists()) note(topic.topic.name);
+    for (const auto& entry : facts_.has_source() ? source_.metadata().topics : destination_.metadata().topics)
+      if (const auto name = entry.first.substr(
+              facts_.has_source() || !entry.first.starts_with(config_.topic_prefix) ? 0 : config_.topic_prefix.size());
+          matches(config_.exclude, name, true))
+        note(name);
+  }
+
+  Async<> describe(TopicFacts& topic) {
+    auto probing = destination_.topic_permissions(topic.topic.destination_name);
+    Async<kafka::TopicConfig> original;
+    if (uses_source() && topic.source.exists()) original = source_.describe_config(topic.topic.name);
+    topic.destination.permissions = co_await probing;
+    if (topic.destination.exists())
+      topic.destination.config = co_await destination_.describe_config(topic.topic.destination_name);
+    if (uses_source() && topic.source.exists()) topic.source.config = co_await original;
+    if (uses_source() && !topic.source.exists())
+      topic.source.permissions = co_await source_.topic_permissions(topic.topic.name);
+    if (uses_source() && !topic.source.exists() && topic.source.permissions.exists)
+      throw RetriableError("the source does not list its partitions");
+    described_.insert(&topic);
+  }
+
+  // ---- The copies
+
+  // The command's options win over those that the topic's mirror recorded.
+  std::vector<Cohort> form_cohorts() {
+    std::vector<Cohort> cohorts;
+    for (auto& topic : facts_.topics) {
+      const auto standing = standing_of(facts_, topic);
+      const bool is_compared =
+          topic.source.exists() &&
+          (is_copyable(standing) || (standing == Standing::original && purpose_ == Purpose::preflight));
+      if (!described_.contains(&topic) || (!is_compared && uses_source() && standing != Standing::promoted)) continue;
+      auto& options = topic.options;
+      if (topic.destination.record && standing != Standing::foreign_copy) options = topic.destination.record->mirror;
+      if (!config_.group.empty()) options.group = config_.group;
+      if (!config_.groups.empty()) options.groups = config_.groups;
+      options.acls = standing != Standing::promoted && (options.acls || config_.acls);
+      options.quotas = standing != Standing::promoted && (options.quotas || config_.quotas);
+      auto cohort = std::ranges::find_if(cohorts, [&](const Cohort& one) {
+        return one.config.group == options.group && one.config.groups == options.groups;
+      });
+      if (cohort == cohorts.end()) cohort = cohorts.insert(cohort, {config_});
+      cohort->config.group = options.group;
+      cohort->config.groups = options.groups;
+      cohort->topics.push_back(&topic);
+    }
+    return cohorts;
+  }
+
+  Async<> find_instances(const Cohort& cohort, std::string group) {
+    std::vector<kafka::GroupMember> members;
+    member_counts_.try_emplace(group);
+    if (has_groups_) members = co_await source_.members(group);
+    member_counts_[group] = members.size();
+    for (auto* topic : cohort.topics) {
+      const auto& name = topic->topic.name;
+      topic->may_be_running =
+          std::ranges::any_of(members, [&](const auto& one) { return !one.topics || one.topics->contains(name); });
+      std::ranges::copy(older_instances(members, name), std::back_inserter(topic->older_instances));
+    }
+  }
+
+  void count_instances() {
+    if (member_counts_.empty() || std::ranges::any_of(member_counts_, [](const auto& entry) { return !entry.second; }))
+      return;
+    facts_.instances = 0;
+    for (const auto& entry : member_counts_) *facts_.instances += *entry.second;
+  }
+
+  Async<> check_cohort(const Cohort& cohort) {
+    MirrorClusters clusters(cohort.config, source_, destination_, nullptr);
+    if (facts_.has_source() && purpose_ != Purpose::preflight) {
+      auto finding = attempt("the mirror's instances", find_instances(cohort, clusters.group));
+      const auto limit = uses_source() ? Scheduler::Duration(1h) : 3s;
+      co_await finishes_within(source_.scheduler(), limit, std::move(finding));
+    }
+    std::list<Async<>> checks;
+    std::set<std::string> copies;
+    bool may_be_running = false;
+    for (auto* topic : cohort.topics) {
+      checks.push_back(check_topic(clusters, *topic));
+      if (standing_of(facts_, *topic) != Standing::promoted) copies.insert(topic->topic.name);
+      may_be_running = may_be_running || topic->may_be_running;
+    }
+    if (uses_source() && (purpose_ == Purpose::status || purpose_ == Purpose::promote))
+      checks.push_back(attempt("group offsets", check_groups(cohort.config, copies, may_be_running)));
+    for (auto& check : checks) co_await check;
+  }
+
+  // How long a running mirror gets to copy what the source had when the survey began.
+  Scheduler::Duration patience(bool may_be_running) const {
+    return !may_be_running ? 0s : purpose_ == Purpose::status ? 10s : purpose_ == Purpose::reverse ? 1s : 0s;
+  }
+
+  Async<> check_topic(MirrorClusters& clusters, TopicFacts& topic) {
+    const auto standing = standing_of(facts_, topic);
+    const auto record = standing == Standing::foreign_copy ? std::nullopt : topic.destination.record;
+    auto settings = topic_settings(topic.topic, record, real_config(topic.source.config, topic.source.record),
+                                   topic.destination.config);
+    const auto shared = std::make_shared<const TopicSettings>(std::move(settings));
+    std::list<Async<>> checks;
+    for (TopicPartition partition{topic.topic.name, 0}; partition.partition < std::ssize(topic.partitions);
+         ++partition.partition)
+      if (!is_offline(topic.topic.destination_name, partition.partition))
+        checks.push_back(
+            attempt(to_string(partition), check_partition(clusters, topic, standing, partition.partition, shared)));
+    if (purpose_ == Purpose::preflight && standing != Standing::promoted)
+      checks.push_back(attempt(topic.topic.name, try_copy(config_, destination_, topic)));
+    if (purpose_ == Purpose::promote && topic.destination.exists() && standing != Standing::promoted)
+      checks.push_back(attempt(topic.topic.name, try_restoration(destination_, topic)));
+    for (auto& check : checks) co_await check;
+  }
+
+  Async<> check_partition(MirrorClusters& clusters, TopicFacts& topic, Standing standing, std::int32_t index,
+                          std::shared_ptr<const TopicSettings> settings) {
+    auto& facts = topic.partitions[static_cast<std::size_t>(index)];
+    const auto& record = topic.destination.record;
+    if (!uses_source()) {
+      if (record && (record->is_copied() || purpose_ == Purpose::failover)) co_await meter_.recall_lag(topic, index);
+    } else if (standing == Standing::promoted) {
+      const TopicPartition partition{topic.topic.name, index};
+      if (purpose_ == Purpose::promote)
+        facts.source_end = co_await source_.offset(partition, kafka::OffsetSpec::high_watermark);
+    } else if (purpose_ != Purpose::reverse || standing == Standing::copy) {
+      if (index < topic.topic.destination_partitions) co_await meter_.inspect(clusters, topic, index, settings);
+      if (facts.divergence.empty() && purpose_ != Purpose::preflight)
+        co_await meter_.measure_lag(topic, index, patience(topic.may_be_running));
+    }
+  }
+
+  Async<> check_groups(const config::Mirror& config, std::set<std::string> topics, bool may_be_running) {
+    const auto found = co_await compare_groups(config, source_, destination_, topics, patience(may_be_running));
+    std::ranges::copy(found.groups, std::back_inserter(facts_.groups.groups));
+    std::ranges::copy(found.differences, std::back_inserter(facts_.groups.differences));
+    std::ranges::copy(found.unchecked, std::back_inserter(facts_.groups.unchecked));
+  }
+
+  Async<> check_access(const std::vector<Cohort>& cohorts) {
+    auto config = config_;
+    config.groups.clear();
+    std::map<std::string, TopicRecord> copies;
+    for (const auto& cohort : cohorts) std::ranges::copy(cohort.config.groups, std::back_inserter(config.groups));
+    for (const auto& topic : facts_.topics) {
+      config.acls = config.acls || topic.options.acls;
+      config.quotas = config.quotas || topic.options.quotas;
+      if (const auto& record = topic.destination.record; record && record->state != TopicRecord::State::promoted)
+        copies.emplace(topic.topic.destination_name, *record);
+    }
+    if (is_offline(ledger_topic_name)) co_return;
+    try {
+      if (destination_.metadata().topics.contains(ledger_topic_name))
+        facts_.held_access = co_await preview_release(destination_, copies);
+      else
+        facts_.held_access.emplace();
+    } catch (const BlockedError& error) {
+      facts_.ledger_refusal = error.what();
+    }
+    const auto is_copy = [this](const TopicFacts& topic) { return is_copyable(standing_of(facts_, topic)); };
+    if (!uses_source() || std::ranges::none_of(facts_.topics, is_copy)) co_return;
+    MirrorClusters clusters(config, source_, destination_, nullptr);
+    facts_.access = co_await compare_access(clusters);
+  }
+
+  // ---- The applications of the cluster that is to be fenced or recopied
+
+  Async<> check_applications() {
+    std::vector<TopicFacts*> topics;
+    std::set<std::string> names;
+    if (purpose_ == Purpose::reverse) co_await compare_former_sources();
+    for (auto& topic : facts_.topics) {
+      const bool is_moving = purpose_ == Purpose::promote && topic.source.exists() && topic.destination.exists() &&
+                             is_copyable(standing_of(facts_, topic));
+      if (!is_moving && !(facts_.request.recopies && topic.has_diverged_range())) continue;
+      topics.push_back(&topic);
+      names.insert(topic.topic.name);
+    }
+    if (topics.empty()) co_return;
+    auto& client = purpose_ == Purpose::promote ? source_ : destination_;
+    auto finding = find_active_groups(client, names, config_.group);
+    if (purpose_ == Purpose::promote) co_await try_fence(facts_, source_, topics);
+    if (purpose_ == Purpose::reverse) co_await watch_growth(destination_, topics);
+    facts_.active_groups = co_await finding;
+  }
+
+  Async<> compare_former_source(TopicFacts& topic) {
+    co_await meter_.compare_with_cutover(topic);
+    topic.fence.has_owner = co_await accepts_owner(destination_, topic.topic.name);
+  }
+
+  Async<> compare_former_sources() {
+    std::list<Async<>> checks;
+    for (auto& topic : facts_.topics) {
+      if (!described_.contains(&topic) || !topic.source.exists()) continue;
+      for (auto& partition : topic.partitions) partition.lost_offset.reset();
+      // Until the log of a topic in a new cluster is measured, it counts as empty.
+      if (!topic.destination.record)
+        for (auto& partition : topic.partitions) partition.destination_end = 0;
+      if (reversal_need(facts_, topic) == ReversalNeed::comparison)
+        checks.push_back(attempt(topic.topic.name, compare_former_source(topic)));
+    }
+    for (auto& check : checks) co_await check;
+  }
+
+  Facts& facts_;
+  const config::Mirror& config_;
+  Purpose purpose_;
+  kafka::Client& source_;
+  kafka::Client& destination_;
+  LogMeter meter_;
+  StoredRecords records_, source_records_;
+  std::map<TopicPartition, LastKnown> reports_;
+  bool has_groups_ = true;                                           // the source
+  std::map<std::string, std::optional<std::size_t>> member_counts_;  // by group
+  std::set<const TopicFacts*> described_;
+};
+
+// ---- A source that may be down
+
+constexpr auto source_timeout = 6s, measurement_timeout = 60s;
+
+Async<> note_response(const Probe& probe, config::HostPort server, bool& has_responded) {
+  co_await probe(server);
+  has_responded = true;
+}
+
+// The failure, or empty if the source responds. The client tries one server at a time, and one that hangs must not pass
+// for the loss of the cluster, so a slow request makes it probe all of them.
+Async<std::string> contact(kafka::Client& source, const Probe& probe) {
+  auto& scheduler = source.scheduler();
+  const auto began_at = scheduler.now();
+  auto request = source.refresh_metadata();
+  bool has_responded = false;
+  std::list<Async<>> probes;
+  while (!request.is_done() && !has_responded) {
+    if (scheduler.now() > began_at + source_timeout)
+      co_return fmt::format("no response within {} s", source_timeout.count());
+    if (probes.empty() && scheduler.now() > began_at + source_timeout / 3) {
+      for (const auto& server : source.cluster().bootstrap_servers())
+        probes.push_back(note_response(probe, server, has_responded));
+      for (const auto& broker : source.metadata().brokers)
+        probes.push_back(note_response(probe, broker.second, has_responded));
+    }
+    co_await scheduler.sleep(20ms);
+  }
+  try {
+    co_await request;
+    co_return "";
+  } catch (const kafka::Error& error) {
+    if (error.code() == kafka::Code::authentication_failed || !error.is_retriable()) throw;
+    co_return error.what();
+  }
+}
+
+Async<> survey_both(Survey& survey, Signal& finished) {
+  const Finally notify([&finished] { finished.notify(); });
+  co_await survey.read_source();
+  co_await survey.run();
+}
+
+// Requests have long timeouts and retries, so a source that fails meanwhile is noticed by polling its metadata.
+// Returns that failure.
+Async<std::string> survey_while_reachable(Facts& facts, kafka::Client& source, kafka::Client& destination,
+                                          const Probe& probe) {
+  auto& scheduler = source.scheduler();
+  const auto deadline = scheduler.now() + measurement_timeout;
+  Survey survey(facts, source, destination);
+  Signal finished;
+  auto running = survey_both(survey, finished);
+  while (!running.is_done() && scheduler.now() < deadline) {
+    co_await scheduler.wait(finished, scheduler.now() + 2s);
+    if (running.is_done()) break;
+    const auto failure = co_await contact(source, probe);
+    if (!failure.empty()) co_return failure;
+  }
+  if (running.is_done()) {
+    running.result();
+  } else {
+    facts.source = facts_of(source);
+    facts.errors.push_back(
+        {"",
+         fmt::format("the checks did not finish within {} s. Check that every broker of both clusters responds",
+                     measurement_timeout.count()),
+         Cause::retriable});
+  }
+  co_return "";
+}
+
+Async<> read_source_if_up(Survey& survey, kafka::Client& source) {
+  try {
+    co_await source.refresh_metadata();
+    co_await survey.read_source();
+  } catch (const std::runtime_error& error) {
+    log::debug(error.what());
+  }
+}
+
+}  // namespace
+
+Async<Facts> survey(Request request, kafka::Client& source, kafka::Client& destination, Probe probe) {
+  Facts facts{request};
+  auto listing = destination.refresh_metadata();
+  if (request.purpose == Purpose::status) {
+    auto failure = co_await contact(source, probe);
+    co_await listing;
+    if (failure.empty()) failure = co_await survey_while_reachable(facts, source, destination, probe);
+    if (!failure.empty()) {
+      facts = {request, 0, failure};
+      Survey recollection(facts, source, destination);
+      co_await recollection.run();
+    }
+  } else {
+    Survey survey(facts, source, destination);
+    if (request.purpose != Purpose::failover) co_await source.refresh_metadata();
+    co_await listing;
+    if (request.purpose != Purpose::failover)
+      co_await survey.read_source();
+    else if (!request.config.source.bootstrap_servers.empty())
+      co_await finishes_within(source.scheduler(), 3s, read_source_if_up(survey, source));
+    co_await survey.run();
+  }
+  facts.timestamp = source.scheduler().timestamp();
+  co_return facts;
+}
+
+}  // namespace proxy::assessment

@@ -1,0 +1,328 @@
+// The findings about one topic.
+#include <fmt/format.h>
+
+#include "config/patterns.hpp"
+#include "proxy/base/shell.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+using State = TopicRecord::State;
+using Phase = TopicRecord::Phase;
+using Progress = PartitionFacts::Progress;
+
+constexpr const char* start_mirror =
+    "Start `mirrorpid mirror`. A running one notices new topics and partitions within 30 s, or logs why it cannot.";
+
+std::string connection_options(const ClusterFacts& cluster, std::string_view address_flag, std::string_view file_flag) {
+  auto options = fmt::format("{} {}", address_flag, shell_word(to_string(cluster.brokers.begin()->second)));
+  if (!cluster.client_file.empty()) options += fmt::format(" {} {}", file_flag, shell_word(cluster.client_file));
+  return options;
+}
+
+class TopicRules {
+ public:
+  TopicRules(const Facts& facts, const TopicFacts& topic, Findings& findings)
+      : facts_(facts),
+        topic_(topic),
+        name_(topic.topic.name),
+        record_(topic.destination.record),
+        standing_(standing_of(facts, topic)),
+        findings_(findings) {}
+
+  void run() {
+    assess_standing();
+    const bool is_copy = record_ && record_->is_copied() && standing_ != Standing::former_source;
+    if (is_copy) assess_state();
+    if (is_copy || is_copyable(standing_) || standing_ == Standing::former_source ||
+        (record_ && record_->state == State::committed))
+      assess_availability();
+    if (is_copy || is_copyable(standing_)) assess_partitions();
+    if (is_copyable(standing_) && topic_.source.exists()) assess_settings();
+    if (is_copyable(standing_) && topic_.source.exists() && standing_ != Standing::missing) assess_fence();
+    for (const auto* promoted : {&record_, &topic_.source.record}) assess_unrestored(*promoted);
+  }
+
+ private:
+  void add(Kind kind, const std::string& message, const std::string& remedy = {}) {
+    findings_.add(kind, name_, message, remedy);
+  }
+
+  // Topics are often promoted a few at a time, which says nothing against the rest.
+  Kind unless_others_are_copies(Kind all, Kind some) const {
+    const auto is_copy = [this](const TopicFacts& other) { return is_copyable(standing_of(facts_, other)); };
+    return std::ranges::any_of(facts_.topics, is_copy) ? some : all;
+  }
+
+  // The preflight prints a whole command for each topic, and the others one sentence for all.
+  std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, const char* otherwise) const {
+    if (!facts_.request.config.topic_prefix.empty()) return "Exclude it, or use another prefix.";
+    if (facts_.request.purpose != Purpose::preflight) return otherwise;
+    return fmt::format("Exclude it, or make the old source a copy with `mirrorpid reverse {} {} {}{}`",
+                       connection_options(from, "--from", "--source-config"),
+                       connection_options(to, "--to", "--destination-config"), name_.starts_with('-') ? "-- " : "",
+                       shell_word(config::escape_dots(name_)));
+  }
+
+  void assess_standing() {
+    constexpr auto swap = "Swap the source and the destination.";
+    const auto make_copy = [this] {
+      return reverse_remedy(facts_.source, facts_.destination,
+                            "To make it a copy, run `mirrorpid reverse` to this destination.");
+    };
+    switch (standing_) {
+      case Standing::unreadable:
+        return add(Kind::unreadable_record, "the topic record is damaged or from a later release",
+                   "Upgrade mirrorpid.");
+      case Standing::reversing:
+        return add(Kind::reversing, "`mirrorpid reverse` has not finished with it",
+                   record_->state == State::recopying ? "Unless that is still running, repeat it with --recopy."
+                                                      : "Unless that is still running, repeat it.");
+      case Standing::promoted_deleted:
+        return add(Kind::promoted_deleted, "it was promoted and then deleted",
+                   "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.");
+      case Standing::original:
+        return add(unless_others_are_copies(Kind::original, Kind::some_original),
+                   "the destination has the original, and the source its copy", swap);
+      case Standing::hidden:
+        return add(Kind::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
+      case Standing::missing:
+        if (topic_.source.exists())
+          add(Kind::missing, "the destination has no copy, or it may not be described", start_mirror);
+        return;
+      case Standing::former_source:
+        return add(
+            record_ ? Kind::stale : Kind::former_source,
+            "at the destination it is the fenced source of an earlier promotion, and lacks all that was written since",
+            make_copy());
+      case Standing::unrecorded:
+        return add(Kind::unrecorded,
+                   "no readable topic record says that the destination topic is a copy of this source",
+                   "Run `mirrorpid mirror` of this release with access to __mirrorpid_topics, or `mirrorpid reverse` "
+                   "after a failover.");
+      case Standing::promoted_back:
+        return add(Kind::stale, "it has since been promoted at the source, so the destination is stale", make_copy());
+      case Standing::copied_back:
+        return add(unless_others_are_copies(Kind::copied_back, Kind::some_copied_back),
+                   "it was promoted, and is mirrored in the other direction", swap);
+      case Standing::promoted: return assess_promoted();
+      case Standing::foreign_copy: return assess_foreign_copy();
+      case Standing::orphan:
+        if (topic_.source.permissions.is_hidden)
+          return add(Kind::hidden_source, "it has a copy, but may not be described at the source",
+                     "Grant Describe, or exclude it.");
+        return add(Kind::deleted_source,
+                   "it was deleted at the source, and a copy that followed its log start does not expire",
+                   "`mirrorpid failover` makes the copy an ordinary topic with the source's retention.");
+      case Standing::copy: return;
+    }
+  }
+
+  void assess_promoted() {
+    if (record_->state == State::committed)
+      add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
+          "Unless it is still running, repeat `mirrorpid promote` or `mirrorpid failover`.");
+    else
+      add(unless_others_are_copies(Kind::promoted, Kind::some_promoted),
+          "it was promoted, and has not been mirrored since",
+          reverse_remedy(facts_.destination, facts_.source,
+                         "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the "
+                         "same --config."));
+    if (!record_->is_sealed() || !topic_.source.exists()) return;
+    const auto ends = topic_.partitions | std::views::transform(&PartitionFacts::source_end);
+    if (!std::ranges::equal(ends, record_->cutover.offsets, [](auto end, auto offset) { return end == offset; }))
+      add(Kind::incomplete_promotion, "it was promoted or failed over, but the source does not end at the cutover",
+          "`mirrorpid reverse` lists the records that were not copied.");
+    else if (facts_.request.fences && facts_.request.prepares && topic_.source.config.value(fence_key) != "0")
+      add(Kind::incomplete_promotion, "it was promoted or failed over, but the source is not fenced",
+          "Run `mirrorpid reverse`.");
+  }
+
+  void assess_unrestored(const std::optional<TopicRecord>& record) {
+    const auto& config = &record == &record_ ? topic_.destination.config : topic_.source.config;
+    if (!record || !record->unrestored || is_fenced(config)) return;
+    for (const auto& [key, value] : *record->unrestored)
+      if (config.value(key) == value) add(Kind::unrestored, describe_unrestored(*record, key));
+  }
+
+  // A mirror takes over the copy of another cluster if the logs agree, as when the middle of a chain is removed.
+  void assess_foreign_copy() {
+    const auto origin = fmt::format("the destination has a copy from cluster {}", record_->source_cluster_id);
+    if (!topic_.source.exists() || topic_.has_divergence())
+      return add(Kind::replaced_source,
+                 fmt::format("{}. The source is a new or another cluster, {}, so this may be the only copy", origin,
+                             facts_.source.id),
+                 "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
+                 "--from, or exclude the topic.");
+    add(Kind::foreign_copy, origin, "Check --from, or let a mirror from this source take it over.");
+    if (!record_->is_synced()) add(Kind::foreign_promotion, "it is being promoted as the copy of another cluster");
+  }
+
+  void assess_state() {
+    if (record_->phase() == Phase::first_copy)
+      add(Kind::first_copy, "the first copy is unfinished: records are missing, and a compacted topic can have padding",
+          "Keep `mirrorpid mirror` running until the state is mirroring.");
+    if (record_->state == State::cancelling)
+      add(Kind::promoting, "a promotion is being cancelled, and the source may refuse writes",
+          "Unless it is still running, repeat `mirrorpid promote --cancel`.");
+    else if (record_->phase() == Phase::promoting)
+      add(Kind::promoting, "a promotion is unfinished, and the source may refuse writes",
+          "Unless it is still running, repeat `mirrorpid promote`, or undo it with --cancel.");
+    if (!topic_.may_be_running)
+      add(Kind::idle, std::string("no mirror is running, so new records and commits are not copied") +
+                          (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));
+  }
+
+  void assess_availability() {
+    for (const auto index : unavailable_partitions(facts_, topic_.destination))
+      findings_.add(Kind::unavailable, to_string(TopicPartition{topic_.topic.destination_name, index}),
+                    "the partition has no leader or too few replicas in sync at the destination, and refuses writes",
+                    "Start its brokers.");
+  }
+
+  void assess_settings() {
+    const auto &source = topic_.source, &copy = topic_.destination;
+    const auto counts = fmt::format("{} partitions at the source, {} at the destination", source.metadata.partitions(),
+                                    copy.metadata.partitions());
+    if (copy.metadata.partitions() > source.metadata.partitions())
+      add(Kind::more_partitions, counts + std::string(DivergedError::advice));
+    else if (copy.exists() && copy.metadata.partitions() < source.metadata.partitions())
+      add(Kind::fewer_partitions, counts, start_mirror);
+
+    const std::int64_t wanted = replication_factor_of(source.metadata);
+    const std::int64_t replicas =
+        copy.exists() ? replication_factor_of(copy.metadata)
+                      : std::min<std::int64_t>(facts_.request.config.replication_factor.value_or(INT16_MAX),
+                                               std::ssize(facts_.destination.brokers));
+    if (replicas < wanted)
+      add(Kind::weaker_copy,
+          fmt::format("the replication factor is {} at the source and {} at the destination", wanted, replicas),
+          "kafka-reassign-partitions.sh adds replicas.");
+    for (const auto& line : disputed_settings(source.config)) add(Kind::disputed_default, line, "Set it on the topic.");
+    if (standing_ == Standing::copy && record_->state == State::mirroring) {
+      const auto needed = desired_config(real_config(source.config, source.record), {Retention::source});
+      if (const auto key = harmful_setting(config_changes(needed, copy.config), copy.config))
+        add(Kind::harmful_setting,
+            fmt::format("{}={} at the destination would delete or change records", *key, copy.config.value(*key)),
+            "A running mirror corrects that. Keep tools that manage topic settings away from copies.");
+    }
+    if (!topic_.config_refusal.empty())
+      add(Kind::config_refused, "the copy cannot be created or configured: " + topic_.config_refusal);
+    for (const auto& adjustment : topic_.adjustments) add(Kind::config_adjusted, adjustment.describe());
+  }
+
+  void assess_partitions() {
+    for (std::size_t i = 0; i < topic_.partitions.size(); ++i)
+      assess_partition(to_string(TopicPartition{name_, static_cast<std::int32_t>(i)}), topic_.partitions[i]);
+    for (const auto& instance : topic_.older_instances)
+      if (!facts_.request.is_forced)
+        findings_.add(
+            Kind::older_instance, instance, "an instance of an older release would keep writing after a promotion",
+            "Stop or upgrade it. If that cannot be confirmed because the source is down, `failover` needs --force.");
+  }
+
+  void assess_partition(const std::string& name, const PartitionFacts& partition) {
+    constexpr std::chrono::milliseconds transaction_age_max = std::chrono::minutes(5);
+    const auto& report = partition.report;
+    if (!partition.divergence.empty() && standing_ != Standing::foreign_copy)
+      findings_.add(Kind::diverged, name, "it is not a copy: " + partition.divergence);
+    if (partition.lost_offset)
+      findings_.add(Kind::records_deleted, name, "the copy has lost records at its start that the source still has",
+                    "`mirrorpid verify` gives the offsets. To copy the topic again, delete it at the destination.");
+    if (record_ && !partition.lag()) add(Kind::unknown_lag, "the lag is unknown");
+    if (!partition.divergence.empty() || !topic_.destination.exists()) return;
+
+    if (partition.progress == Progress::unknown && !report.problem.empty())
+      findings_.add(report.source_end < 0 ? Kind::stopped : Kind::blocked, name,
+                    (report.source_end < 0 ? "the mirror had stopped it: " : "last reported: ") + report.finding());
+    if (partition.progress == Progress::in_transaction && partition.behind_ms > transaction_age_max.count())
+      findings_.add(Kind::long_transaction, name,
+                    "an open transaction at the source has held back the copy for over 5 minutes",
+                    "Find it with kafka-transactions.sh, and let it commit or abort it.");
+    else if (partition.progress == Progress::in_transaction)
+      findings_.add(Kind::open_transaction, name, "records in and after an open transaction are copied when it ends");
+
+    const bool is_behind = partition.progress == Progress::behind;
+    if (!topic_.may_be_running && (is_behind || partition.progress == Progress::in_transaction))
+      add(Kind::not_running, "records are not copied, and no mirror is running for the topic", start_mirror);
+    else if (is_behind && !report.problem.empty())
+      findings_.add(Kind::blocked, name, report.problem);
+    else if (is_behind)
+      add(Kind::lagging, "the copy did not catch up within 10 s",
+          "Wait for the mirror. Its log and status page show what limits it.");
+  }
+
+  void assess_fence() {
+    const auto& request = facts_.request;
+    const auto& source = topic_.source;
+    const auto owner = fence_owner_in(source.config);
+    const bool is_ours = record_ && !record_->is_synced() && record_->unfenced;
+    if ((!owner.empty() && owner != fence_owner(facts_.destination.id, topic_.topic.destination_name)) ||
+        (is_fenced(source.config) && !is_ours))
+      return add(Kind::source_fenced, "the source is fenced, or about to be, by a promotion to another cluster",
+                 "If that has finished, mirror from there, and otherwise cancel it. If that cluster is lost, lift the "
+                 "fence by hand: see \"The fence\" in the manual.");
+    if (source.record && source.record->state != State::promoted)
+      add(Kind::source_is_copy,
+          fmt::format("the source is itself a copy, of cluster {}, where applications could go on writing",
+                      source.record->source_cluster_id),
+          "First promote it from there to the source, or fail over to the source.");
+    else if (facts_.source.are_records_denied && topic_.fence.has_mirror_as_producer)
+      add(Kind::source_is_copy, "a mirror has written to it at the source, so that may be a copy itself",
+          "Grant Read on __mirrorpid_topics at the source.");
+    if (!request.prepares && (!record_ || record_->state != State::prepared))
+      add(Kind::unpromotable, "it is not prepared", "Run `mirrorpid promote --prepare` first.");
+    if (record_ && !record_->mirror.group.empty() && record_->mirror.group != topic_.options.group)
+      add(Kind::unpromotable, "its mirror uses the group " + record_->mirror.group,
+          "Promote one mirror's topics at a time.");
+    if (!request.fences)
+      return findings_.add(Kind::fence_risk, "",
+                           "the source is not fenced, and what its producers write later is not copied",
+                           "Stop them first.");
+    if (!topic_.fence.refusal.empty())
+      add(Kind::unpromotable, "it cannot be fenced (--no-fence does without): " + topic_.fence.refusal);
+    if (!topic_.fence.has_owner)
+      add(Kind::fence_risk,
+          fmt::format("the source refuses the setting {}, so the fence has no owner", fence_owner_key),
+          "Promote it to no other cluster meanwhile.");
+    for (const auto& id : topic_.fence.transactional_ids)
+      findings_.add(
+          Kind::fence_risk, id,
+          "without an ACL in the fence, this transactional id hangs at the source if it begins a transaction later",
+          "Stop its producer first.");
+  }
+
+  const Facts& facts_;
+  const TopicFacts& topic_;
+  const std::string& name_;
+  const std::optional<TopicRecord>& record_;
+  Standing standing_;
+  Findings& findings_;
+};
+
+}  // namespace
+
+void assess_topic(const Facts& facts, const TopicFacts& topic, Findings& findings) {
+  TopicRules(facts, topic, findings).run();
+}
+
+std::string describe_unrestored(const TopicRecord& record, const std::string& key) {
+  const auto value = record.unrestored->at(key), real = record.real_configs()[key];
+  const auto lead = fmt::format("{} is {} instead of {}, because ", key, value, real);
+  if (key == "retention.bytes")
+    return lead +
+           (value == "-1" ? "the size of the log is unknown (that needs Describe on the cluster)"
+                          : "the log, with its markers, would lose records that the source has") +
+           fmt::format(". Lower it when applications have written {} bytes to each partition", real);
+  if (key == "retention.ms")
+    return lead + fmt::format(
+                      "brokers would take the first records, which have no timestamp, for expired. Lower it "
+                      "{} ms after the cutover",
+                      real);
+  if (key == min_in_sync_key) return lead + "the topic has too few replicas in sync. Raise it when it has more";
+  return lead + "the cluster refuses that";
+}
+
+}  // namespace proxy::assessment

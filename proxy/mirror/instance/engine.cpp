@@ -1,0 +1,197 @@
+#include "proxy/mirror/instance/engine.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/instance/catch_up.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+template <typename Task>
+Async<> sync_while_retriable(Scheduler& scheduler, Task& task, const CopiedPartitions& copied) {
+  for (;;) {
+    co_await task.sync_now(copied);
+    if (!task.problem().is_retriable) co_return;
+    co_await scheduler.sleep(500ms);
+  }
+}
+
+// Returns whether every item of the task was synced.
+template <typename Task>
+Async<bool> sync_finally(MirrorClusters& clusters, Task& task, const CopiedPartitions& copied, const char* what,
+                         std::chrono::seconds timeout) {
+  auto& scheduler = clusters.scheduler;
+  const bool has_finished = co_await finishes_within(scheduler, timeout, sync_while_retriable(scheduler, task, copied));
+  auto problem = task.problem().text;
+  if (problem.empty() && !has_finished) problem = fmt::format("no response within {} s", timeout.count());
+  if (!problem.empty())
+    log::error(fmt::format("not all {} are synced: {}", what, problem), {{"mirror", clusters.config.name}});
+  co_return problem.empty();
+}
+
+TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<TopicRecord>& record) {
+  using enum TopicStatus::State;
+  if (record && record->state == TopicRecord::State::promoted) return promoted;
+  if (topic.state() == MirroredTopic::State::refused || topic.state() == MirroredTopic::State::frozen) return refused;
+  if (record && !record->is_synced()) return promoting;
+  if (!topic.settings()) return starting;
+  return record && record->phase() == TopicRecord::Phase::first_copy ? seeding : mirroring;
+}
+
+}  // namespace
+
+Engine::Engine(MirrorClusters& clusters, std::function<void(std::set<std::string>)> subscribe)
+    : clusters_(clusters),
+      topics_(clusters, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
+      assignment_(clusters, topics_),
+      groups_(clusters),
+      log_starts_(clusters),
+      access_(clusters),
+      reporter_(clusters, topics_, assignment_),
+      record_task_(clusters.records.watch()),
+      topic_task_(topics_.run([this, subscribe = std::move(subscribe)](std::set<std::string> ready) {
+        assignment_.update();
+        subscribe(std::move(ready));
+      })),
+      group_task_(groups_.run([this] { return assignment_.copied(); })),
+      log_start_task_(log_starts_.run([this] { return assignment_.copied(); })),
+      access_task_(access_.run()) {}
+
+void Engine::assign(const std::vector<TopicPartition>& partitions) {
+  membership_ = MembershipState::member;
+  assignment_.add(partitions);
+  reporter_.note_rebalance();
+}
+
+Async<> Engine::revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) {
+  co_await assignment_.close(partitions);
+  on_closed();
+  assignment_.remove(partitions);
+}
+
+bool Engine::is_retired() const {
+  const auto promoted = topics_.count(MirroredTopic::State::promoted);
+  return promoted > 0 && promoted + topics_.count(MirroredTopic::State::left_out) == topics_.topics().size();
+}
+
+Async<MirrorOutcome> Engine::copy_once() {
+  CatchUp catch_up(clusters_, topics_, assignment_, [this] { return is_member(); });
+  const auto result = co_await catch_up.run();
+  group_task_ = {};
+  log_start_task_ = {};
+  access_task_ = {};
+  auto access = access_.sync_now();
+  auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
+  const bool has_groups = co_await sync_finally(clusters_, groups_, result.copied, "group offsets", 120s);
+  const bool has_log_starts = co_await pending;
+  co_await access;
+  if (!access_.problem().text.empty())
+    throw FatalError("not all ACLs and quotas are synced: " + access_.problem().text);
+  if (topics_.selection() && !topics_.selection()->unmatched.empty())
+    throw FatalError(topics_.selection()->unmatched_message());
+  if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
+    throw FatalError(
+        fmt::format("topics that were promoted at the destination ({}) are not copied: exclude them", promoted));
+  if (!has_groups || !has_log_starts || result.failed > 0) co_return MirrorOutcome::failed;
+  co_return result.open_transactions > 0 ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
+}
+
+Async<> Engine::close() {
+  group_task_ = {};
+  log_start_task_ = {};
+  access_task_ = {};
+  for (const auto& entry : topics_.topics())
+    if (const auto settings = entry.second.settings(); settings && settings->seed_phase != SeedPhase::none)
+      clusters_.warn("topic " + entry.first +
+                     " is still seeding: it has padding and temporary settings until a mirror finishes it");
+  // The last sync of group offsets needs the positions of partitions that were assigned a moment ago.
+  const auto is_starting = [this](const TopicPartition& partition) {
+    const auto* status = assignment_.find(partition);
+    return status != nullptr && status->position < 0 && status->state == PartitionStatus::State::starting;
+  };
+  const auto partitions = assignment_.partitions();
+  for (const auto deadline = clusters_.scheduler.now() + 3s; !clusters_.config.groups.empty() &&
+                                                             clusters_.scheduler.now() < deadline &&
+                                                             std::ranges::any_of(partitions, is_starting);)
+    co_await clusters_.scheduler.sleep(50ms);
+  co_await assignment_.close(partitions);
+  co_await reporter_.close();
+  const auto padded = std::ranges::count_if(partitions, [this](const TopicPartition& partition) {
+    const auto* status = assignment_.find(partition);
+    return status != nullptr && status->position >= 0 && status->position < status->source_start;
+  });
+  if (padded > 0)
+    clusters_.warn(fmt::format(
+        "{} partitions have not reached the source's log start, and may hold padding until a mirror continues",
+        padded));
+}
+
+Async<bool> Engine::sync_final_offsets() {
+  const auto copied = assignment_.copied();
+  const auto unknown = std::ranges::count_if(assignment_.partitions(), [&](const TopicPartition& partition) {
+    return !copied.contains(partition) && clusters_.records.may_change(clusters_.at_destination(partition).topic);
+  });
+  if (unknown > 0)
+    log::error(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown),
+               {{"mirror", clusters_.config.name}});
+  const bool is_synced = co_await sync_finally(clusters_, groups_, copied, "group offsets", 15s);
+  co_return is_synced&& unknown == 0;
+}
+
+MirrorStatus Engine::status(const std::string& membership_error) const {
+  MirrorStatus status;
+  status.name = clusters_.config.name;
+  status.group = clusters_.group;
+  status.refused_topics = topics_.refused_count();
+  status.has_begun = membership_ != MembershipState::joining || is_retired();
+  status.idle = idle_reason(membership_error);
+  assignment_.describe(status);
+  describe_topics(status);
+  status.total.deleted += log_starts_.deleted_within_retention();
+  status.is_retired = is_retired();
+  if (status.is_retired) return status;  // the source may be gone for good, which is no longer a problem
+  status.groups = groups_.statuses();
+  status.older_instances = reporter_.older_members();
+  for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})
+    if (status.problem.empty()) status.problem = problem.text;
+  if (status.problem.empty() && status.refused_topics > 0)
+    status.problem = fmt::format("{} topics cannot be mirrored: the log has the reasons. Correct or exclude them",
+                                 status.refused_topics);
+  const auto seeding = std::ranges::count(status.topics, TopicStatus::State::seeding, &TopicStatus::state);
+  // An outage of the source ends the assignment, and with it the partitions' states, just when a failover is decided.
+  if (seeding > 0 && !status.problem.empty()) status.problem += fmt::format("; {} topics are still seeding", seeding);
+  return status;
+}
+
+void Engine::describe_topics(MirrorStatus& status) const {
+  using State = TopicStatus::State;
+  status.topics.reserve(topics_.topics().size());
+  for (const auto& [name, topic] : topics_.topics()) {
+    if (topic.state() == MirroredTopic::State::left_out) continue;
+    const auto record =
+        record_about(clusters_.records.all(), topic.topic().destination_name, topic.topic().destination_id);
+    const auto state = state_of(topic, record);
+    status.topics.push_back({name, state, record || state != State::mirroring});
+    if (state == State::starting) ++status.starting_topics;
+    // Without the source, no rebalance revokes the partitions of a promoted topic.
+    if (record && record->is_promoted())
+      status.partitions.erase(status.partitions.lower_bound({name, 0}),
+                              status.partitions.upper_bound({name, INT32_MAX}));
+  }
+}
+
+std::string Engine::idle_reason(const std::string& membership_error) const {
+  using State = MirroredTopic::State;
+  if (!topics_.selection()) return MirrorStatus().idle;
+  if (is_retired()) return "";
+  if (topics_.count(State::refused) + topics_.count(State::left_out) == topics_.topics().size())
+    return "has nothing to copy: the source has no topic that matches, or the log says why it is left out";
+  if (is_member()) return "";
+  if (!membership_error.empty()) return "cannot join its group at the source: " + membership_error;
+  if (membership_ == MembershipState::lost) return "lost its membership of the group at the source, and is rejoining";
+  return "waiting for its assignment: the partitions of a killed instance are free after `session_timeout`";
+}
+
+}  // namespace proxy

@@ -1,0 +1,108 @@
+#include "proxy/mirror/instance/instance_view.hpp"
+
+#include <fmt/ranges.h>
+
+#include <boost/json/array.hpp>
+
+namespace proxy {
+namespace {
+
+using Seconds = std::chrono::duration<double>;
+using std::chrono::system_clock;
+
+constexpr double behind_max = 30;  // seconds
+
+double seconds_behind(const GroupStatus& group) {
+  if (group.differs_since == 0) return 0;
+  return std::max(
+      0.0, Seconds(system_clock::now().time_since_epoch() - std::chrono::milliseconds(group.differs_since)).count());
+}
+
+boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status) {
+  const auto now = system_clock::now();
+  std::int64_t partitions = 0, blocked = 0, lag = 0;
+  Seconds behind{};
+  bool is_known = true;
+  for (auto one = status.partitions.lower_bound({topic.name, 0});
+       one != status.partitions.end() && one->first.topic == topic.name; ++one) {
+    ++partitions;
+    blocked += one->second.reason.empty() ? 0 : 1;
+    lag += one->second.lag().value_or(0);
+    behind = std::max<Seconds>(behind, one->second.behind(now));
+    is_known = is_known && one->second.lag().has_value();
+  }
+  return {{"name", topic.name},
+          {"state", TopicStatus::state_names[static_cast<std::size_t>(topic.state)]},
+          {"partitions", partitions},
+          {"partitions_blocked", blocked},
+          {"lag_offsets", lag},
+          {"lag_known", is_known && partitions > 0},
+          {"behind_seconds", behind.count()}};
+}
+
+}  // namespace
+
+GroupTotals::GroupTotals(const MirrorStatus& status) {
+  for (const auto& group : status.groups) {
+    const auto seconds = seconds_behind(group);
+    behind += seconds > behind_max ? 1 : 0;
+    lag += static_cast<double>(group.lag);
+    behind_seconds = std::max(behind_seconds, seconds);
+  }
+}
+
+std::vector<std::string> failover_obstacles(const MirrorStatus& status) {
+  if (status.is_retired) return {"all topics are promoted"};
+  std::vector<std::string> obstacles;
+  if (!status.trouble().empty()) obstacles.push_back(status.trouble());
+  const auto add = [&](auto count, const char* noun, std::string_view what) {
+    if (count > 0) obstacles.push_back(fmt::format("{} {}{} {}", count, noun, count == 1 ? " is" : "s are", what));
+  };
+  const auto topics = [&](TopicStatus::State state) {
+    return std::ranges::count(status.topics, state, &TopicStatus::state);
+  };
+  add(topics(TopicStatus::State::starting), "topic", "starting");
+  add(topics(TopicStatus::State::seeding), "topic", "seeding");
+  add(topics(TopicStatus::State::promoting), "topic", "being promoted");
+  add(std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
+      "not recorded in __mirrorpid_topics");
+  const auto now = system_clock::now();
+  std::size_t blocked = 0, unknown = 0, behind = 0;
+  for (const auto& [name, partition] : status.partitions) {
+    if (!partition.reason.empty())
+      ++blocked;
+    else if (!partition.lag())
+      ++unknown;
+    else if (Seconds(partition.behind(now)).count() > behind_max)
+      ++behind;
+  }
+  const auto late = fmt::format("more than {:.0f} s behind", behind_max);
+  add(blocked, "partition", "blocked or stopped");
+  add(unknown, "partition", "of unknown lag");
+  add(behind, "partition", late);
+  add(GroupTotals(status).behind, "group", late);
+  if (!status.older_instances.empty())
+    obstacles.push_back(fmt::format("an older release is running: {}", fmt::join(status.older_instances, ", ")));
+  return obstacles;
+}
+
+void add_readiness(boost::json::object& mirror, const MirrorStatus& status) {
+  boost::json::array topics, groups;
+  for (const auto& topic : status.topics) topics.push_back(to_json(topic, status));
+  for (const auto& group : status.groups)
+    groups.push_back({{"name", group.name},
+                      {"state", seconds_behind(group) > behind_max ? "behind"
+                                : group.differs_since != 0         ? "syncing"
+                                                                   : "synced"},
+                      {"lag_offsets", group.lag},
+                      {"behind_seconds", seconds_behind(group)},
+                      {"problem", group.problem}});
+  const auto obstacles = failover_obstacles(status);
+  mirror["topics"] = std::move(topics);
+  mirror["groups"] = std::move(groups);
+  mirror["promoted"] = status.is_retired;
+  mirror["failover_ready"] = obstacles.empty();
+  mirror["failover_obstacles"] = boost::json::array(obstacles.begin(), obstacles.end());
+}
+
+}  // namespace proxy

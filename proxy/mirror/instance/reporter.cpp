@@ -1,0 +1,145 @@
+#include "proxy/mirror/instance/reporter.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+
+Reporter::Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment)
+    : clusters_(clusters),
+      topics_(topics),
+      assignment_(assignment),
+      topic_(report_topic(clusters.destination, clusters.config.name)),
+      observed_at_(clusters.scheduler.timestamp()),
+      report_task_(run()),
+      member_task_(watch_members()) {}
+
+void Reporter::note_rebalance() {
+  next_member_check_ = {};
+  changed_.notify();
+}
+
+// Many partitions are reported less often, which bounds the cost.
+Async<> Reporter::run() {
+  auto& scheduler = clusters_.scheduler;
+  for (auto renewed_at = scheduler.now();;) {
+    const auto count = std::ssize(partition_reports_);
+    const auto interval = std::clamp<Scheduler::Duration>(count * 3ms, 2s, 5s);
+    co_await scheduler.sleep(interval);
+    const bool renews = scheduler.now() >= renewed_at + std::clamp<Scheduler::Duration>(count * 50ms, 20s, 60s);
+    if (renews) renewed_at = scheduler.now();
+    observe_partitions(renews);
+    co_await store();
+  }
+}
+
+void Reporter::observe_partitions(bool renews) {
+  const auto previous = std::exchange(observed_at_, clusters_.scheduler.timestamp());
+  auto next = partition_reports_.begin();
+  assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
+    if (next == partition_reports_.end() || next->first != partition) {
+      const auto found = partition_reports_.try_emplace(partition, Report{.is_stored = true}).first;
+      if (next != partition_reports_.end() && next->first < partition) partition_reports_.erase(next, found);
+      next = found;
+    }
+    auto& report = (next++)->second;
+    if (status.source_end < 0 && status.state != PartitionStatus::State::stopped) return;
+    auto known = report.known;
+    if (status.has_diverged())
+      known.source_end = -1;
+    else if (status.source_end >= 0)
+      known.source_end = std::max(status.source_end, status.position);
+    known.reached_timestamp = status.reached_timestamp;
+    known.problem = status.reason;
+    // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
+    const bool has_moved = known.source_end != report.known.source_end || status.copy != report.copy;
+    if (has_moved) known.timestamp = previous;
+    const bool is_idle = status.lag() == 0;
+    if (is_idle) known.timestamp = std::max(known.timestamp, status.reached_timestamp);
+    if (has_moved || known.problem != report.known.problem || ((renews || !is_idle) && known != report.known))
+      report = {status.copy, std::move(known)};
+  });
+  partition_reports_.erase(next, partition_reports_.end());
+}
+
+Async<> Reporter::watch_members() {
+  auto& scheduler = clusters_.scheduler;
+  for (;;) {
+    while (scheduler.now() < next_member_check_) co_await scheduler.wait(changed_, next_member_check_);
+    next_member_check_ = scheduler.now() + 2min;
+    is_checking_members_ = true;
+    bool is_settled = false;
+    try {
+      const auto members = co_await clusters_.source.members(clusters_.group);
+      observe_members(members);
+      is_settled = std::ranges::all_of(members, [](const auto& member) { return member.topics.has_value(); });
+    } catch (const kafka::Error& error) {
+      log::write(log::Level::debug, std::string("cannot describe the mirror's group: ") + error.what(), {});
+    }
+    if (!is_settled) next_member_check_ = std::min(next_member_check_, scheduler.now() + 10s);
+    is_checking_members_ = false;
+    changed_.notify();
+  }
+}
+
+void Reporter::observe_members(const std::vector<kafka::GroupMember>& members) {
+  constexpr std::chrono::milliseconds renewal_interval = 1h;
+  if (members.empty()) return;  // not even this instance: after an outage, the others may not have rejoined either
+  const auto now = clusters_.scheduler.timestamp();
+  auto before = std::exchange(topic_reports_, {});
+  older_members_.clear();
+  for (const auto& [name, topic] : topics_.topics()) {
+    const auto settings = topic.settings();
+    if (!settings) continue;
+    auto older = older_instances(members, name);
+    older_members_.insert(older.begin(), older.end());
+    auto& report = topic_reports_[topic.topic().destination_name] = std::move(before[topic.topic().destination_name]);
+    if (report.copy != settings->destination_id || report.known.older_instances != older ||
+        now - report.known.timestamp > renewal_interval.count())
+      report = {settings->destination_id, {now, -1, std::move(older)}};
+  }
+}
+
+Async<> Reporter::store() {
+  if (clusters_.scheduler.now() < refused_until_) co_return;
+  Async<bool> pending;  // one flush takes all of them
+  for (const auto& [partition, report] : partition_reports_)
+    if (!report.is_stored)
+      pending =
+          topic_.put(report_key(clusters_.at_destination(partition)), partition_report(report.copy, report.known));
+  std::map<std::string, LastKnown> sent;  // the members may change meanwhile
+  for (const auto& [name, report] : topic_reports_) {
+    if (report.is_stored) continue;
+    pending = topic_.put(name, topic_report(report.copy, report.known.timestamp, report.known.older_instances));
+    sent[name] = report.known;
+  }
+  if (pending.is_done()) co_return;
+  try {
+    const bool is_stored = co_await pending;
+    if (!is_stored) {
+      refused_until_ = clusters_.scheduler.now() + 1min;  // brokers log each denied request
+      co_return;
+    }
+    for (auto& entry : partition_reports_) entry.second.is_stored = true;
+    for (auto& [name, report] : topic_reports_) report.is_stored = report.is_stored || sent[name] == report.known;
+  } catch (const std::runtime_error& error) {
+    log_.write(log::Level::warn, std::string("cannot store the progress report: ") + error.what(),
+               {{"mirror", clusters_.config.name}});
+  }
+}
+
+Async<> Reporter::finish() {
+  auto& scheduler = clusters_.scheduler;
+  for (const auto deadline = scheduler.now() + 1s; is_checking_members_ && scheduler.now() < deadline;)
+    co_await scheduler.wait(changed_, deadline);
+  member_task_ = {};
+  observe_partitions(true);
+  co_await store();
+}
+
+Async<> Reporter::close() {
+  report_task_ = {};
+  const bool has_finished = co_await finishes_within(clusters_.scheduler, 5s, finish());
+  if (!has_finished) clusters_.warn("cannot store the last progress report: the destination does not respond");
+}
+
+}  // namespace proxy

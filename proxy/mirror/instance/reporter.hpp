@@ -1,0 +1,50 @@
+#pragma once
+#include "proxy/mirror/instance/assignment.hpp"
+#include "proxy/mirror/lifecycle/reports.hpp"
+
+namespace proxy {
+
+// The report task: stores what this instance knows about the source at the destination. What it no longer knows it
+// does not report, so an outage of the source leaves the last values in place.
+class Reporter {
+ public:
+  Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment);
+
+  void note_rebalance();
+  // Ends the task with a last report, within a few seconds.
+  Async<> close();
+
+  // The instances of an older release that share a topic with this one.
+  const std::set<std::string>& older_members() const { return older_members_; }
+
+ private:
+  struct Report {
+    mapping::TopicId copy = {};
+    LastKnown known = {};
+    bool is_stored = false;
+  };
+
+  Async<> run();
+  Async<> watch_members();
+  Async<> finish();
+  void observe_partitions(bool renews);
+  void observe_members(const std::vector<kafka::GroupMember>& members);
+  Async<> store();
+
+  MirrorClusters& clusters_;
+  const TopicSync& topics_;
+  const Assignment& assignment_;
+  InternalTopic topic_;
+  std::map<TopicPartition, Report> partition_reports_;  // by source name
+  std::map<std::string, Report> topic_reports_;         // by destination name
+  std::set<std::string> older_members_;
+  std::int64_t observed_at_;
+  Scheduler::Time refused_until_;
+  Scheduler::Time next_member_check_ = Scheduler::Time::max();
+  bool is_checking_members_ = false;
+  Signal changed_;
+  log::Limit log_;
+  Async<> report_task_, member_task_;
+};
+
+}  // namespace proxy

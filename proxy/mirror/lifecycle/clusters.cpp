@@ -1,0 +1,145 @@
+#include "proxy/mirror/lifecycle/clusters.hpp"
+
+#include "codec/crc32c.hpp"
+#include "mapping/cluster_id.hpp"
+#include "proxy/base/recent.hpp"
+#include "proxy/mirror/lifecycle/checkpoint.hpp"
+#include "proxy/mirror/model/selection.hpp"
+
+namespace proxy {
+namespace {
+
+class KafkaSource final : public KafkaLog<SourceLog> {
+ public:
+  KafkaSource(MirrorClusters& clusters, const TopicPartition& partition)
+      : KafkaLog(clusters.source, partition), group_(clusters.group) {}
+
+  Async<std::optional<Checkpoint>> checkpoint() override {
+    const kafka::Group group{group_};
+    const auto offsets = co_await client_.group_offsets(group);
+    const auto found = offsets->find(partition_);
+    if (found == offsets->end()) co_return std::nullopt;
+    co_return parse_checkpoint(found->second.offset, found->second.metadata);
+  }
+
+ private:
+  const std::string& group_;
+};
+
+class KafkaDestination final : public KafkaLog<DestinationLog> {
+ public:
+  KafkaDestination(MirrorClusters& clusters, const TopicPartition& partition)
+      : KafkaLog(clusters.destination, clusters.at_destination(partition)), clusters_(clusters) {}
+
+  Async<std::vector<kafka::ProducerState>> producers(kafka::Leader at) override {
+    return client_.describe_producers(partition_, at);
+  }
+  Async<kafka::Produced> produce(kafka::Leader at, std::span<const std::byte> batch, kafka::SendGuard guard) override {
+    return client_.produce(partition_, at, batch, std::move(guard));
+  }
+  Async<kafka::Produced> produce_padding(kafka::Leader at, std::span<const std::byte> batch,
+                                         kafka::SendGuard guard) override {
+    return client_.produce(partition_, at, batch, std::move(guard), kafka::BatchKind::padding);
+  }
+  Async<> write_markers(kafka::Leader at, kafka::Markers markers, kafka::SendGuard guard) override {
+    return client_.write_markers(partition_, at, markers, std::move(guard));
+  }
+  Async<> delete_records(kafka::Leader at, std::int64_t before) override {
+    return client_.delete_records(partition_, at, before, clusters_.records.guard(partition_.topic));
+  }
+  Async<Subscribers> subscribers() override { return clusters_.subscribers_of(partition_.topic); }
+  Async<bool> is_still_mirrored() override {
+    co_await clusters_.records.refresh();
+    const auto record = clusters_.records.find(partition_.topic);
+    co_return !record || record->is_copied();
+  }
+
+ private:
+  MirrorClusters& clusters_;
+};
+
+// Each destination and prefix is a copy of its own, whose instances need all partitions.
+std::string group_of(const config::Mirror& config, const std::string& destination_id) {
+  if (!config.group.empty()) return config.group;
+  return std::string(mirror_group_prefix) + destination_id + (config.topic_prefix.empty() ? "" : "-") +
+         config.topic_prefix;
+}
+
+void write_log(log::Level level, std::string_view message, log::Fields fields) {
+  if (level == log::Level::info)
+    log::milestone(message, fields);
+  else
+    log::write(level, message, fields);
+}
+
+}  // namespace
+
+// A cluster id that is not a UUID gets a region from its text.
+mapping::Region region_of(const std::string& cluster_id) {
+  if (const auto id = mapping::ClusterId::parse(cluster_id)) return id->region();
+  return {codec::crc32c(std::as_bytes(std::span(cluster_id)))};
+}
+
+MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& source_client,
+                               kafka::Client& destination_client, std::function<std::optional<std::uint64_t>()> lease,
+                               std::string owner)
+    : config(mirror),
+      scheduler(source_client.scheduler()),
+      source(source_client),
+      destination(destination_client),
+      group(group_of(mirror, destination.metadata().cluster_id)),
+      records(destination, mirror.name, std::move(owner)),
+      source_records_(source, mirror.name),
+      comparisons_(scheduler, mirror.memory_max),
+      context_{scheduler,    mirror.name,      region_of(source.metadata().cluster_id),
+               comparisons_, std::move(lease), [this] { return scheduler.random(); },
+               write_log},
+      subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {}
+
+PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {
+  return {context_, partition, std::move(settings), std::make_unique<KafkaSource>(*this, partition),
+          std::make_unique<KafkaDestination>(*this, partition)};
+}
+
+TopicRecord::MirrorOptions MirrorClusters::options() const {
+  TopicRecord::MirrorOptions options{group, config.groups, config.acls, config.quotas};
+  if (config.is_from_file) options.name = config.name;
+  for (const auto& server : config.source.bootstrap_servers) options.source.push_back(to_string(server));
+  return options;
+}
+
+Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic topic) {
+  const auto& topics = source.metadata().topics;
+  if (const auto listed = topics.find(records_topic_name); listed != topics.end() && listed->second.partitions() > 0)
+    co_await source_records_.refresh();
+  co_return record_about(source_records_.all(), topic.name, topic.id);
+}
+
+Async<Subscribers> MirrorClusters::subscribers_of(std::string destination_topic) {
+  const auto all = co_await subscriptions_();
+  if (all->topics.contains(destination_topic) || matches(all->patterns, destination_topic, true))
+    co_return Subscribers::some;
+  co_return all->is_complete ? Subscribers::none : Subscribers::unknown;
+}
+
+Async<std::shared_ptr<const kafka::Subscription>> MirrorClusters::fetch_subscriptions() {
+  const auto listing = co_await destination.list_groups();
+  std::vector<Async<kafka::Subscription>> pending;
+  for (const auto& listed : listing.groups)  // the next mirror of a chain recognises padding
+    if (!listed.id.starts_with(mirror_group_prefix)) pending.push_back(destination.subscription(listed));
+  const auto all = std::make_shared<kafka::Subscription>();
+  all->is_complete = listing.errors.empty();
+  for (auto& request : pending) {
+    try {
+      auto one = co_await request;
+      all->topics.merge(one.topics);
+      all->patterns.insert(all->patterns.end(), one.patterns.begin(), one.patterns.end());
+      all->is_complete = all->is_complete && one.is_complete;
+    } catch (const kafka::Error&) {
+      all->is_complete = false;
+    }
+  }
+  co_return all;
+}
+
+}  // namespace proxy

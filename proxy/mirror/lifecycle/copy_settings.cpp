@@ -1,0 +1,103 @@
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
+
+namespace proxy {
+
+using State = TopicRecord::State;
+
+// A record of a deleted topic does not count. Neither does one of another source: the last cluster of a chain can be
+// switched to the first, which has the same offsets.
+std::optional<TopicRecord> record_for_mirror(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,
+                                             const std::string& source_cluster_id) {
+  if (!stored || stored->state == State::recopying) return stored;
+  const bool is_of_topic = stored->destination_topic_id == topic.destination_id;
+  const bool is_of_source = stored->source_cluster_id == source_cluster_id;
+  // Applications that delete a promoted topic, to reset it for example, must not get the old source's records again.
+  if (stored->is_promoted() && is_of_source && stored->source_topic_id == topic.id) return stored;
+  return is_of_topic && (is_of_source || !stored->is_synced()) ? stored : std::nullopt;
+}
+
+bool is_source_recreated(const TopicRecord& record, const SelectedTopic& topic) {
+  const mapping::TopicId none;
+  return record.source_topic_id != topic.id && record.source_topic_id != none && topic.id != none;
+}
+
+kafka::TopicConfig real_config(kafka::TopicConfig config, const std::optional<TopicRecord>& record) {
+  if (!record || record->state == State::promoted) return config;
+  for (const auto& [key, value] : record->real_configs()) config.values[key] = value;
+  return config;
+}
+
+Retention retention_for(bool follows_log_start, const kafka::Permissions& at_copy, const kafka::TopicConfig& copy) {
+  if (!follows_log_start) return Retention::source;
+  if (at_copy.lacks(kafka::Permission::alter_configs) && !copy.values.empty()) {
+    if (number_of(copy, "retention.bytes", -1) >= 0) return Retention::source;
+    if (number_of(copy, "retention.ms", -1) >= 0) return Retention::time_only;
+  }
+  return at_copy.lacks(kafka::Permission::remove) ? Retention::source : Retention::none;
+}
+
+SeedPhase seed_phase(State state) {
+  switch (state) {
+    case State::seeding: return SeedPhase::writing;
+    case State::rolling: return SeedPhase::rolling;
+    case State::cleaning: return SeedPhase::cleaning;
+    default: return SeedPhase::none;
+  }
+}
+
+ConfigPolicy config_policy(const TopicRecord& record, Retention retention) {
+  return {retention, record.state == State::padding || record.state == State::seeding, seed_phase(record.state)};
+}
+
+void note_source_config(TopicRecord& record, const kafka::TopicConfig& source) {
+  auto policy = config_policy(record, record.follows_log_start() ? Retention::time_only : Retention::source);
+  policy.needs_padding = !record.initial_offsets.empty() || !record.seed_ends.empty();
+  if (!record.seed_ends.empty()) policy.seed_phase = SeedPhase::rolling;
+  record.original_configs = overridden_config(source, desired_config(source, policy));
+  if (source.value("cleanup.policy").empty())  // see retention_of()
+    for (const auto* key : {"cleanup.policy", "retention.ms", "retention.bytes"}) record.original_configs.erase(key);
+  record.source_configs = retention_of(source);
+  if (source.values.contains(min_in_sync_key)) record.source_configs[min_in_sync_key] = source.value(min_in_sync_key);
+}
+
+RetentionRules retention_rules(const std::optional<TopicRecord>& record, const kafka::TopicConfig& source,
+                               const kafka::TopicConfig& copy) {
+  return {retention_limit(source, "retention.ms"), retention_limit(source, "retention.bytes"),
+          record && !has_retention(copy) ? record->retained_from : std::nullopt};
+}
+
+TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<TopicRecord>& record,
+                             const kafka::TopicConfig& source, const kafka::TopicConfig& copy) {
+  TopicSettings settings{topic.id, topic.destination_id, true};
+  settings.allows_deletion = has_delete_policy(copy);
+  settings.is_source_compacted = is_compacted(source);
+  settings.is_destination_compacted = is_compacted(copy);
+  settings.delete_retention_ms = number_of(source, "delete.retention.ms", 0);
+  settings.batch_size_max = static_cast<std::size_t>(
+      std::min(number_of(copy, "max.message.bytes", 1 << 20), number_of(copy, "segment.bytes", INT32_MAX)));
+  settings.retention = retention_rules(record, source, copy);
+  if (!record) return settings;
+  settings.source_id = record->source_topic_id;
+  settings.is_adopted = record->is_adopted;
+  settings.follows_log_start = record->follows_log_start();
+  settings.log_start_delay = record->log_start_delay;
+  settings.initial_offsets = record->initial_offsets;
+  settings.seed_phase = seed_phase(record->state);
+  settings.seed_ends = record->seed_ends;
+  settings.reversed_at = record->reversed_at;
+  return settings;
+}
+
+std::vector<std::int32_t> unavailable_partitions(const kafka::TopicMetadata& topic,
+                                                 const std::map<std::int32_t, config::HostPort>& brokers,
+                                                 std::int64_t min_in_sync) {
+  std::vector<std::int32_t> unavailable;
+  for (std::size_t i = 0; i < topic.leaders.size(); ++i) {
+    // Brokers ask for no more replicas than the partition has.
+    const bool has_quorum = topic.in_sync_counts[i] >= std::min(min_in_sync, std::ssize(topic.replicas[i]));
+    if (!brokers.contains(topic.leaders[i].node) || !has_quorum) unavailable.push_back(static_cast<std::int32_t>(i));
+  }
+  return unavailable;
+}
+
+}  // namespace proxy

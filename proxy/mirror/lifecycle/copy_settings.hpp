@@ -1,0 +1,41 @@
+#pragma once
+#include "proxy/mirror/lifecycle/topic_config.hpp"
+#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/model/selection.hpp"
+
+// What follows from a topic's record and its settings in both clusters. These functions do no I/O.
+namespace proxy {
+
+// The record that a mirror of `source_cluster_id` goes by, given the one under the copy's name.
+std::optional<TopicRecord> record_for_mirror(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,
+                                             const std::string& source_cluster_id);
+
+bool is_source_recreated(const TopicRecord& record, const SelectedTopic& topic);
+
+// The settings that applications have given a topic. If it is a copy itself, `record` has those that it overrides.
+kafka::TopicConfig real_config(kafka::TopicConfig config, const std::optional<TopicRecord>& record);
+
+// `copy` has no values if it is still to be created.
+Retention retention_for(bool follows_log_start, const kafka::Permissions& at_copy, const kafka::TopicConfig& copy);
+
+SeedPhase seed_phase(TopicRecord::State state);
+ConfigPolicy config_policy(const TopicRecord& record, Retention retention);
+
+// Notes the settings that a promotion restores. They include those of earlier states, which the copy may still have.
+void note_source_config(TopicRecord& record, const kafka::TopicConfig& source);
+
+RetentionRules retention_rules(const std::optional<TopicRecord>& record, const kafka::TopicConfig& source,
+                               const kafka::TopicConfig& copy);
+
+// Without a record, the copy is judged by its log alone.
+TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<TopicRecord>& record,
+                             const kafka::TopicConfig& source, const kafka::TopicConfig& copy);
+
+// The partitions that refuse writes with acks=all: they have no leader, or too few replicas in sync.
+std::vector<std::int32_t> unavailable_partitions(const kafka::TopicMetadata& topic,
+                                                 const std::map<std::int32_t, config::HostPort>& brokers,
+                                                 std::int64_t min_in_sync);
+
+inline constexpr const char* min_in_sync_key = "min.insync.replicas";
+
+}  // namespace proxy

@@ -1,0 +1,52 @@
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+
+#include "proxy/clusters/client/client.hpp"
+
+namespace proxy {
+
+Async<StoredRecords> load_records(kafka::Client& client, std::string mirror) {
+  TopicRecords records(client, std::move(mirror));
+  if (client.metadata().topics.contains(records_topic_name)) co_await records.refresh();
+  co_return records.all();
+}
+
+std::vector<SelectedTopic> select_recorded(const config::Mirror& config, const StoredRecords& records,
+                                           const kafka::Metadata& destination) {
+  std::vector<SelectedTopic> selected;
+  for (const auto& [destination_name, record] : records) {
+    if (!destination_name.starts_with(config.topic_prefix)) continue;
+    const auto name = destination_name.substr(config.topic_prefix.size());
+    if (record && record->source_topic != name) continue;  // of a mirror with another prefix
+    if (!matches(config.topics, name) || matches(config.exclude, name, true)) continue;
+    auto& topic = selected.emplace_back(SelectedTopic{name, destination_name});
+    if (const auto copy = destination.topics.find(destination_name); copy != destination.topics.end()) {
+      topic.destination_partitions = copy->second.partitions();
+      topic.destination_id = copy->second.id;
+    }
+  }
+  return selected;
+}
+
+Async<std::optional<MirrorStatus>> retired_status(const config::Mirror& config, kafka::Client& destination) {
+  StoredRecords records;
+  try {
+    co_await destination.refresh_metadata();
+    records = co_await load_records(destination, config.name);
+  } catch (const std::runtime_error&) {
+    co_return std::nullopt;
+  }
+  MirrorStatus status;
+  for (const auto& topic : select_recorded(config, records, destination.metadata())) {
+    const auto record = record_about(records, topic.destination_name, topic.destination_id);
+    if (!record && records.at(topic.destination_name)) continue;  // it is about a deleted topic
+    if (!record || !record->is_promoted()) co_return std::nullopt;
+    const bool is_finished = record->state == TopicRecord::State::promoted;
+    status.topics.push_back({topic.name, is_finished ? TopicStatus::State::promoted : TopicStatus::State::promoting});
+  }
+  if (status.topics.empty()) co_return std::nullopt;
+  status.is_retired = status.has_begun = true;
+  status.idle.clear();
+  co_return status;
+}
+
+}  // namespace proxy

@@ -1,0 +1,113 @@
+#pragma once
+#include <algorithm>
+#include <chrono>
+
+#include "proxy/clusters/client/types.hpp"
+
+namespace proxy {
+
+using kafka::TopicPartition;
+
+// The limit that a mirror with a backlog has hit.
+enum class Bottleneck { none, link, rate, markers, destination, cpu };
+inline constexpr const char* bottleneck_names[] = {"", "link", "rate", "markers", "destination", "cpu"};
+
+struct Copied {
+  std::uint64_t records = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t markers = 0;
+  std::uint64_t expired = 0;  // offsets that the source deleted before they were copied
+  std::uint64_t deleted = 0;  // offsets deleted from the copy within their retention, because the source did that
+  std::uint64_t offsets = 0;  // by which the position advanced: records, markers and padding
+
+  Copied& operator+=(const Copied& other) {
+    records += other.records;
+    bytes += other.bytes;
+    markers += other.markers;
+    expired += other.expired;
+    deleted += other.deleted;
+    offsets += other.offsets;
+    return *this;
+  }
+};
+
+struct PartitionStatus : Copied {
+  enum class State { starting, copying, waiting, stopped, seeding };
+  static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped", "seeding"};
+
+  State state = State::starting;
+  std::string reason = {};       // why the partition waits or has stopped
+  std::int64_t position = -1;    // the next offset to copy; -1: unknown, or the destination is not a copy
+  mapping::TopicId copy = {};    // the destination topic that `position` refers to
+  std::int64_t source_end = -1;  // the source's high watermark; -1: not known recently
+  // Milliseconds since 1970: the newest record copied, else the first one to copy, else when lag was first seen.
+  std::int64_t reached_timestamp = 0;
+  std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched
+  Bottleneck waiting_for = Bottleneck::none;
+  bool is_stuck = false;  // it waits for a change that will not come soon
+
+  bool has_diverged() const { return state == State::stopped && position < 0; }
+  std::optional<std::int64_t> lag() const {
+    if (position < 0 || source_end < position) return std::nullopt;
+    if (state == State::seeding && source_end == position) return std::nullopt;  // not caught up until it is clean
+    return source_end - position;
+  }
+  std::chrono::milliseconds behind(std::chrono::system_clock::time_point now) const {
+    if (lag() == 0 || reached_timestamp <= 0) return {};
+    const auto since_1970 = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch());
+    return std::max(since_1970 - std::chrono::milliseconds(reached_timestamp), std::chrono::milliseconds(0));
+  }
+};
+
+enum class MirrorOutcome {
+  running,           // or stopped on request
+  copied,            // `--once` has copied everything
+  copied_committed,  // `--once` has copied everything before open transactions
+  failed,            // the log says why
+};
+
+struct TopicStatus {
+  // `promoting` stands for every step of an unfinished promotion.
+  enum class State { starting, seeding, mirroring, promoting, promoted, refused };
+  static constexpr const char* state_names[] = {"starting", "seeding", "mirroring", "promoting", "promoted", "refused"};
+
+  std::string name;  // at the source
+  State state = State::starting;
+  bool has_record = true;
+};
+
+// A synced consumer group, on the partitions of one instance.
+struct GroupStatus {
+  std::string name;
+  std::int64_t lag = 0;            // the sum of the differences between the clusters' offsets
+  std::int64_t differs_since = 0;  // when a commit was seen that has not reached the destination; 0: none
+  std::string problem = {};
+};
+
+struct MirrorStatus {
+  MirrorOutcome outcome = MirrorOutcome::running;
+  Bottleneck bottleneck = Bottleneck::none;
+  std::string name;
+  std::string group;                // empty until both clusters have responded
+  std::size_t refused_topics = 0;   // topics that cannot be mirrored; the log has the reasons
+  std::size_t starting_topics = 0;  // selected topics that have no replicators yet
+  std::string problem;              // a failure of a cluster or of a sync task
+  bool has_begun = false;           // the instance has been a member of its group
+  // Why the instance has no assignment. Empty once it has one, even one without partitions.
+  std::string idle = "fetching the metadata of both clusters";
+  std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
+  Copied total;                                          // since the start, including revoked partitions
+  std::vector<TopicStatus> topics;
+  std::vector<GroupStatus> groups;
+  std::set<std::string> older_instances;  // members of the group that run an older release
+  bool is_retired = false;                // every topic has been promoted
+
+  const std::string& trouble() const { return problem.empty() ? idle : problem; }
+  // False: the sum of the partitions' lags is only a lower bound.
+  bool is_lag_known() const {
+    return trouble().empty() && starting_topics == 0 &&
+           std::ranges::all_of(partitions, [](const auto& entry) { return entry.second.lag().has_value(); });
+  }
+};
+
+}  // namespace proxy

@@ -1,0 +1,95 @@
+#include "proxy/mirror/preflight/cost_model.hpp"
+
+#include <algorithm>
+
+namespace proxy::verification {
+namespace {
+
+// Costs that a dry run cannot measure without writing, rounded from the benchmark in docs/benchmarks.md.
+constexpr double startup_seconds = 0.5, startup_round_trips = 25, seconds_per_new_partition = 0.005;
+constexpr double seconds_per_request = 0.001, seeding_phases_seconds = 3;
+constexpr double bytes_per_second = 100e6, markers_per_second = 25'000, marker_runs_per_second = 6000;
+constexpr double padding_per_second = 13e6, seeded_holes_per_second = 2e6;
+
+// Sizes in the log.
+constexpr double batch_header_size = 61, marker_size = 78, null_record_size = 12, compressed_null_record_size = 1.5;
+
+// The limits of WritePlan, DestinationWriter and SourceReader.
+constexpr double small_batch = 16 << 10, merged_batch = 128 << 10, inline_hole_max = 1000;
+constexpr double batches_in_flight = 5, fetch_size_max = 48 << 20;
+
+// Kafka's defaults for segment.bytes, log.retention.check.interval.ms and file.delete.delay.ms.
+constexpr double segment_size = 1 << 30, retention_check_seconds = 300, delete_delay_seconds = 60;
+
+// Small batches are merged, and each run of markers ends a batch.
+double written_batches(const PartitionWork& work) {
+  const bool is_merged = work.bytes < work.batches * small_batch;
+  const auto batches = is_merged ? std::max(1.0, work.bytes / merged_batch) : work.batches;
+  return std::max(batches, work.marker_runs);
+}
+
+double record_bytes(const PartitionWork& work) {
+  return work.bytes + (written_batches(work) - work.batches) * batch_header_size;
+}
+
+double seed_bytes(const PartitionWork& work) {
+  const bool is_compressed = work.is_compressed || work.seeded_holes > work.seeded_runs * inline_hole_max;
+  return work.seeded_holes * (is_compressed ? compressed_null_record_size : null_record_size);
+}
+
+// The destination's work, which adds up over the partitions even where they share requests.
+double broker_seconds(const PartitionWork& work) {
+  return (record_bytes(work) + seed_bytes(work)) / bytes_per_second + work.markers / markers_per_second +
+         work.marker_runs / marker_runs_per_second + work.padding / padding_per_second;
+}
+
+// The round trips that a partition waits for in sequence, and that other partitions share.
+double waiting_seconds(const PartitionWork& work, const CopyConditions& conditions) {
+  // A run waits for the batch before it and for its markers. After several markers the log end is checked as well.
+  const auto long_runs = std::clamp(work.markers - work.marker_runs, 0.0, work.marker_runs);
+  const auto pipelined = written_batches(work) - work.marker_runs + seed_bytes(work) / merged_batch;
+  const auto writes = 2 * work.marker_runs + long_runs + pipelined / batches_in_flight;
+  const auto fetches = (work.bytes + work.skipped_bytes) / fetch_size_max;
+  return std::max(writes * (conditions.destination_round_trip + seconds_per_request),
+                  fetches * conditions.source_round_trip);
+}
+
+double fetch_seconds(double bytes, const CopyConditions& conditions) {
+  auto seconds = bytes / (conditions.memory_max / 4) * conditions.source_round_trip;
+  if (conditions.link_rate > 0) seconds += bytes / conditions.link_rate;
+  return conditions.rate_max > 0 ? std::max(seconds, bytes / conditions.rate_max) : seconds;
+}
+
+}  // namespace
+
+double copy_seconds(std::span<const PartitionWork> partitions, const CopyConditions& conditions) {
+  auto startup =
+      startup_seconds + startup_round_trips * (conditions.source_round_trip + conditions.destination_round_trip);
+  double fetched = 0, writing = 0, waiting = 0, cleaning = 0;
+  for (const auto& work : partitions) {
+    if (work.is_new) startup += seconds_per_new_partition;
+    fetched += work.bytes + work.skipped_bytes;
+    writing += broker_seconds(work);
+    waiting = std::max(waiting, waiting_seconds(work, conditions));
+    if (work.seeded_holes > 0) cleaning += work.seeded_holes / seeded_holes_per_second + work.bytes / bytes_per_second;
+  }
+  if (cleaning > 0) cleaning += seeding_phases_seconds + conditions.cleaner_backoff / 2;
+  return startup + std::max({fetch_seconds(fetched, conditions), writing, waiting}) + cleaning;
+}
+
+double peak_disk_bytes(std::span<const PartitionWork> partitions) {
+  double written = 0, closed_padding = 0, cleaned = 0;
+  for (const auto& work : partitions) {
+    const auto padding = work.padding * compressed_null_record_size;
+    written += record_bytes(work) + seed_bytes(work) + work.markers * marker_size + std::min(padding, segment_size);
+    closed_padding += std::max(0.0, padding - segment_size);
+    if (work.seeded_holes > 0) cleaned += record_bytes(work);
+  }
+  // Closed segments of padding, and segments that the cleaner has rewritten, stay on disk for a limited time.
+  constexpr auto closed_padding_max =
+      (retention_check_seconds + delete_delay_seconds) * padding_per_second * compressed_null_record_size;
+  return written + std::min(closed_padding, closed_padding_max) +
+         std::min(cleaned, delete_delay_seconds * bytes_per_second);
+}
+
+}  // namespace proxy::verification

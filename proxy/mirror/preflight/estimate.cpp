@@ -1,0 +1,180 @@
+#include "proxy/mirror/preflight/estimate.hpp"
+
+#include "proxy/mirror/preflight/sampling.hpp"
+#include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/verify/concurrency.hpp"
+
+namespace proxy::verification {
+namespace {
+
+using kafka::OffsetSpec;
+using Warnings = std::vector<std::string>;
+
+struct PartitionPlan {
+  SourceRange range;  // what remains to be copied
+  std::int64_t log_start = 0;
+  std::int64_t copy_start = 0, copied = 0;  // the bounds of the destination's log
+  PartitionWork work = {};
+};
+
+struct TopicPlan {
+  bool is_compacted = false;
+  bool is_seeded = false;
+  std::vector<PartitionPlan> partitions;
+  Warnings warnings;
+};
+
+// Finds out what the mirror would write.
+struct Planner {
+  MirrorClusters& clusters;
+  std::size_t partition_count;
+  Semaphore sampling{clusters.scheduler, 512};  // partitions
+
+  Async<PartitionWork> sample(SourceRange range, Warnings& warnings) {
+    const auto permit = co_await sampling.acquire(1);
+    try {
+      co_return co_await sample_work(clusters.source, range, partition_count);
+    } catch (const kafka::Error& error) {
+      if (!error.is_retriable()) throw;
+      warnings.push_back(unreadable(range, error));
+    } catch (const std::runtime_error& error) {
+      warnings.push_back(unreadable(range, error));
+    }
+    co_return PartitionWork();
+  }
+
+  static std::string unreadable(const SourceRange& range, const std::exception& error) {
+    return to_string(range.partition) + " cannot be read, so the estimate leaves out its records: " + error.what();
+  }
+
+  Async<PartitionPlan> plan_partition(const SelectedTopic& topic, std::int32_t partition, TopicPlan& parent) {
+    PartitionPlan plan{{{topic.name, partition}, parent.is_compacted}};
+    const auto copy = clusters.at_destination(plan.range.partition);
+    const bool is_new = partition >= topic.destination_partitions;
+    plan.log_start = co_await clusters.source.offset(plan.range.partition, OffsetSpec::log_start);
+    const auto end = co_await clusters.source.offset(plan.range.partition, OffsetSpec::last_stable);
+    if (!is_new) plan.copied = co_await clusters.destination.offset(copy, OffsetSpec::high_watermark);
+    if (plan.copied > 0) plan.copy_start = co_await clusters.destination.offset(copy, OffsetSpec::log_start);
+    plan.range.from = std::max(plan.log_start, plan.copied);
+    plan.range.to = std::max(plan.range.from, end);
+    plan.work = co_await sample(plan.range, parent.warnings);
+    plan.work.is_new = is_new;
+    co_return plan;
+  }
+
+  // Only the holes after a partition's seed end remain markers.
+  Async<> apply_seeding(const SelectedTopic& topic, TopicPlan& plan) {
+    const auto ends = co_await plan_seeding(clusters, topic);
+    plan.is_seeded = !ends.empty();
+    std::vector<Async<PartitionWork>> pending;
+    for (std::size_t i = 0; i < ends.size(); ++i) {
+      auto rest = plan.partitions[i].range;
+      if (ends[i] > rest.from) rest.from = ends[i] + 1;
+      pending.push_back(sample(rest, plan.warnings));
+    }
+    const auto rests = co_await gather(std::move(pending));
+    for (std::size_t i = 0; i < rests.size(); ++i) {
+      auto& work = plan.partitions[i].work;
+      work.seeded_holes = std::max(0.0, work.markers - rests[i].markers);
+      work.seeded_runs = std::max(0.0, work.marker_runs - rests[i].marker_runs);
+      work.markers = rests[i].markers;
+      work.marker_runs = rests[i].marker_runs;
+    }
+  }
+
+  // Padding would reach a subscribed group, and cannot be deleted behind records. Markers take its place there.
+  Async<> advance_to_log_starts(const SelectedTopic& topic, TopicPlan& plan) {
+    if (std::ranges::none_of(plan.partitions, [](const auto& one) { return one.copied < one.log_start; })) co_return;
+    const auto subscribers = co_await clusters.subscribers_of(topic.destination_name);
+    const bool gets_emptied = !plan.is_compacted && clusters.config.follow_log_start.value_or(true);
+    for (auto& one : plan.partitions) {
+      const bool can_pad = subscribers != Subscribers::some && (gets_emptied || one.copy_start >= one.copied);
+      (can_pad ? one.work.padding : one.work.markers) += static_cast<double>(one.range.from - one.copied);
+    }
+  }
+
+  Async<TopicPlan> plan_topic(const SelectedTopic& topic) {
+    TopicPlan plan;
+    try {
+      const auto original = co_await clusters.source.describe_config(topic.name);
+      plan.is_compacted = is_compacted(original);
+    } catch (const kafka::Error& error) {
+      plan.warnings.push_back(std::string("the estimate assumes no compaction: ") + error.what());
+    }
+    std::vector<Async<PartitionPlan>> pending;
+    pending.reserve(static_cast<std::size_t>(topic.partitions));
+    for (std::int32_t i = 0; i < topic.partitions; ++i) pending.push_back(plan_partition(topic, i, plan));
+    plan.partitions = co_await gather(std::move(pending));
+    const bool is_empty = std::ranges::all_of(plan.partitions, [](const auto& one) { return one.copied == 0; });
+    const bool has_holes = std::ranges::any_of(plan.partitions, [](const auto& one) { return one.work.markers > 0; });
+    if (plan.is_compacted && is_empty && has_holes) co_await apply_seeding(topic, plan);
+    co_await advance_to_log_starts(topic, plan);
+    co_return plan;
+  }
+};
+
+Async<double> cleaner_backoff(kafka::Client& destination, double otherwise) {
+  try {
+    const auto config = co_await destination.describe_broker_config(destination.metadata().controller);
+    const auto milliseconds = number_of(config, "log.cleaner.backoff.ms", -1);
+    co_return milliseconds < 0 ? otherwise : static_cast<double>(milliseconds) / 1000;
+  } catch (const kafka::Error&) {
+    co_return otherwise;
+  }
+}
+
+// Must run after sampling, whose requests would delay the timed ones.
+Async<CopyConditions> measure_conditions(MirrorClusters& clusters, const std::vector<PartitionPlan>& partitions) {
+  CopyConditions conditions{.rate_max = static_cast<double>(clusters.config.rate_max),
+                            .memory_max = static_cast<double>(clusters.config.memory_max)};
+  if (partitions.empty()) co_return conditions;
+  const auto largest = std::ranges::max(partitions, {}, [](const auto& one) { return one.work.bytes; });
+  const auto copy = clusters.at_destination(largest.range.partition);
+  conditions.source_round_trip = co_await measure_round_trip(clusters.source, largest.range.partition.topic);
+  conditions.destination_round_trip = co_await measure_round_trip(clusters.destination, copy.topic);
+  constexpr double measurable_bytes = 4 << 20;
+  if (largest.work.bytes >= measurable_bytes)
+    conditions.link_rate = co_await measure_link_rate(clusters.source, largest.range, conditions.source_round_trip);
+  if (std::ranges::any_of(partitions, [](const auto& one) { return one.work.seeded_holes > 0; }))
+    conditions.cleaner_backoff = co_await cleaner_backoff(clusters.destination, conditions.cleaner_backoff);
+  co_return conditions;
+}
+
+Estimate summarize(const std::vector<PartitionPlan>& partitions, const CopyConditions& conditions) {
+  Estimate estimate;
+  std::vector<PartitionWork> work;
+  for (const auto& partition : partitions) {
+    estimate.offsets += partition.range.to - partition.range.from;
+    estimate.markers += partition.work.markers;
+    estimate.log_start = std::max(estimate.log_start, partition.log_start);
+    work.push_back(partition.work);
+  }
+  estimate.seconds = copy_seconds(work, conditions);
+  estimate.disk_bytes = peak_disk_bytes(work);
+  return estimate;
+}
+
+}  // namespace
+
+Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
+                                 const std::vector<SelectedTopic>& topics) {
+  MirrorClusters clusters(config, source, destination, [] { return std::optional<std::uint64_t>(); });
+  std::size_t partition_count = 0;
+  for (const auto& topic : topics) partition_count += static_cast<std::size_t>(topic.partitions);
+  Planner planner{clusters, partition_count};
+  JobPool<TopicPlan> jobs(clusters.scheduler, topics.size(),
+                          [&](std::size_t i) { return planner.plan_topic(topics[i]); });
+  std::vector<TopicPlan> plans(topics.size());
+  std::vector<PartitionPlan> all;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    plans[i] = co_await jobs.result(i);
+    all.insert(all.end(), plans[i].partitions.begin(), plans[i].partitions.end());
+  }
+  const auto conditions = co_await measure_conditions(clusters, all);
+  Estimates estimates{{}, summarize(all, conditions)};
+  for (const auto& plan : plans)
+    estimates.topics.push_back({summarize(plan.partitions, conditions), plan.is_seeded, plan.warnings});
+  co_return estimates;
+}
+
+}  // namespace proxy::verification

@@ -1,0 +1,29 @@
+#pragma once
+#include "proxy/mirror/model/selection.hpp"
+
+namespace proxy::verification {
+
+// What remains to be copied of one or more topics, and what that costs.
+struct Estimate {
+  std::int64_t offsets = 0;
+  double markers = 0;          // extrapolated from samples
+  std::int64_t log_start = 0;  // the highest at the source
+  double seconds = 0;          // if nothing else is copied
+  double disk_bytes = 0;       // at the peak, per replica
+};
+
+struct TopicEstimate : Estimate {
+  bool is_seeded = false;
+  std::vector<std::string> warnings;
+};
+
+struct Estimates {
+  std::vector<TopicEstimate> topics;
+  Estimate total;  // topics are copied concurrently, so their times do not add up
+};
+
+// Estimates each topic. Changes nothing in either cluster.
+Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
+                                 const std::vector<SelectedTopic>& topics);
+
+}  // namespace proxy::verification

@@ -1,0 +1,97 @@
+#include "proxy/mirror/verify/verification.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/mirror/verify/discovery.hpp"
+
+namespace proxy::verification {
+namespace {
+
+using Topics = std::map<std::string, ComparedTopic>;
+
+Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
+                              const std::vector<SelectedTopic>& selected) {
+  const auto records = co_await load_records(destination, config.name);
+  const auto source_records = co_await load_records(source, config.name);
+  const auto recorded = select_recorded(config, records, destination.metadata());
+  const auto record_of = [&](const SelectedTopic& topic) {
+    const auto record = record_about(records, topic.destination_name, topic.destination_id);
+    return record && record->source_cluster_id == source.metadata().cluster_id ? record : std::nullopt;
+  };
+  for (const auto& topic : recorded) {
+    const auto record = record_of(topic);
+    if (!record || !record->is_copied() || source.metadata().topics.contains(topic.name)) continue;
+    const auto permissions = co_await source.topic_permissions(topic.name);
+    if (permissions.is_hidden)
+      throw std::runtime_error("topic " + topic.name +
+                               " has a copy, but may not be described at the source. Grant Describe, or exclude it");
+  }
+  JobPool<ComparedTopic> descriptions(source.scheduler(), selected.size(), [&](std::size_t i) {
+    const auto& topic = selected[i];
+    return describe_topic(source, destination, topic, record_of(topic),
+                          record_about(source_records, topic.name, topic.id));
+  });
+  Topics topics;
+  for (std::size_t i = 0; i < selected.size(); ++i) {
+    auto topic = co_await descriptions.result(i);
+    topics.emplace(selected[i].name, std::move(topic));
+  }
+  co_return topics;
+}
+
+Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& source, kafka::Client& destination,
+                                     const Topics& topics) {
+  std::set<std::string> names, mirror_groups;
+  std::chrono::seconds patience{0};
+  for (const auto& [name, topic] : topics) {
+    names.insert(name);
+    if (!topic.is_promoted()) patience = std::chrono::seconds(7);  // two rounds of a running mirror
+    if (topic.record) mirror_groups.insert(topic.record->mirror.group);
+  }
+  if (config.group.empty() && !mirror_groups.empty()) config.group = *mirror_groups.begin();
+  auto result = co_await compare_groups(config, source, destination, names, patience);
+  std::erase_if(result.groups, [&](const kafka::Group& group) { return mirror_groups.contains(group.id); });
+  // After a promotion, consumers continue at the destination.
+  std::erase_if(result.differences, [&](const GroupDifference& one) {
+    return mirror_groups.contains(one.group) ||
+           (one.destination > one.source && topics.at(one.partition.topic).is_promoted());
+  });
+  for (const auto& pattern : config.groups)
+    if (std::ranges::none_of(result.groups, [&](const kafka::Group& group) { return matches({pattern}, group.id); }))
+      log::warn("no group that matches " + pattern + " has offsets for these topics at the source");
+  co_return result;
+}
+
+}  // namespace
+
+Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka::Client& destination,
+                             Observer observer) {
+  const auto selection = co_await discover_topics(config, source, destination, kafka::Use::read);
+  if (const auto problem = same_cluster_problem(config, source.metadata(), destination.metadata()); !problem.empty())
+    throw std::invalid_argument(problem);
+  for (const auto& name : selection.left_out) log::warn(fmt::format("topic {} is left out: {}", name, left_out_reason));
+  const auto topics = co_await describe_topics(config, source, destination, selection.topics);
+  std::vector<TopicPartition> partitions;
+  for (const auto& topic : selection.topics)
+    for (std::int32_t index = 0; index < std::max(topic.partitions, topic.destination_partitions); ++index)
+      partitions.push_back({topic.name, index});
+
+  ReadBudget budget(source.scheduler());
+  JobPool<Comparison> comparisons(source.scheduler(), partitions.size(), [&](std::size_t i) {
+    return compare_partition(source, destination, topics.at(partitions[i].topic), partitions[i].partition, budget);
+  });
+  Verdict verdict;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    auto progress = observer.show_progress(partitions[i], budget);
+    const auto result = co_await comparisons.result(i);
+    progress = {};
+    verdict.differences += result.differences;
+    observer.on_compared(partitions[i], result);
+  }
+  verdict.groups = co_await verify_groups(config, source, destination, topics);
+  verdict.differences += verdict.groups.differences.size() + verdict.groups.unchecked.size();
+  co_return verdict;
+}
+
+}  // namespace proxy::verification

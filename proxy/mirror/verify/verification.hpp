@@ -1,0 +1,23 @@
+#pragma once
+#include "proxy/mirror/verify/comparison.hpp"
+#include "proxy/mirror/verify/group_comparison.hpp"
+
+namespace proxy::verification {
+
+struct Observer {
+  // Runs while the partition's result is awaited, and is then cancelled.
+  std::function<Async<>(const TopicPartition&, const ReadBudget&)> show_progress;
+  std::function<void(const TopicPartition&, const Comparison&)> on_compared;  // in the order of the partitions
+};
+
+struct Verdict {
+  std::uint64_t differences = 0;  // of records and of group offsets
+  GroupComparison groups;
+};
+
+// Compares a mirror's topics and groups. Throws std::runtime_error if it cannot reach a verdict, and
+// std::invalid_argument if each topic would be compared with itself.
+Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka::Client& destination,
+                             Observer observer);
+
+}  // namespace proxy::verification
