@@ -92,16 +92,19 @@ for checker in ruff mypy shellcheck; do
   step "$checker" check 1800 scripts/lint.py --only "$checker"
 done
 build build-dev dev
-# The last three targets are for the tests on real Kafka.
-[ "$quick" ] || build build-release release mirrorpid kafka_client librdkafka_job verbatim_mirror_tool
+# The last four targets are for the tests on real Kafka.
+[ "$quick" ] || build build-release release mirrorpid standby_simulation \
+  kafka_client librdkafka_job verbatim_mirror_tool contract_tests
 # clang-tidy uses the dev build's precompiled headers, and the CPU time in which the tests wait.
 background_step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs"
 unit_tests unit-tests dev
-step planted-bugs check 3600 tests/simulation/planted_bugs.py build/dev
+step planted-bugs check 3600 tests/simulation/planted_bugs.py replicator build/dev
 python_tests script-tests 1800 build/dev/mirrorpid "$jobs" tests/scripts tests/support
 python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
 
 if [ -z "$quick" ]; then
+  step standby-simulation check 3600 build/release/tests/standby/standby_simulation ${all:+1 20000}
+  step standby-planted-bugs check 3600 tests/simulation/planted_bugs.py standby build/release
   step demo check 900 build/release/mirrorpid demo
   # With sanitizers memory tells nothing.
   python_tests memory-tests 3600 build/release/mirrorpid "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py

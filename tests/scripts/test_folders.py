@@ -11,6 +11,9 @@ LEAVES = ("codec", "mapping", "config")
 ROOMS = {  # a room includes itself and those behind it
     "proxy": ("commands", "demo", "server", "session", "filters", "mirror", "state", "clusters", "net", "base"),
     "mapping": ("state",),
+    "proxy/mirror": ("service", "cutover", "preflight", "assessment", "instance", "access", "sync", "verify",
+                     "lifecycle", "replication", "model"),
+    "proxy/clusters": ("wire", "auth", "client"),
 }
 
 
@@ -58,10 +61,19 @@ class Rooms(unittest.TestCase):
                         self.assertFalse(included.startswith(above))
 
     def test_every_folder_within_is_one_of_the_rooms(self):
-        for folder in (*LEAVES, "proxy"):
+        for folder in (*LEAVES, *ROOMS):
             found = {path.relative_to(REPOSITORY / folder).parts[0] for path in sources(folder)
                      if path.parent != REPOSITORY / folder}
             self.assertEqual(set(ROOMS.get(folder, ())), found)
+
+    def test_no_file_of_the_mirror_is_outside_its_folders(self):
+        self.assertEqual([], list((REPOSITORY / "proxy/mirror").glob("*.[ch]pp")))
+
+    def test_the_mirror_reaches_kafka_only_through_the_client(self):
+        for path, included in includes("proxy/mirror"):
+            if path.parts[2] != "service" and included.startswith(("proxy/clusters/", "proxy/net/", "boost/asio")):
+                with self.subTest(path=str(path), include=included):
+                    self.assertTrue(included.startswith("proxy/clusters/client/"))
 
     def test_main_stands_alone_in_front_of_them(self):
         self.assertEqual(["main.cpp"], [path.name for path in sources("proxy") if path.parent == REPOSITORY / "proxy"])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plants bugs in copies of the replicator's sources, and fails unless the random simulation finds each one."""
+"""Plants bugs in copies of the mirror's sources, and fails unless a random simulation finds each one."""
 
 import argparse
 import json
@@ -20,10 +20,10 @@ class Bug(NamedTuple):
     wrong: str
 
 
-BUGS = [
+REPLICATOR_BUGS = [
     Bug(
         "a hole from an empty response",
-        "read.cpp",
+        "replication/read.cpp",
         "if (slice.to > slice.from || slice.from >=",
         "if (is_empty) slice.to = std::max(slice.to, slice.fetched.last_stable_offset);"
         "if (slice.to > slice.from || slice.from >=",
@@ -31,11 +31,16 @@ BUGS = [
     # Brokers check no sequence in the first batch of a producer id, so this gives each batch another id.
     Bug(
         "no sequence check",
-        "destination_writer.cpp",
+        "replication/destination_writer.cpp",
         "header.producer_id = id.producer_id();",
         "static std::int64_t turn = 0; header.producer_id = id.producer_id() ^ (++turn % 256) << 32;",
     ),
-    Bug("a dropped epoch", "recovery.cpp", "if (mark.epoch < 0)", "mark.epoch = -1; if (mark.epoch < 0)"),
+    Bug("a dropped epoch", "replication/recovery.cpp", "if (mark.epoch < 0)", "mark.epoch = -1; if (mark.epoch < 0)"),
+]
+STANDBY_BUGS = [
+    Bug("a fence without an owner", "lifecycle/fence_marks.cpp", 'cluster_id + "/" + copy', 'std::string("anybody")'),
+    Bug("retention.bytes restored blindly", "cutover/restoration.cpp", "size_limit(limit, *content)", "limit"),
+    Bug("Ready without a look at the ISR", "lifecycle/copy_settings.cpp", " || !has_quorum", ""),
 ]
 
 
@@ -44,18 +49,18 @@ def with_option(command: list[str], option: str, value: Path) -> list[str]:
     return [*command[:at], str(value), *command[at + 1 :]]
 
 
-def build_with(bug: Bug, build: Path, scratch: Path) -> Path:
+def build_with(bug: Bug, target: str, build: Path, scratch: Path) -> Path:
     entries = json.loads((build / "compile_commands.json").read_text())
-    entry = next(entry for entry in entries if entry["file"].endswith(f"/mirror/replication/{bug.file}"))
+    entry = next(entry for entry in entries if entry["file"].endswith(f"/mirror/{bug.file}"))
     text = Path(entry["file"]).read_text()
     if text.count(bug.right) != 1:
         sys.exit(f"{bug.file} must contain `{bug.right}` once; update this script")
-    source, mutant, program = scratch / bug.file, scratch / "mutant.o", scratch / "simulation_tests"
+    source, mutant, program = scratch / "mutant.cpp", scratch / "mutant.o", scratch / target
     source.write_text(text.replace(bug.right, bug.wrong))
     compile_command = with_option(with_option(shlex.split(entry["command"]), "-c", source), "-o", mutant)
     subprocess.run([*compile_command, "-w"], cwd=entry["directory"], check=True)
 
-    steps = subprocess.check_output(["ninja", "-t", "commands", "simulation_tests"], cwd=build, text=True)
+    steps = subprocess.check_output(["ninja", "-t", "commands", target], cwd=build, text=True)
     link = shlex.split(next(step for step in steps.splitlines()[-1].split("&&") if " -o " in step))
     # The linker takes nothing from the library that an earlier object defines.
     link.insert(link.index("-o"), str(mutant))
@@ -63,22 +68,37 @@ def build_with(bug: Bug, build: Path, scratch: Path) -> Path:
     return program
 
 
-def first_violation(program: Path, **variables: str) -> re.Match[str] | None:
+def replicator_violation(program: Path, seed: str | None) -> re.Match[str] | None:
     command = [str(program), "[random]", "--abort", "--reporter", "compact"]
+    variables = {"SIMULATION_SEED": seed} if seed else {}
     result = subprocess.run(command, env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False)
     return re.search(r"SIMULATION_SEED=(\d+): .*(?=')", result.stdout)
 
 
+def standby_violation(program: Path, seed: str | None) -> re.Match[str] | None:
+    result = subprocess.run([str(program), *([seed] if seed else [])], stdout=subprocess.PIPE, text=True, check=False)
+    return re.search(r"^seed (\d+): .*", result.stdout, re.MULTILINE)
+
+
+SIMULATIONS = {
+    "replicator": (Path("tests/simulation/simulation_tests"), REPLICATOR_BUGS, replicator_violation),
+    "standby": (Path("tests/standby/standby_simulation"), STANDBY_BUGS, standby_violation),
+}
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=Path, help="a build directory in which simulation_tests is built")
-    build = parser.parse_args().build.resolve()
+    parser.add_argument("simulation", choices=SIMULATIONS)
+    parser.add_argument("build", type=Path, help="a build directory in which the simulation is built")
+    arguments = parser.parse_args()
+    build = arguments.build.resolve()
+    program, bugs, first_violation = SIMULATIONS[arguments.simulation]
     missed = 0
-    for bug in BUGS:
+    for bug in bugs:
         with tempfile.TemporaryDirectory() as scratch:
-            violation = first_violation(build_with(bug, build, Path(scratch)))
+            violation = first_violation(build_with(bug, program.name, build, Path(scratch)), None)
         # A seed that fails without the bug proves nothing.
-        if violation and not first_violation(build / "tests/simulation/simulation_tests", SIMULATION_SEED=violation[1]):
+        if violation and not first_violation(build / program, violation[1]):
             print(f"found {bug.name}: {violation[0]}")
         else:
             print(f"MISSED {bug.name}")

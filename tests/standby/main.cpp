@@ -1,0 +1,24 @@
+// standby_simulation [FIRST_SEED [COUNT]]. With one seed it prints the log.
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "tests/standby/random_run.hpp"
+
+// NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
+int main(int count, char** arguments) {
+  const std::uint64_t first = count > 1 ? std::strtoull(arguments[1], nullptr, 10) : 1;
+  const std::uint64_t runs = count > 2 ? std::strtoull(arguments[2], nullptr, 10) : count > 1 ? 1 : 500;
+  std::map<std::string, int> totals;
+  int failures = 0;
+  for (auto seed = first; seed < first + runs && failures < 5; ++seed) {
+    const auto result = standby::run_random(seed);
+    if (runs == 1) fmt::print("{}\n", fmt::join(result.log, "\n"));
+    for (const auto& [name, number] : result.counts) totals[name] += number;
+    if (result.violation.empty()) continue;
+    ++failures;
+    fmt::print("seed {}: {}\n", seed, result.violation);
+  }
+  for (const auto& [name, number] : totals) fmt::print("{}: {}\n", name, number);
+  return failures == 0 ? 0 : 1;
+}

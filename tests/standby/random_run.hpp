@@ -1,0 +1,18 @@
+#pragma once
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace standby {
+
+struct RunResult {
+  std::string violation;  // empty: none
+  std::vector<std::string> log;
+  std::map<std::string, int> counts;  // of what happened
+};
+
+// Moves applications between three clusters several times, under the faults that the seed stands for.
+RunResult run_random(std::uint64_t seed);
+
+}  // namespace standby
