@@ -102,6 +102,8 @@ mirrors:
     memory_max: 64MiB                 # for records on their way; 8MiB to 64GiB
     session_timeout: 10s              # until another instance takes over; 6s to 5m
     # follow_log_start: on            # delete from the copy what the source has deleted
+    # log_start_delay: 6h             # that much later, to leave time for a failover; up to 30d
+    # replication_factor: 3           # of new copies; without it the source's or the destination's default
     # seeding: auto                   # of compacted topics; or always, never
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it
     # quotas: true                    # sync client quotas; false without it
