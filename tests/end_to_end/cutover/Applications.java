@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -92,7 +92,7 @@ public class Applications {
           }
         }
       } catch (ExecutionException error) {
-        if (!(error.getCause() instanceof RecordTooLargeException)) throw error;
+        if (!(error.getCause() instanceof TopicAuthorizationException)) throw error;
         if (isTransactional) producer.abortTransaction();
         System.out.println("fenced " + name);
       }

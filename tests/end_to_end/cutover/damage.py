@@ -63,7 +63,7 @@ def a_hidden_source_is_neither_ready_nor_promoted_nor_reversed(drill):
 @scenario()
 def failover_names_a_hidden_copy_and_moves_the_others(drill):
     hide(drill, drill.b, mirrored_with_sibling(drill))
-    drill.assertRegex(drill.call("failover", exit_code=1).text(), "may not be described.*sibling")
+    drill.assertRegex(drill.call("failover", exit_code=1).text(), "sibling.*may not be described")
     drill.assert_failed_over()
 
 

@@ -113,7 +113,7 @@ def a_stray_record_is_saved_and_only_its_topic_is_recopied(drill):
     drill.assert_mirroring()
 
 
-@scenario()
+@scenario(long=True)
 def a_stray_record_after_the_reversal_is_saved_alone(drill):
     drill.mirrored()
     drill.call("promote")
@@ -141,11 +141,11 @@ def promote_does_not_confirm_a_lossy_failover_from_a_source_that_is(drill, condi
         drill.assertIn("reverse", drill.call("promote", exit_code=3).output())
 
 
-@scenario()
+@scenario(long=True)
 def a_copy_that_lost_its_first_records_is_not_promoted(drill):
     drill.mirrored()
     drill.write()
     drill.once()
     drill.assertEqual(drill.b.delete_records(drill.topic, 3), 0)
     with drill.unchanged():
-        drill.assertNotIn("fence", drill.call("promote", exit_code=1).steps())
+        drill.assertNotIn("fence", drill.call("promote", exit_code=3).steps())

@@ -10,7 +10,7 @@ import unittest
 
 from tests.end_to_end import admin
 from tests.end_to_end.cutover.link import Link
-from tests.end_to_end.cutover.site import ACCEPTED, FENCED
+from tests.end_to_end.cutover.site import ACCEPTED, DENIED, FENCED
 from tests.end_to_end.replication_cases import logs
 from tests.end_to_end.replication_cases.clusters import client_properties
 from tests.support import mirrorpid
@@ -70,6 +70,11 @@ class Drill(unittest.TestCase):
     def turn(self):
         self.source, self.destination = self.destination, self.source
 
+    def begin_at_the(self, age):
+        """Makes A the cluster with the "older" or the "newer" Kafka."""
+        sites = sorted((self.a, self.b), key=lambda site: site.version, reverse=age == "newer")
+        self.a, self.b = self.source, self.destination = sites
+
     # --- The topic ---
 
     def use_acls(self):
@@ -125,13 +130,13 @@ class Drill(unittest.TestCase):
         self._exits.callback(command.kill)
         return command
 
-    def words(self, name, *options, source=None, destination=None):
+    def words(self, name, *options, source=None, destination=None, group=None):
         """A command line. `source` and `destination` may be links."""
         words = [mirrorpid.program(), name, self.selection, *options]
         if name != "failover" or source:
             words += ["--from", (source or self.source).servers, "--source-config", self.properties(self.source_user)]
         words += ["--to", (destination or self.destination).servers, "--destination-config", self.properties("mirror")]
-        return words if name == "verify" else [*words, "--group", self.mirror_group]
+        return words if name == "verify" else [*words, "--group", group or self.mirror_group]
 
     def start(self, name, *options, **route):
         implied = {"mirror": self.mirror_options, "verify": [], "status": []}.get(name, ["--yes"])
@@ -208,9 +213,16 @@ class Drill(unittest.TestCase):
         self.assert_writable(self.destination)
         self.assert_complete(self.destination)
 
-    def assert_promoted(self):
+    def assert_fenced(self, has_acl=None):
+        """The size limit stops super users. An ACL stops others first, if the command's principal could create it."""
+        if has_acl is None:
+            has_acl = self.source_user == "mirror"
+        self.assertEqual(self.source.probe(self.topic, None), FENCED)
+        self.assertEqual(self.source.probe(self.topic), DENIED if has_acl else FENCED)
+
+    def assert_promoted(self, has_acl=None):
         self.assert_failed_over()
-        self.assertEqual(self.source.probe(self.topic), FENCED)
+        self.assert_fenced(has_acl)
         self.assertEqual(self.destination.ends(self.topic), self.source.ends(self.topic))
 
     def assert_mirroring(self, mirror=None):

@@ -3,7 +3,6 @@
 import signal
 
 from tests.end_to_end import admin
-from tests.end_to_end.cutover.site import FENCED
 from tests.end_to_end.cutover.suite import scenario
 
 _OVERRIDE = {"max.message.bytes": "500000"}
@@ -21,7 +20,7 @@ def promote_waits_for_an_open_transaction(drill):
         write_in(drill, transaction)
         promote = drill.start("promote")
         drill.wait(lambda: transaction["transactional_id"] in promote.log(), "the transaction to be named", promote)
-        drill.assertEqual(drill.a.probe(drill.topic), FENCED)
+        drill.assert_fenced()
     drill.finish(promote)
     drill.assert_promoted()
 
@@ -56,7 +55,7 @@ def a_signal_after_the_commit_point_does_not_cancel(drill):
     drill.assert_promoted()
 
 
-@scenario("transactions", long=["compare"])
+@scenario(long=["transactions", "compare"])
 def the_destination_fails_under_the_fence_at(drill, step):
     drill.mirrored(_OVERRIDE)
     link = drill.link(drill.b)
@@ -65,7 +64,7 @@ def the_destination_fails_under_the_fence_at(drill, step):
     drill.wait_step(promote, step)
     drill.finish(promote, 1)
     if step == "compare":
-        drill.assertEqual(drill.a.probe(drill.topic), FENCED)
+        drill.assert_fenced()
         drill.assertRegex(promote.text(), "stays fenced.*500000")
     else:
         drill.assertEqual(drill.a.overrides(drill.topic), _OVERRIDE)
@@ -82,7 +81,7 @@ def cancel_restores_the(drill, kind):
     with drill.unchanged():
         for _ in range(2):  # the second must not take the fence for the original value
             drill.call("promote", "--prepare")
-            drill.assertEqual(drill.a.probe(drill.topic), FENCED)
+            drill.assert_fenced()
         drill.call("promote", "--cancel")
         drill.assertIn("nothing to do", drill.call("promote", "--cancel").output())
         drill.assertIn("not prepared", drill.call("promote", "--commit", exit_code=3).output())

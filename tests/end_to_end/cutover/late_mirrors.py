@@ -14,14 +14,15 @@ _RETENTION = str(logs.MONTH)
 
 def change_everything(drill, topic):
     """Lifts any fence at A, and changes all that a mirror follows."""
-    admin.alter_configs(drill.a, topic, {"max.message.bytes": 2_000_000, "retention.ms": _RETENTION})
+    retention = {"retention.ms": _RETENTION, "delete.retention.ms": _RETENTION}
+    admin.alter_configs(drill.a, topic, {"max.message.bytes": 2_000_000, **retention})
     drill.wait(lambda: drill.a.probe(topic) == ACCEPTED, "A to accept writes")
     drill.a.produce(topic, logs.numbered(20, "late"))
     admin.commit(drill.a, drill.group, topic, {0: 5})
     drill.assertEqual(drill.a.delete_records(topic, 2), 0)
 
 
-@scenario("promote", "failover")
+@scenario("promote", long=["failover"])
 def a_mirror_wakes_and_restarts_after(drill, name):
     witness = f"{drill.topic}-witness"  # stays mirrored, and so shows when the mirror has acted
     drill.a.create_topic(witness)
@@ -39,7 +40,7 @@ def a_mirror_wakes_and_restarts_after(drill, name):
             change_everything(drill, topic)
         mirror.send_signal(signal.SIGCONT)
         drill.wait_copied(mirror, witness)
-        drill.wait(lambda: drill.b.overrides(witness).get("retention.ms") == _RETENTION, "the setting", mirror)
+        drill.wait(lambda: drill.b.overrides(witness).get("delete.retention.ms") == _RETENTION, "the setting", mirror)
         drill.wait(lambda: drill.b.start_offset(witness, 0) == 2, "the log start", mirror)
         mirror.send_signal(signal.SIGTERM)
         drill.finish(mirror)

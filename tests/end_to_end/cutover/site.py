@@ -1,6 +1,7 @@
 """A cluster with SASL and ACLs, and what a test reads and writes there as a super user."""
 
 import json
+import uuid
 
 from tests.end_to_end import admin, kafka, secured
 from tests.end_to_end.replication_cases import logs
@@ -29,7 +30,7 @@ _PERMISSIONS = {
 _TIMEOUT = 180
 _NO_LEADER = (3, 5, 6)  # UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER
 _PROBE_RESULTS = {2: ACCEPTED, 10: FENCED, 29: DENIED}  # CORRUPT_MESSAGE, MESSAGE_TOO_LARGE, TOPIC_AUTHORIZATION_FAILED
-_PREFIXED, _ALL_OPERATIONS, _TOPIC_OVERRIDE = 4, 2, 1
+_LITERAL, _PREFIXED, _ALL_OPERATIONS, _TOPIC_OVERRIDE = 3, 4, 2, 1
 
 
 class Site(kafka.Cluster):
@@ -37,6 +38,7 @@ class Site(kafka.Cluster):
 
     def __init__(self, version, nodes):
         extra = {"default.replication.factor": nodes, "log.cleaner.backoff.ms": 1000, "num.io.threads": 4}
+        extra["log.retention.check.interval.ms"] = 1000
         if nodes > 1:
             extra["broker.session.timeout.ms"] = 60_000  # a busy machine must not move leaders
         super().__init__(version, nodes, extra=secured.AUTHORIZER | extra)
@@ -77,6 +79,18 @@ class Site(kafka.Cluster):
         creations = [acl | {"resource_type": kind} for kind in (secured.TOPIC, secured.GROUP, TRANSACTIONAL_ID)]
         admin.call(self, "CreateAcls", 3, {"creations": creations})
 
+    def acls(self, name):
+        """The principal, host, operation and permission of each ACL on the resources with exactly this name."""
+        resources = admin.call(self, "DescribeAcls", 2, {"resource_name_filter": name})["resources"]
+        fields = ("principal", "host", "operation", "permission_type")
+        return {tuple(acl[field] for field in fields) for resource in resources for acl in resource["acls"]}
+
+    def add_acl(self, kind, name, principal, host, operation, permission):
+        acl = {"resource_type": kind, "resource_name": name, "resource_pattern_type": _LITERAL, "principal": principal}
+        acl |= {"host": host, "operation": operation, "permission_type": permission}
+        admin.call(self, "CreateAcls", 3, {"creations": [acl]})
+        self.create_topic(f"after-{uuid.uuid4()}")  # a broker that knows it has the ACL too
+
     def _at_leader(self, topic, partition, send):
         """Repeats `send(node)`, which returns a partition's response, until it has reached the leader."""
 
@@ -111,7 +125,9 @@ class Site(kafka.Cluster):
             self.produce(topic, logs.numbered(3, "aborted"), **transaction)
 
     def probe(self, topic, user="mirror"):
-        """What would become of a user's write. Brokers check the CRC last, so a wrong one keeps the log unchanged."""
+        """What would become of a user's write. Brokers check the CRC last, so a wrong one keeps the log unchanged.
+
+        The user None is a super user."""
 
         def connect(node):
             client = secured.Client(("127.0.0.1", self.sasl_ports[node]))
@@ -119,7 +135,7 @@ class Site(kafka.Cluster):
             return client
 
         batch = kafka_batch.build([(None, bytes(100))])[:-1] + b"\1"
-        return _PROBE_RESULTS[self._produce(connect, topic, 0, batch)["error_code"]]
+        return _PROBE_RESULTS[self._produce(connect if user else self.connect, topic, 0, batch)["error_code"]]
 
     def ends(self, topic):
         """The high watermarks, with None for a partition that has no leader."""

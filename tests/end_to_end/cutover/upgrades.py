@@ -5,7 +5,7 @@ import signal
 from unittest import mock
 
 from tests.end_to_end import admin, compacted_topics, released
-from tests.end_to_end.cutover.site import ACCEPTED, DENIED, FENCED
+from tests.end_to_end.cutover.site import ACCEPTED, DENIED
 from tests.end_to_end.cutover.suite import scenario
 from tests.end_to_end.replication_cases import logs
 
@@ -62,7 +62,7 @@ def old_promotion_until(drill, step):
         else:
             with drill.stalled_at(step, "promote") as victim:
                 drill.assertEqual(victim.kill(), -signal.SIGKILL)
-    drill.assertEqual(drill.a.probe(drill.topic), FENCED)
+    drill.assert_fenced(has_acl=False)
 
 
 @scenario("seeding", "rolling", "cleaning")
@@ -126,8 +126,9 @@ def a_copy_stops_expiring_where_the_retention_is_the_default_of_the_source(drill
 @scenario(*BEFORE_COMMIT, "commit", "activate")
 def a_promotion_is_finished_from(drill, step):
     old_promotion_until(drill, step)
+    is_closed = drill.a.overrides(drill.topic)["max.message.bytes"] == "0"  # such a fence is left as it is
     drill.call("promote")
-    drill.assert_promoted()
+    drill.assert_promoted(has_acl=not is_closed)
     assert_same_copy(drill)
     assert_settings_restored(drill)
 
