@@ -16,14 +16,18 @@ from tests.end_to_end.cutover import (
     fencing,
     kills,
     late_mirrors,
+    ownership,
     races,
+    readiness,
+    retention,
     suite,
     usage,
 )
 from tests.end_to_end.versions import IS_LONG
 
 # Scenarios start in this order, so the slowest come first.
-MODULES = [applications, usage, failback, late_mirrors, fencing, divergence, damage, races, kills]
+MODULES = [applications, usage, failback, ownership, retention, late_mirrors, fencing, divergence]
+MODULES += [damage, races, kills, readiness]
 
 
 class FromKafka39(suite.Suite, modules=MODULES, a=("3.9.2", 1), b=("4.4.0", 3)):

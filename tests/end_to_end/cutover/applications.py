@@ -3,26 +3,23 @@
 import pathlib
 import re
 
-from tests.end_to_end import kafka_jars, secured
+from tests.end_to_end import admin, kafka_jars, secured
 from tests.end_to_end.cutover.site import DENIED
 from tests.end_to_end.cutover.suite import scenario
 from tests.support.process import temporary_directory
 
 _PRODUCERS = ("idempotent", "transactional")
+_TRANSACTION_KEY = 1
 
 
 class Applications:
-    """One run of Applications.java at the drill's source, without local state."""
+    """One run of a Java program of this folder at the drill's source, without local state."""
 
-    def __init__(self, drill):
+    def __init__(self, drill, program="Applications.java"):
         self._drill = drill
         self._directory = temporary_directory("mirrorpid-applications-")
         java = [kafka_jars.java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"]
-        java += [
-            "-cp",
-            f"{kafka_jars.get('4.4.0', 'streams')}/*",
-            pathlib.Path(__file__).with_name("Applications.java"),
-        ]
+        java += ["-cp", f"{kafka_jars.get('4.4.0', 'streams')}/*", pathlib.Path(__file__).with_name(program)]
         self.process = drill.spawn(*java, drill.source.servers, secured.PASSWORD, drill.topic, self._directory)
 
     def events(self, kind):
@@ -101,3 +98,58 @@ def applications_move_there_and_back_with_every_record_once(drill):
         counted = [int(record.value) for record in drill.a.read(counts) if record.key == name.encode()]
         drill.assertEqual(counted, list(range(1, total + 1)))
     drill.assertEqual([drill.a.metadata(topic)["topic_id"] for topic in topics], ids)
+
+
+@scenario("older", "newer")
+def transactional_producers_that_never_stop_do_not_hang_at_a_source_that_is(drill, age):
+    """Kafka 3.9 learns a transaction's partitions from AddPartitionsToTxn, and 4.x from Produce."""
+    drill.begin_at_the(age)
+    unrelated = f"beside-{drill.topic}"
+    moving_ids, unrelated_ids = ([f"{topic}-{number}" for number in range(3)] for topic in (drill.topic, unrelated))
+
+    def wait_for_more(kind, ids):
+        seen = len(run.events(kind))
+        run.wait(lambda: {one.split(":")[0] for one in run.events(kind)[seen:]} >= set(ids), f"{kind} of {ids}")
+
+    def call(api, version, name, request):
+        with drill.a.connect(admin.coordinator(drill.a, name, _TRANSACTION_KEY)) as connection:
+            return connection.call(api, version, request)
+
+    def is_settled(name):
+        (row,) = call("DescribeTransactions", 0, name, {"transactional_ids": [name]})["transaction_states"]
+        return row["transaction_state"] in ("Empty", "CompleteCommit", "CompleteAbort")
+
+    def is_initialized(name):
+        request = {"transactional_id": name, "transaction_timeout_ms": 60_000}
+        return call("InitProducerId", 1, name, request)["error_code"] == 0
+
+    drill.use_acls()
+    drill.create()
+    drill.a.admit_application(unrelated)
+    drill.a.create_topic(unrelated, 2)
+    drill.once()
+    run = Applications(drill, "RetryingProducers.java")
+    wait_for_more("acknowledged", moving_ids + unrelated_ids)
+    drill.checks_writers = True
+    drill.call("promote")
+    drill.assert_fenced()
+    for kind in ("failed", "initialized", "failed"):
+        wait_for_more(kind, moving_ids)
+    wait_for_more("acknowledged", unrelated_ids)
+    run.wait(lambda: all(map(is_settled, moving_ids)), "the transactions to end")
+
+    drill.turn()
+    drill.call("reverse")
+    wait_for_more("failed", moving_ids)
+    wait_for_more("acknowledged", unrelated_ids)
+    run.stop("producers", *moving_ids, *unrelated_ids)
+    for name in moving_ids + unrelated_ids:
+        drill.wait(lambda name=name: is_settled(name) and is_initialized(name), f"InitProducerId for {name}")
+    drill.assertEqual(set(run.events("failed")), set(moving_ids))
+
+    stored = [record.value.decode() for records in drill.b.read_all(drill.topic) for record in records]
+    drill.assertCountEqual(stored, [value for value in run.events("acknowledged") if value.startswith(drill.topic)])
+    drill.write()
+    drill.once()
+    drill.assertEqual(drill.a.read_all(drill.topic), drill.b.read_all(drill.topic))
+    drill.assert_not_recopied()
