@@ -31,7 +31,7 @@ def two_cycles_with_mirrors_that_keep_running(drill, *names):
     drill.call("verify", "--groups", drill.group)
 
 
-@scenario("failover promote promote failover", long=["promote failover"])
+@scenario("promote failover", long=["failover promote promote failover"])
 def the_real_settings_move_with(drill, *names):
     drill.mirrored(_REAL_SETTINGS)
     for name in names:

@@ -1,4 +1,6 @@
-"""Each command is killed at each of its steps. The application's ACLs are mirrored, so it shows who can write."""
+"""Each command is killed at each of its steps. The application's ACLs are mirrored, so it shows who can write.
+
+tests/standby kills the commands at random points, so the default form here has only two steps."""
 
 import json
 import signal
@@ -27,7 +29,7 @@ def kill_at(drill, step, *command):
         drill.assertEqual(victim.kill(), -signal.SIGKILL)
 
 
-@at_each(PROMOTE_STEPS, "catch-up", "close", "activate")
+@at_each(PROMOTE_STEPS, "close")
 def promote_is_repeated_after_a_kill_at(drill, step):
     guarded_copy(drill)
     drill.write()
@@ -38,7 +40,7 @@ def promote_is_repeated_after_a_kill_at(drill, step):
     drill.assert_promoted()
 
 
-@at_each(PROMOTE_STEPS, "transactions", "commit")
+@at_each(PROMOTE_STEPS, "transactions")
 def promote_is_cancelled_after_a_kill_at(drill, step):
     guarded_copy(drill)
     mirror = drill.start("mirror")
@@ -65,7 +67,7 @@ def failover_finishes_a_preparation_that_was_killed_at(drill, step):
     drill.assert_mirroring()
 
 
-@at_each(["claim", "unfence"], "unfence")
+@at_each(["claim", "unfence"])
 def cancel_is_repeated_after_a_kill_at(drill, step):
     guarded_copy(drill)
     drill.call("promote", "--prepare")
@@ -75,7 +77,7 @@ def cancel_is_repeated_after_a_kill_at(drill, step):
     drill.assert_mirroring()
 
 
-@at_each(FAILOVER_STEPS, "activate")
+@at_each(FAILOVER_STEPS)
 def failover_is_repeated_after_a_kill_at(drill, step):
     drill.use_acls()
     drill.mirrored({"compression.type": "gzip"})
@@ -85,7 +87,7 @@ def failover_is_repeated_after_a_kill_at(drill, step):
     drill.assertEqual(drill.b.overrides(drill.topic)["compression.type"], "gzip")
 
 
-@at_each(REVERSE_STEPS, "unfence")
+@at_each(REVERSE_STEPS)
 def reverse_is_repeated_after_a_kill_at(drill, step):
     guarded_copy(drill)
     drill.assertEqual(drill.call("promote").steps(), PROMOTE_STEPS)
@@ -97,7 +99,7 @@ def reverse_is_repeated_after_a_kill_at(drill, step):
     drill.assert_not_recopied()
 
 
-@at_each(RECOPY_STEPS, "recreate")
+@at_each(RECOPY_STEPS)
 def recopy_is_repeated_after_a_kill_at(drill, step):
     drill.use_acls()
     drill.mirrored()

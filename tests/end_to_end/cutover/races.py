@@ -1,4 +1,4 @@
-"""Two commands work on one topic at once."""
+"""Two commands work on one topic at once. The default form has what tests/standby lacks: a paused process."""
 
 import signal
 
@@ -11,7 +11,7 @@ def run_twice(drill, name):
     drill.assertIn(0, [drill.finish(command, 0, 1).exit_code for command in commands])
 
 
-@scenario()
+@scenario(long=True)
 def two_promotions_and_two_reversals_at_once(drill):
     guarded_copy(drill)
     drill.write()
@@ -23,7 +23,7 @@ def two_promotions_and_two_reversals_at_once(drill):
     drill.assert_not_recopied()
 
 
-@scenario()
+@scenario(long=True)
 def two_failovers_at_once(drill):
     drill.mirrored()
     run_twice(drill, "failover")
@@ -33,7 +33,7 @@ def two_failovers_at_once(drill):
     drill.assert_mirroring()
 
 
-@scenario("fence", long=["sync", "close", "compare", "commit"])
+@scenario(long=["sync", "fence", "close", "compare", "commit"])
 def cancel_races_with_a_promotion_at(drill, step):
     guarded_copy(drill)
     with drill.stalled_at(step, "promote") as promote, drill.stalled_at("claim", "promote", "--cancel") as cancel:
@@ -67,7 +67,7 @@ def a_promotion_wakes_after_its_cancellation_at(drill, step):
     drill.assert_mirroring()
 
 
-@scenario("transactions", long=["claim", "fence", "compare", "activate"])
+@scenario(long=["claim", "fence", "transactions", "compare", "activate"])
 def a_promotion_wakes_after_another_at(drill, step):
     guarded_copy(drill)
     paused = pause_at(drill, step, "promote")
