@@ -17,6 +17,7 @@ SETTINGS = {
     "segment.ms": str(logs.MONTH),
     "min.cleanable.dirty.ratio": "0.99",
 }
+COPY_SETTINGS = SETTINGS | {"retention.ms": "-1"}  # only the source's log start deletes from a copy
 
 _RECORDS_TOPIC = "__mirrorpid_topics"
 _TIMEOUT = 120  # seconds
@@ -52,8 +53,8 @@ def create(cluster, topic, codec="none"):
     admin.alter_configs(cluster, topic, SETTINGS)
 
 
-def has_source_settings(cluster, topic):
-    return SETTINGS.items() <= admin.configs(cluster, topic).items()
+def has_final_settings(cluster, topic):
+    return COPY_SETTINGS.items() <= admin.configs(cluster, topic).items()
 
 
 def stored_records(cluster, topic, partition, node=1):
@@ -95,4 +96,5 @@ def assert_seeded(test, source, destination, topic):
     if not any(one.is_control and one.base_offset < LATE_START for one in destination.raw_batches(topic, LATE, 1)):
         test.assertEqual(destination.start_offset(topic, LATE), LATE_START, topic)
     configs = admin.configs(destination, topic)
-    test.assertEqual({key: configs[key] for key in SETTINGS}, SETTINGS, topic)
+    test.assertEqual({key: configs[key] for key in SETTINGS}, COPY_SETTINGS, topic)
+    test.assertEqual(record["source_configs"]["retention.ms"], SETTINGS["retention.ms"], topic)

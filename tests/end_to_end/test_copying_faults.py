@@ -76,7 +76,7 @@ class Faults(unittest.TestCase):
 
     def is_seeded(self, topic):
         state = compacted_topics.topic_record(self.destination, topic)["state"]
-        return state == "mirroring" and compacted_topics.has_source_settings(self.destination, topic)
+        return state == "mirroring" and compacted_topics.has_final_settings(self.destination, topic)
 
     def describe_unfinished(self):
         """Evidence for a failed run, whose brokers and logs are deleted afterwards."""

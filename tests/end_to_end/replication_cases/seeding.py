@@ -90,7 +90,7 @@ class Cases(Case):
             self.kill_at_response("Produce", "cleaning")
             self.kill_at_response("IncrementalAlterConfigs", "cleaning")
         self.kill_at_response("Produce", "mirroring")
-        self.assertFalse(compacted_topics.has_source_settings(self.destination, self.topic))
+        self.assertFalse(compacted_topics.has_final_settings(self.destination, self.topic))
         self.once()
         self.assert_seeded(self.topic)
 
@@ -117,6 +117,22 @@ class Cases(Case):
             self.assertNotEqual(self.metric("lag_offsets"), 0)
             status = self.status()
             self.assertTrue(status["lag_offsets"] > 0 or not status["lag_known"], status)
+
+    def test_segments_roll_by_size_while_a_topic_is_seeded(self):
+        hours = 50
+        self.source.create_topic(self.topic, configs=logs.COMPACTED)
+        for hour in range(hours):
+            records = [(b"repeated", b""), (b"kept-%d" % hour, b"")]
+            logs.produce(self.source, self.topic, records, timestamp=logs.now() - (hours - hour) * 2 * logs.HOUR)
+        logs.compact_until(self.source, self.topic, lambda records: records[hours - 2].offset == 2 * hours - 3)
+        admin.alter_configs(self.source, self.topic, {"segment.ms": logs.HOUR})
+        with self.sleeping_cleaner():  # it would merge the segments
+            mirror = self.start("--once", *ALWAYS)
+            self.wait(lambda: "phase=cleaning" in mirror.log(), "all offsets to be written")
+            self.assertLessEqual(len(self.destination.segments(self.topic, 0)), 3)
+        self.finish(mirror)
+        self.assertEqual(admin.configs(self.destination, self.topic)["segment.ms"], str(logs.HOUR))
+        self.verify()
 
     @long_only
     def test_a_stuck_cleaner_is_reported_as_a_problem(self):
