@@ -11,10 +11,12 @@ import unittest
 
 from tests.end_to_end.replication_cases import (
     client_behavior,
+    deletion,
     fairness,
     group_offsets,
     log_changes,
     membership,
+    operations,
     padding,
     readiness,
     released_interface,
@@ -27,6 +29,10 @@ from tests.end_to_end.replication_cases import (
 
 
 class ClientBehavior(client_behavior.Cases):
+    pass
+
+
+class Deletion(deletion.Cases):
     pass
 
 
@@ -43,6 +49,10 @@ class LogChanges(log_changes.Cases):
 
 
 class Membership(membership.Cases):
+    pass
+
+
+class Operations(operations.Cases):
     pass
 
 

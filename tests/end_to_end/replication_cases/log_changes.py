@@ -52,14 +52,6 @@ class Cases(Case):
         self.wait_warning(mirror, self.topic, "delete.retention.ms")
         self.verify(exit_code=3)
 
-    def test_the_copy_follows_the_log_start(self):
-        self.create_source(logs.KEPT_FOREVER)
-        self.start()
-        self.wait_copied()
-        logs.delete_records(self.source, self.topic, 90)
-        self.wait(lambda: self.destination.start_offset(self.topic, 0) == 90, "the copy to start at 90")
-        self.assert_copied()
-
     def test_follow_log_start_off_keeps_what_the_source_deleted(self):
         self.create_source(logs.KEPT_FOREVER)
         original = logs.read(self.source, self.topic)

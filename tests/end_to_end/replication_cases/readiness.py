@@ -262,6 +262,7 @@ class Cases(Case):
         for name in ("problem", "lag_offsets", "behind_seconds", "group_behind_seconds"):
             self.assertEqual(self.metric(name), 0, name)
 
+    @long_only
     def test_status_and_verify_after_promote_and_reverse(self):
         self.create_with_transactions()
         self.commit(40)

@@ -10,6 +10,7 @@ from tests.end_to_end.replication_cases.case import Case, long_only
 
 
 class Cases(Case):
+    @long_only
     def test_verify_rejects_an_emptied_copy(self):
         self.create_source(logs.KEPT_FOREVER)
         self.once()

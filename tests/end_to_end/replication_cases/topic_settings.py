@@ -4,7 +4,7 @@ import gzip
 
 from tests.end_to_end import admin
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import Case
+from tests.end_to_end.replication_cases.case import Case, long_only
 from tests.support import kafka_batch
 
 DYNAMIC_TOPIC_CONFIG = 1
@@ -21,6 +21,7 @@ class Cases(Case):
         logs.wait_for_retention(self.destination)
         self.assertEqual(sum(len(logs.read(self.destination, topic)) for topic in topics), 40, "records in the copies")
 
+    @long_only
     def test_markers_do_not_push_records_out_by_retention_bytes(self):
         self.source.create_topic(self.topic, configs={"retention.bytes": 2 << 20, "segment.bytes": 1 << 20})
         logs.produce(self.source, self.topic, logs.numbered(1000))
@@ -31,6 +32,10 @@ class Cases(Case):
         logs.wait_for_retention(self.destination)
         self.assert_copied([record for record in logs.read(self.source, self.topic) if record.key != b"aborted"])
         self.assertEqual(admin.configs(self.destination, self.topic)["retention.bytes"], "-1")
+        self.assertIn("Lower it when", " ".join(self.finish(self._spawn("promote", "--yes")).split()))
+        logs.wait_for_retention(self.destination)
+        self.assertEqual(len(logs.read(self.destination, self.topic)), 1001)
+        self.assertGreater(int(admin.configs(self.destination, self.topic)["retention.bytes"]), 2 << 20)
 
     def assert_copied_with_a_warning_about(self, key):
         plan = self.dry_run()
