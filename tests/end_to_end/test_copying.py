@@ -6,6 +6,7 @@ import unittest
 import urllib.request
 
 from tests.end_to_end import copying, kafka
+from tests.end_to_end.replication_cases.case import long_only
 from tests.end_to_end.versions import IS_LONG
 from tests.support import kafka_batch, ports
 from tests.support.mirrorpid import Mirrorpid
@@ -242,32 +243,33 @@ class Copying:
                 produce(self.source, topic, [(b"k", b"v")], partition)
         self.mirror(original, copy)
         produce(self.destination, original, [(b"k", b"after the failover")] * 5, 1)
-        day = "86400000"
+        hour = "3600000"
         address = self.source.bootstrap[0]
         for topic in (original, copy):
             produce(self.source, topic, [(b"k", b"for a while")] * 50, 1)  # so that its offsets are no reason for doubt
-            change = ("--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", f"retention.ms={day}")
+            change = ("--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", f"delete.retention.ms={hour}")
             self.source.tool("ConfigCommand", "--bootstrap-server", address, *change)
             self.source.tool("TopicCommand", "--bootstrap-server", address, "--alter", "--topic", topic, "--partitions", 3)
         mirrors = [self.start(original, copy) for _ in range(2)]  # of which one has the partition without foreign records
-        wait_until(lambda: self.retention(copy) == day, TIMEOUT, "the configuration of the copy")
+        wait_until(lambda: self.tombstone_retention(copy) == hour, TIMEOUT, "the configuration of the copy")
         wait_until(lambda: self.destination.end_offset(copy, 1) == 51, TIMEOUT, "the records of the copy")
         told = f"topic {original}: its partitions and configuration at the destination stay as they are"
         wait_until(lambda: any(told in mirror.log() for mirror in mirrors), TIMEOUT, "the judgement")
-        self.assertNotEqual(self.retention(original), day)
+        self.assertNotEqual(self.tombstone_retention(original), hour)
         self.assertEqual([len(self.destination.leaders(topic)) for topic in (original, copy)], [2, 3])
         for mirror in mirrors:
             mirror.terminate()
         code, out = copying.run("mirror", self.source, self.destination, *self.group(), "--once", original)
         self.assertEqual(code, 1, out)
 
-    def retention(self, topic):
+    def tombstone_retention(self, topic):
         """At the destination."""
-        resource = {"resource_type": 2, "resource_name": topic, "configuration_keys": ["retention.ms"]}
+        resource = {"resource_type": 2, "resource_name": topic, "configuration_keys": ["delete.retention.ms"]}
         with self.destination.connect() as connection:
             (result,) = connection.call("DescribeConfigs", 1, {"resources": [resource]})["results"]
         return result["configs"][0]["value"]
 
+    @long_only
     def test_a_copy_that_is_deleted_is_made_again_though_nothing_new_comes(self):
         topic = f"deleted-{self.versions[0]}"
         self.source.create_topic(topic)
