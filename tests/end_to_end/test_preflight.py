@@ -184,7 +184,7 @@ class Preflight(unittest.TestCase):
         self.destination.create_topic("x-wider", 2)
         self.destination.create_topic("x-fenced", configs={"max.message.bytes": 78})
         self.destination.create_topic("x-a_b")
-        expected = {"x-foreign": "not a copy", "x-wider": "2 partitions", "x-fenced": "is fenced"}
+        expected = {"x-foreign": "not a copy", "x-wider": "2 at the destination", "x-fenced": "is the fenced source"}
         expected |= {"x-promoted": "was promoted", "x-recreated": "and recreated", "x-a.b": "collides"}
 
         out, err = self.expect(3, "mirror", *self.plain, "--dry-run", "--format", "json", "x-.*")
