@@ -23,6 +23,7 @@ class Cases(Case):
         self.assertEqual(self.destination.start_offset(self.topic, 0), 90)
         self.assert_copied()
 
+    @long_only
     def test_records_without_a_timestamp_behind_padding_survive_also_the_promotion(self):
         self.use(*clusters.shared("older", "destination"))
         self.create_source(start=100, timestamp=NO_TIMESTAMP)

@@ -31,6 +31,7 @@ class TwoDiskCluster(kafka.Cluster):
 
 
 class Cases(Case):
+    @long_only
     def test_a_topic_with_two_leading_underscores_is_copied_if_it_is_named_and_listed_otherwise(self):
         name, pattern = f"__{self.topic}", f".*{self.topic}"
         self.create_source()

@@ -118,6 +118,7 @@ class Cases(Case):
             status = self.status()
             self.assertTrue(status["lag_offsets"] > 0 or not status["lag_known"], status)
 
+    @long_only
     def test_segments_roll_by_size_while_a_topic_is_seeded(self):
         hours = 50
         self.source.create_topic(self.topic, configs=logs.COMPACTED)
