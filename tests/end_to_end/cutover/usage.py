@@ -97,7 +97,7 @@ def commands_take_a_configuration_file_and_print_json(drill):
     drill.assertEqual((report["result"], report["active_groups"]), ("done", [drill.group]))
     drill.assertEqual([row["end_offset"] for row in report["topics"][0]["partitions"]], drill.a.ends(drill.topic))
     drill.assertGreater(report["writes_blocked_ms"], 0)
-    drill.assert_promoted()
+    drill.assert_promoted(has_acl=True)
     drill.assertEqual([call("reverse", "--yes")["result"] for _ in range(2)], ["done", "unchanged"])
     drill.assertEqual(drill.a.state(drill.topic), "mirroring")
 
