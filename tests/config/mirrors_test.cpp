@@ -38,6 +38,16 @@ TEST_CASE("seeding is auto unless it is set") {
   CHECK(mirror_with("seeding: Never").seeding == Seeding::never);
 }
 
+TEST_CASE("log_start_delay and replication_factor are unset, or within their limits") {
+  CHECK_FALSE(mirror_with("").log_start_delay.has_value());
+  CHECK_FALSE(mirror_with("").replication_factor.has_value());
+  CHECK(mirror_with("log_start_delay: 0").log_start_delay == std::chrono::hours(0));
+  CHECK(mirror_with("log_start_delay: 6h").log_start_delay == std::chrono::hours(6));
+  CHECK(mirror_with("replication_factor: 3").replication_factor == 3);
+  for (const auto* wrong : {"log_start_delay: 31d", "log_start_delay: 5", "replication_factor: 0"})
+    CHECK(problems(with_mirror(wrong)).size() == 1);
+}
+
 TEST_CASE("a wrong follow_log_start or seeding is reported with its line and the choices") {
   const auto wrong = GENERATE(std::pair{"follow_log_start: auto", "use on or off"},
                               std::pair{"seeding: on", "use auto, always or never"});

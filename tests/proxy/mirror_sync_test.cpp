@@ -92,7 +92,7 @@ TEST_CASE("a copy gets the source's log settings and overrides, but none that ch
                            {"message.timestamp.before.max.ms", unlimited},
                            {"message.timestamp.after.max.ms", unlimited}});
   CHECK(overridden_config(source, desired) == Configs{{"retention.bytes", "5"}, {"compression.type", "zstd"}});
-  CHECK(desired_config(source, {.follows_log_start = false}).at("retention.bytes") == "5");
+  CHECK(desired_config(source, {Retention::source}).at("retention.bytes") == "5");
   CHECK_FALSE(is_compacted(source));
   CHECK(number_of(source, "flush.ms", -1) == 6);
   CHECK(number_of(source, "segment.ms", -1) == -1);
@@ -104,10 +104,12 @@ TEST_CASE("each phase of seeding overrides its own settings") {
                                    {"segment.ms", "6"},
                                    {"min.cleanable.dirty.ratio", "0.5"}}};
   const kafka::TopicConfig settled{desired_config(source, {})};
-  const auto in = [&](SeedPhase phase) { return desired_config(source, {true, phase == SeedPhase::writing, phase}); };
+  const auto in = [&](SeedPhase phase) {
+    return desired_config(source, {Retention::none, phase == SeedPhase::writing, phase});
+  };
   CHECK(is_compacted(settled));
   CHECK(config_changes(in(SeedPhase::writing), settled) ==
-        Configs{{"cleanup.policy", "delete"}, {"retention.ms", "-1"}});
+        Configs{{"cleanup.policy", "delete"}, {"segment.ms", unlimited}});
   CHECK(config_changes(in(SeedPhase::rolling), settled) ==
         Configs{{"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
   CHECK(config_changes(in(SeedPhase::cleaning), settled) == Configs{{"min.cleanable.dirty.ratio", "0"}});

@@ -20,7 +20,7 @@ RecordDigest tombstone_at(std::int64_t offset, char key, std::int64_t timestamp 
 
 TEST_CASE("verify compares the timestamp and content of records at the same offset") {
   Comparison result;
-  Judge judge(result, {});
+  Judge judge(result, {}, 0);
   judge.on_both(value_at(0, 'a'), value_at(0, 'a'));
   judge.on_both(value_at(1, 'a'), value_at(1, 'b'));
   judge.on_both(value_at(2, 'a'), value_at(2, 'a', recent));
@@ -30,7 +30,7 @@ TEST_CASE("verify compares the timestamp and content of records at the same offs
 
 TEST_CASE("verify accepts no later record as an excuse without compaction") {
   Comparison result;
-  Judge judge(result, {});
+  Judge judge(result, {}, 0);
   judge.only_on(GENERATE(Side::source, Side::copy), value_at(0, 'a'));
   judge.on_both(value_at(1, 'a'), value_at(1, 'a'));
   judge.finish({now});
@@ -41,7 +41,7 @@ TEST_CASE("verify needs evidence of compaction") {
   const auto side = GENERATE(Side::source, Side::copy);
   const auto lacking = side == Side::source ? Side::copy : Side::source;
   Comparison result;
-  Judge judge(result, compacted);
+  Judge judge(result, compacted, 0);
   const auto expect = [&](std::uint64_t compacted_records, std::uint64_t differences) {
     judge.finish({now});
     CHECK(result.compacted == compacted_records);
@@ -87,9 +87,9 @@ TEST_CASE("verify needs evidence of compaction") {
 }
 
 TEST_CASE("verify excuses records before the copy's log start only by retention") {
-  const auto judged = [](CleanupRules rules, std::int64_t timestamp, Judge::Outcome outcome = {now}) {
+  const auto judged = [](const RetentionRules& rules, std::int64_t timestamp, Judge::Outcome outcome = {now}) {
     Comparison result;
-    Judge judge(result, rules);
+    Judge judge(result, {.retention = rules}, 0);
     judge.before_copy_start(value_at(7, 'a', timestamp), now);
     judge.finish(outcome);
     return result;
@@ -97,16 +97,18 @@ TEST_CASE("verify excuses records before the copy's log start only by retention"
   CHECK(judged({}, old).differences == 1);
   CHECK(judged({.retention_ms = 5'000}, old).expired == 1);
   CHECK(judged({.retention_ms = 5'000}, recent).differences == 1);
+  CHECK(judged({.retention_ms = 5'000, .retained_from = {{7}}}, old).differences == 1);
+  CHECK(judged({.retention_ms = 5'000, .retained_from = {{8}}}, old).expired == 1);
   CHECK(judged({.retention_ms = 5'000}, -1).differences == 1);
-  CHECK(judged({.retention_bytes = 100}, recent, {.now = now, .copy_bytes = 100}).expired == 1);
-  CHECK(judged({.retention_bytes = 100}, recent, {.now = now, .copy_bytes = 99}).differences == 1);
+  CHECK(judged({.retention_bytes = 100}, recent, {.now = now, .is_beyond_size = true}).expired == 1);
+  CHECK(judged({.retention_bytes = 100}, recent).differences == 1);
   CHECK(judged({}, recent, {.now = now, .source_start = 7}).differences == 1);
   CHECK(judged({}, recent, {.now = now, .source_start = 8}).differences == 0);
 }
 
 TEST_CASE("verify allows for a source log start that passes a compacted record") {
   Comparison result;
-  Judge judge(result, compacted);
+  Judge judge(result, compacted, 0);
   judge.only_on(Side::copy, value_at(5, 'a'));
   judge.finish({.now = now, .source_start = 6});
   CHECK(result.retained == 1);

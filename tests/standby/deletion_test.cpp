@@ -33,6 +33,8 @@ TEST_CASE("the restored size limit allows for the markers, there and back") {
   CHECK(pair.a.read(orders).size() == 110);
   CHECK(pair.status(pair.back).notes.contains("unrestored"));
 
+  CHECK(pair.record(pair.a, "orders").value().source_configs.at("retention.bytes") == "40000");
+
   pair.fill(pair.b, orders, 400, {}, 100);
   pair.b.alter_config("orders", {{{"retention.bytes", "40000"}}});
   pair.run_for(1min);
@@ -44,6 +46,8 @@ TEST_CASE("the restored size limit allows for the markers, there and back") {
 TEST_CASE("records without a timestamp behind padding survive, also the promotion") {
   Pair pair(memory::as_kafka_3_9({}));
   pair.a.create_topic("orders", 1, 1);
+  const bool follows = GENERATE(true, false);
+  pair.forth.config.follow_log_start = follows;
   pair.fill(pair.a, orders, 100, -1);
   pair.a.delete_records(orders, 100);
   pair.fill(pair.a, orders, 1000, -1);
@@ -51,7 +55,7 @@ TEST_CASE("records without a timestamp behind padding survive, also the promotio
   pair.run_for(1min);
   CHECK(pair.b.read(orders).size() == 1000);
   const auto text = pair.expect(0, GENERATE(Verb::promote, Verb::failover), pair.forth);
-  CHECK_THAT(text, mentions("retention.ms is -1 instead of 604800000"));
+  if (follows) CHECK_THAT(text, mentions("retention.ms is -1 instead of 604800000"));
   pair.run_for(1min);
   CHECK(pair.b.read(orders).size() == 1000);
 }
@@ -112,12 +116,13 @@ TEST_CASE("records that expire at the source leave the copy without a report") {
 }
 
 TEST_CASE("a low retention that is undone before the source applies it deletes nothing") {
-  Pair pair({.retention_check_interval = 5min});
+  Pair pair({.retention_check_interval = 24h});
   pair.create_orders();
   pair.start();
   pair.a.alter_config("orders", {{{"retention.ms", "1000"}}});
   pair.run_for(70s);
-  pair.a.alter_config("orders", {.resets = {"retention.ms"}});
+  pair.a.alter_config("orders", {{}, {"retention.ms"}});
+  REQUIRE(pair.a.read(orders).size() == 10);
   pair.expect(0, Verb::promote, pair.forth);
   CHECK(pair.b.read(orders).size() == 10);
 }
@@ -143,9 +148,13 @@ TEST_CASE("log_start_delay leaves time to fail over after a mistake") {
     pair.a.alter_config("orders", {{{"retention.ms", "1000"}}});
   pair.run_for(9min);
   REQUIRE(pair.a.read(orders).empty());
-  SECTION("the failover keeps the records") {
-    pair.expect(0, Verb::failover, pair.forth);
+  SECTION("a cutover keeps the records, and the failback brings them back") {
+    pair.expect(0, GENERATE(Verb::failover, Verb::promote), pair.forth);
     CHECK(pair.b.read(orders).size() == 10);
+    CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("needs --recopy"));
+    pair.expect(0, Verb::recopy, pair.back);
+    pair.expect(0, Verb::promote, pair.back);
+    CHECK(pair.a.read(orders).size() == 10);
   }
   SECTION("otherwise they go") {
     pair.run_for(3min);
@@ -162,6 +171,7 @@ TEST_CASE("a copy whose source is deleted is listed, and failover lets it expire
   CHECK(pair.b.read(orders).size() == 10);
   CHECK(pair.status(pair.forth).notes.contains("source_deleted"));
   pair.expect(0, Verb::failover, pair.forth);
+  pair.run_for(3min);
   CHECK(pair.b.read(orders).empty());
 }
 

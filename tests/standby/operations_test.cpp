@@ -16,14 +16,16 @@ TEST_CASE("a copy that the source's retention has passed is emptied and padded, 
 }
 
 TEST_CASE("segments roll by size while a compacted topic is seeded") {
-  Pair pair({.cleaner_interval = 1s});
-  pair.a.create_topic("orders", 1, 1, {{"cleanup.policy", "compact"}});
-  const auto first = pair.clock.timestamp() - 200 * 3'600'000LL;
-  for (int hour = 0; hour < 200; hour += 2) {
-    pair.fill(pair.a, orders, 1, first + hour * 3'600'000LL);
-    pair.a.append_aborted(orders, 50);
+  Pair pair;
+  pair.a.create_topic("orders", 1, 1,
+                      {{"cleanup.policy", "compact"}, {"segment.ms", "3600000"}, {"min.cleanable.dirty.ratio", "0"}});
+  for (int hours = 200; hours > 0; hours -= 2) {
+    const auto timestamp = pair.clock.timestamp() - hours * 3'600'000LL;
+    pair.fill(pair.a, orders, 1, timestamp);
+    REQUIRE(pair.a.produce(app, orders, {{timestamp, "overwritten", "v"}}));
   }
-  pair.a.alter_config("orders", {{{"segment.ms", "3600000"}}});
+  pair.run_for(5s);
+  REQUIRE(pair.a.read(orders).size() < 110);
   pair.forth.config.seeding = config::Seeding::always;
   pair.mirror = start_mirror(pair, pair.forth);
   std::size_t segments = 0;
@@ -62,14 +64,19 @@ TEST_CASE("a record without a key is copied right after its topic has stopped be
 }
 
 TEST_CASE("a record without a key from before its topic became compacted has a remedy") {
-  Pair pair({.cleaner_interval = 24h});
+  Pair pair({.cleaner_interval = 2min});
   pair.create_orders();
   REQUIRE(pair.a.produce(app, orders, {{pair.clock.timestamp(), std::nullopt, "v"}}));
   pair.a.alter_config("orders", {{{"cleanup.policy", "compact"}}});
   pair.mirror = start_mirror(pair, pair.forth);
   pair.run_for(1min);
-  CHECK_THAT(pair.expect_status({"blocked"}), mentions("cleanup.policy=delete"));
-  pair.a.alter_config("orders", {{{"cleanup.policy", "delete"}}});
+  CHECK_THAT(pair.expect_status({"blocked"}), mentions("lower max.compaction.lag.ms"));
+  if (GENERATE(true, false)) {
+    pair.a.alter_config("orders", {{{"max.compaction.lag.ms", "1000"}}});
+    pair.fill(pair.a, orders, 1);
+  } else {
+    pair.a.alter_config("orders", {{{"cleanup.policy", "delete"}}});
+  }
   CHECK(pair.has_copy(pair.a, pair.b));
 }
 

@@ -23,7 +23,7 @@ TEST_CASE("cancelling one promotion does not lift the fence of another") {
   triple.interrupt(Verb::promote, triple.to_c, [&] { return triple.state(triple.c, "orders") == State::promoting; });
   triple.run_for(1s);
   // The killed command may have claimed the fence already.
-  triple.a.alter_config("orders", {.resets = {"flush.ms"}});
+  triple.a.alter_config("orders", {{}, {"flush.ms"}});
   triple.expect(0, Verb::promote, triple.forth);
   triple.expect(0, Verb::cancel, triple.to_c);
   CHECK_FALSE(triple.a.accepts_writes(app, orders));
@@ -39,12 +39,85 @@ TEST_CASE("a fence is committed only by its owner") {
   }
   SECTION("its cluster is lost, and it is lifted by hand") {
     triple.c.stop();
-    triple.a.alter_config("orders", {.resets = {"max.message.bytes", "flush.ms"}});
+    triple.a.alter_config("orders", {{}, {"max.message.bytes", "flush.ms"}});
     for (const auto* principal : {"User:*", "User:mirrorpid-fence"})
       triple.a.remove_acl(deny(principal, Operation::write, "orders"));
   }
   CHECK(triple.a.accepts_writes(app, orders));
   triple.expect(0, Verb::promote, triple.forth);
+}
+
+TEST_CASE("a second standby says that its source has moved elsewhere") {
+  Triple triple(secured);
+  triple.expect(0, Verb::promote, triple.forth);
+  SECTION("while that is fenced") {
+    CHECK_THAT(triple.expect(0, Verb::failover, triple.to_c),
+               mentions("a promotion to another cluster") && !mentions("would lose nothing"));
+  }
+  SECTION("when that is a copy, without write access") {
+    triple.expect(0, Verb::reverse, triple.back);
+    REQUIRE(triple.copy_once(triple.to_c) == 0);
+    CHECK(triple.status(triple.to_c).reasons == Codes{"acls"});
+    if (GENERATE(true, false)) {
+      triple.a.stop();
+      CHECK_THAT(triple.expect(0, Verb::failover, triple.to_c), mentions("itself a copy"));
+      triple.c.remove_acl(deny(app, Operation::write, "orders"));
+    } else {
+      const auto from_b = route(triple.b, triple.c);
+      REQUIRE(triple.copy_once(from_b) == 0);
+      CHECK(triple.status(from_b).is_ready());
+      triple.expect(0, Verb::failover, from_b);
+    }
+    CHECK(triple.c.accepts_writes(app, orders));
+  }
+}
+
+TEST_CASE("a claim is not lost to a mirror that notes its options") {
+  Pair pair;
+  pair.create_orders();
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  const auto command = start_command(pair, Verb::promote, pair.forth);
+  pair.run_for(GENERATE(range(0, 12)) * 50ms);
+  auto other = pair.forth;
+  other.config.groups = {"billing"};
+  pair.mirror = start_mirror(pair, other);
+  REQUIRE(pair.run_until([&] { return command->outcome().has_value(); }));
+  CHECK(command->outcome().value().exit_code == 0);
+}
+
+TEST_CASE("an old source whose topic was deleted is filled, and its writers are suspended") {
+  Pair pair(secured, secured);
+  pair.create_orders();
+  pair.start();
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.a.delete_topic("orders");
+  pair.expect(0, Verb::reverse, pair.back);
+  CHECK(has_all_records(pair.b, pair.a, "orders"));
+  CHECK_FALSE(pair.a.accepts_writes(app, orders));
+  pair.expect(0, Verb::promote, pair.back);
+  CHECK(pair.a.accepts_writes(app, orders));
+}
+
+TEST_CASE("the promotion of a topic that was deleted since can be cancelled") {
+  Pair pair(secured, secured);
+  pair.create_orders();
+  const auto acls = pair.a.acls();
+  pair.start();
+  pair.expect(0, Verb::prepare, pair.forth);
+  pair.a.delete_topic("orders");
+  pair.expect(0, Verb::cancel, pair.forth);
+  CHECK(pair.a.acls() == acls);
+  CHECK(pair.b.read(orders).size() == 10);
+}
+
+TEST_CASE("a fence's owner that release 0.2 has copied is removed") {
+  Pair pair;
+  pair.create_orders();
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  pair.b.alter_config("orders", {{{"flush.ms", proxy::fence_owner("c", "orders")}}});
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.expect(0, Verb::promote, pair.back);
 }
 
 TEST_CASE("failover takes only the copies of its own source") {
@@ -80,6 +153,45 @@ TEST_CASE("the middle of a chain is not promoted from, and passes the real setti
   }
   CHECK(c.topic_config("orders").value("retention.ms") == "86400000");
   CHECK(c.topic_config("orders").value("message.timestamp.type") == "LogAppendTime");
+}
+
+TEST_CASE("a source that was once a copy, and never promoted, loses no old record at its standby") {
+  Pair pair;
+  auto& origin = pair.add(named("c"));
+  origin.create_topic("orders", 1, 1, {{"retention.ms", "86400000"}});
+  REQUIRE(pair.copy_once(route(origin, pair.a)) == 0);
+  const auto* retention = GENERATE("31536000000", "-1");
+  pair.a.alter_config("orders", {{{"retention.ms", retention}}});
+  pair.fill(pair.a, orders, 10, pair.clock.timestamp() - 30 * 86'400'000LL);
+  pair.start();
+  pair.expect(0, Verb::failover, pair.forth);
+  CHECK(pair.b.topic_config("orders").value("retention.ms") == retention);
+  CHECK(pair.b.read(orders).size() == 10);
+}
+
+TEST_CASE("the first cluster of two promotions becomes a copy once its fence is lifted by hand") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders();
+  pair.start();
+  pair.expect(0, Verb::promote, pair.forth);
+  REQUIRE(pair.copy_once(route(pair.b, c)) == 0);
+  pair.expect(0, Verb::promote, route(pair.b, c));
+  CHECK_THAT(pair.expect(3, Verb::reverse, route(c, pair.a)), mentions("lift the fence by hand"));
+  pair.a.alter_config("orders", {{}, {"max.message.bytes", "flush.ms"}});
+  pair.fill(c, orders, 10);
+  CHECK(pair.copy_once(route(c, pair.a)) == 0);
+  CHECK(has_all_records(c, pair.a, "orders"));
+}
+
+TEST_CASE("verify does not take a recreated source for the same") {
+  Pair pair;
+  pair.create_orders();
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  pair.a.delete_topic("orders");
+  pair.create_orders();
+  pair.a.delete_records(orders, 10);
+  CHECK(pair.verify(pair.forth) == 3);
 }
 
 TEST_CASE("a source that advertises the destination's address is not compared with itself") {
@@ -149,7 +261,7 @@ TEST_CASE("after a failover test, --recopy does not delete the live topic") {
   pair.fill(pair.a, orders, 10);
   const auto id = pair.a.topic_id("orders");
   const bool is_written = GENERATE(true, false);
-  if (!is_written) pair.a.set_members("billing", {{"one", "/127.0.0.1", {"orders"}}});
+  if (!is_written) pair.a.set_members("billing", {{"one", "/127.0.0.1", std::set<std::string>{"orders"}}});
   const auto command = start_command(pair, Verb::recopy, pair.back);
   REQUIRE(pair.run_until([&] {
     if (is_written) pair.fill(pair.a, orders, 1);

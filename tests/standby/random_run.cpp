@@ -137,11 +137,11 @@ class RandomRun {
   }
 
   void await_copies() {
-    for (auto* copy : clusters_) {
-      if (!parents_.contains(copy)) continue;
-      if (mirrors_[copy].empty()) start_mirror_to(copy);
-      require(watch([&] { return is_level(*copy); }, 5min), "the copy at " + copy->id() + " does not catch up");
-    }
+    for (const auto& entry : parents_)
+      if (mirrors_[entry.first].empty()) start_mirror_to(entry.first);
+    for (const auto& entry : parents_)
+      require(watch([&] { return is_level(*entry.first); }, 5min),
+              "the copy at " + entry.first->id() + " does not catch up");
   }
 
   // ---- The applications

@@ -93,9 +93,8 @@ TEST_CASE("the dry run finds a policy that forbids the topic records") {
   CHECK(outcome.exit_code != 0);
   CHECK_THAT(outcome.text(), mentions("__mirrorpid_topics") && mentions("no leading underscores"));
 
-  for (const auto* topic : {"__mirrorpid_topics", "__mirrorpid_offsets", "__mirrorpid_progress"})
+  for (const auto* topic : {"__mirrorpid_topics", "__mirrorpid_group_offsets", "__mirrorpid_progress"})
     pair.b.create_topic(topic, 1, 3, {{"cleanup.policy", "compact"}});
-  INFO(pair.dry_run(pair.forth).text());
   CHECK(pair.dry_run(pair.forth).exit_code == 0);
   pair.start();
   pair.expect(0, Verb::promote, pair.forth);
@@ -172,6 +171,17 @@ TEST_CASE("the ACLs of a recreated source do not open the old copy") {
   CHECK(pair.b.may("User:old", Acl::Resource::topic, "orders", Operation::read));
 }
 
+TEST_CASE("a copy keeps its ACLs when the source topic is deleted with its own") {
+  Pair pair(secured, secured);
+  pair.create_orders();
+  pair.start();
+  pair.a.delete_topic("orders");
+  pair.a.remove_acl(allow(app, Operation::write, "orders"));
+  pair.run_for(2min);
+  pair.expect(0, Verb::failover, pair.forth);
+  CHECK(pair.b.accepts_writes(app, orders));
+}
+
 TEST_CASE("a failover that releases a DENY for its own principal finishes when a partition is back") {
   Pair pair(secured, secured);
   pair.create_orders({{"retention.ms", "86400000"}}, 2);
@@ -204,8 +214,8 @@ TEST_CASE("failover deletes the padding of an unfinished first copy") {
   pair.a.append_aborted(orders, 100'000);
   pair.a.delete_records(orders, pair.a.log_end(orders));
   pair.mirror = start_mirror(pair, pair.forth);
-  pair.mirror->faults->decide = [](const config::HostPort&, std::string_view api) {
-    return api == "DeleteRecords" ? memory::Fault::lose_request : memory::Fault::none;
+  pair.mirror->faults->decide = [&](const config::HostPort&, std::string_view api) {
+    return api == "DeleteRecords" && pair.b.log_end(orders) > 0 ? memory::Fault::lose_request : memory::Fault::none;
   };
   REQUIRE(pair.run_until([&] { return pair.b.has_topic("orders") && pair.b.log_end(orders) > 0; }));
   pair.mirror.reset();

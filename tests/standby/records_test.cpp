@@ -35,6 +35,7 @@ TEST_CASE("a topic record keeps all its fields in its stored form") {
   record.source_configs = {{"retention.ms", "1000"}};
   record.retained_from = {{0, 7}};
   record.log_start_delay = 1h;
+  record.is_chained = true;
   record.promoted_starts = {3, 7};
   record.unrestored = {{{"retention.bytes", "-1"}}};
   record.mirror = {"group", {"billing"}, true, false, "east", {"a-1:9092"}};

@@ -20,24 +20,15 @@ Async<bool> is_deleted(kafka::Client& client, std::string name, mapping::TopicId
   }
 }
 
-enum class SourceTopic { same, unlisted, recreated };
-
-Async<SourceTopic> find_source(kafka::Client& source, const OwnedTopic& topic) {
+// False if the topic was deleted or recreated, or may not be described.
+Async<bool> has_source(kafka::Client& source, const OwnedTopic& topic) {
   try {
     const auto current = co_await source.topic(topic.source_name, kafka::Freshness::refreshed);
-    const mapping::TopicId none;
-    co_return current.id == topic.source_id || topic.source_id == none ? SourceTopic::same : SourceTopic::recreated;
+    co_return current.id == topic.source_id || topic.source_id == mapping::TopicId();
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition && !error.is_authorization_failure()) throw;
-    co_return SourceTopic::unlisted;
+    co_return false;
   }
-}
-
-// The ALLOWs that both have, and the DENYs that either has.
-Acls narrowest(Acls stored, const Acls& current) {
-  std::erase_if(stored, [&](const Acl& acl) { return acl.allows() && !current.contains(acl); });
-  std::ranges::copy_if(current, std::inserter(stored, stored.end()), [](const Acl& acl) { return !acl.allows(); });
-  return stored;
 }
 
 }  // namespace
@@ -93,23 +84,20 @@ Async<std::set<std::string>> translate_for_sources(kafka::Client& source, const 
                                                    Ledger& ledger) {
   auto stored = ledger.topics;
   auto remarks = translate_acls(input, ledger);
-  std::map<std::string, Async<SourceTopic>> pending;
+  std::map<std::string, Async<bool>> pending;
   for (const auto& [name, topic] : input.topics)
-    if (stored[name] != ledger.topics.at(name)) pending.emplace(name, find_source(source, topic));
+    if (stored[name] != ledger.topics.at(name)) pending.emplace(name, has_source(source, topic));
   for (auto& request : pending) {
-    const auto found = co_await request.second;
-    if (found == SourceTopic::same) continue;
+    const bool is_same = co_await request.second;
+    if (is_same) continue;
     auto& entry = ledger.topics.at(request.first);
     auto before = stored.at(request.first);
     if (before.source_cluster_id != entry.source_cluster_id) {
       before = {entry.source_cluster_id, entry.topic_id, {}, digest({})};
       ledger.clients.try_emplace(before.clients);
     }
-    if (found == SourceTopic::unlisted)
-      before.acls = {narrowest(before.acls.copy, entry.acls.copy),
-                     narrowest(before.acls.promoted, entry.acls.promoted)};
-    else
-      remarks.insert("topic " + request.first + " was recreated at the source, so its copy keeps the ACLs that it has");
+    remarks.insert("topic " + request.first +
+                   " was deleted, recreated or hidden at the source, so its copy keeps the ACLs that it has");
     entry = std::move(before);
   }
   co_return remarks;

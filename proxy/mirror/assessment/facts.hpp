@@ -40,6 +40,7 @@ struct PartitionFacts {
   LastKnown report = {};
   std::string divergence = {};                   // why the destination's log is not a copy
   std::optional<std::int64_t> lost_offset = {};  // of a record that only the source still has
+  bool lacks_beginning = false;                  // reverse: the former source, of the promoted topic's records
   std::optional<DivergedRange> diverged = {};    // reverse: what only the former source has
 
   std::optional<std::int64_t> lag() const {

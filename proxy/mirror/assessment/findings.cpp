@@ -73,7 +73,7 @@ constexpr std::array table{
     Row{Kind::open_transaction,      "open_transaction",   {none,      warn,   none,    none,     none}},
     Row{Kind::unknown_lag,           "unchecked",          {none,      none,   none,    warn,     none}},
     Row{Kind::older_instance,        "older_instance",     {none,      stop,   stop,    stop,     none}},
-    Row{Kind::source_fenced,         "source_fenced",      {warn,      stop,   stop,    none,     none}},
+    Row{Kind::source_fenced,         "source_fenced",      {warn,      stop,   stop,    warn,     none}},
     Row{Kind::source_is_copy,        "source_is_copy",     {none,      none,   stop,    none,     none}},
     Row{Kind::unpromotable,          "unpromotable",       {none,      none,   stop,    none,     none}},
     Row{Kind::fence_risk,            "fence_risk",         {none,      none,   warn,    none,     none}},

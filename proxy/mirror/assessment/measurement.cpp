@@ -142,6 +142,15 @@ Async<> LogMeter::compare_with_cutover(TopicFacts& topic, std::int32_t index) {
   const auto rules = retention_rules(std::nullopt, topic.destination.config, topic.source.config);
   const auto start = std::min(cutover, offset_of(promotion.promoted_starts, index));
   facts.lost_offset = co_await verification::find_lost_record(log, budget_, rules, start);
+  if (facts.diverged || !promoted_view) co_return;
+
+  // The promoted topic may have kept what the former source has deleted, as log_start_delay makes it.
+  const verification::Log kept{source_, partition, "source", has_holes};
+  const auto former_start = co_await former.list_offset(leader, OffsetSpec::log_start);
+  const auto real_rules = retention_rules(std::nullopt, real_config(topic.source.config, promotion), {});
+  const auto missing = co_await verification::find_lost_record(kept, budget_, real_rules, former_start);
+  facts.lacks_beginning = missing.has_value();
+  if (missing) facts.diverged = DivergedRange{*facts.destination_end, *facts.destination_end};
 }
 
 }  // namespace proxy::assessment

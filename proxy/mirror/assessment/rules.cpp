@@ -35,9 +35,10 @@ void assess_selection(const Facts& facts, Findings& findings) {
   for (const auto& topic : facts.topics) {
     const auto& record = topic.destination.record;
     if (!record || !record->is_copied()) continue;
-    if (record->source_cluster_id == facts.source.id)
+    if (record->source_cluster_id == facts.source.id && record->source_topic_id == topic.topic.id &&
+        topic.source.exists() && (!is_fenced(topic.source.config) || record->unfenced))
       findings.add(Kind::source_responds, "", "the source responds: `promote` would lose nothing");
-    else if (!topic.source.exists())
+    if (record->source_cluster_id != facts.source.id && !topic.source.exists())
       unconfirmed.insert(record->source_cluster_id);
     if (record->source_cluster_id == facts.source.id || is_recorded_by(config, *record)) return;
   }
@@ -113,6 +114,12 @@ void assess_access(const Facts& facts, Findings& findings) {
     quotas = quotas || topic.options.quotas;
     const auto& record = topic.destination.record;
     if (!record || !record->is_copied() || !facts.held_access) continue;
+    const bool is_chained = topic.source.exists() ? is_a_copy(topic.source.record) : record->is_chained;
+    if (is_chained && record->mirror.acls)
+      findings.add(Kind::acls_never_synced, topic.topic.name,
+                   "its source is itself a copy, where applications may not write, and a failover releases only those "
+                   "ACLs",
+                   "Mirror from the live cluster. After a failover, grant write access and delete DENYs for it.");
     const bool has_entry = facts.held_access->topics.contains(topic.topic.destination_name);
     if (has_entry && !record->mirror.acls && !topic.options.acls)
       findings.add(
@@ -196,6 +203,9 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& find
                  "the old source has records that the promoted topic already lacked at the cutover",
                  topic.has_diverged_range() ? "--recopy deletes them, and --save-diverged does not save them."
                                             : "To keep them, the copy will not follow the log start.");
+  if (std::ranges::any_of(topic.partitions, &PartitionFacts::lacks_beginning))
+    findings.add(Kind::reversal_risk, name,
+                 "the old source has deleted records that the promoted topic still has, so it needs --recopy");
   // Java clients before 4.x take MESSAGE_TOO_LARGE for a reason to split and resend a batch.
   constexpr std::chrono::milliseconds delivery_timeout = std::chrono::minutes(2);
   if (promoted->unfenced && !promoted->unfenced->has_acl && is_fenced(topic.destination.config) &&

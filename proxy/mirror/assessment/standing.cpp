@@ -107,7 +107,9 @@ std::string reversal_obstacle(const Facts& facts, const TopicFacts& topic) {
   const bool has_fenced = promoted->unfenced || (record && record->phase() == Phase::reversing);
   if ((!owner.empty() && owner != fence_owner(facts.source.id, topic.topic.name)) ||
       (is_fenced(topic.destination.config) && !has_fenced))
-    return "it is fenced at the destination by a promotion to another cluster. If that is unfinished, cancel it";
+    return "it is fenced at the destination by a promotion to another cluster. If that is unfinished, cancel it. "
+           "Otherwise reverse from that cluster, or lift the fence by hand and start a mirror: see \"The fence\" in "
+           "the manual";
   return "";
 }
 

@@ -187,14 +187,20 @@ class Survey {
         note(name);
   }
 
+  Async<> describe_source(TopicFacts& topic) {
+    topic.source.config = co_await source_.describe_config(topic.topic.name);
+  }
+
   Async<> describe(TopicFacts& topic) {
     auto probing = destination_.topic_permissions(topic.topic.destination_name);
-    Async<kafka::TopicConfig> original;
-    if (uses_source() && topic.source.exists()) original = source_.describe_config(topic.topic.name);
+    Async<> original;
+    if (uses_source() && topic.source.exists()) original = describe_source(topic);
     topic.destination.permissions = co_await probing;
     if (topic.destination.exists())
       topic.destination.config = co_await destination_.describe_config(topic.topic.destination_name);
-    if (uses_source() && topic.source.exists()) topic.source.config = co_await original;
+    if (uses_source() && topic.source.exists()) co_await original;
+    if (!uses_source() && topic.source.exists())
+      co_await finishes_within(source_.scheduler(), 3s, attempt(topic.topic.name, describe_source(topic)));
     if (uses_source() && !topic.source.exists())
       topic.source.permissions = co_await source_.topic_permissions(topic.topic.name);
     if (uses_source() && !topic.source.exists() && topic.source.permissions.exists)

@@ -201,13 +201,18 @@ class TopicRules {
           fmt::format("the replication factor is {} at the source and {} at the destination", wanted, replicas),
           "kafka-reassign-partitions.sh adds replicas.");
     for (const auto& line : disputed_settings(source.config)) add(Kind::disputed_default, line, "Set it on the topic.");
-    if (standing_ == Standing::copy && record_->state == State::mirroring) {
+    if (standing_ == Standing::copy && record_->state == State::mirroring && !topic_.has_divergence()) {
       const auto needed = desired_config(real_config(source.config, source.record), {Retention::source});
       if (const auto key = harmful_setting(config_changes(needed, copy.config), copy.config))
         add(Kind::harmful_setting,
             fmt::format("{}={} at the destination would delete or change records", *key, copy.config.value(*key)),
             "A running mirror corrects that. Keep tools that manage topic settings away from copies.");
     }
+    if (record_)
+      for (const auto& [key, value] : delayed_retention(*record_, real_config(source.config, source.record)))
+        add(Kind::config_adjusted,
+            fmt::format("the source has lowered {} within log_start_delay, so a promotion restores the earlier {}", key,
+                        value));
     if (!topic_.config_refusal.empty())
       add(Kind::config_refused, "the copy cannot be created or configured: " + topic_.config_refusal);
     for (const auto& adjustment : topic_.adjustments) add(Kind::config_adjusted, adjustment.describe());
@@ -264,7 +269,7 @@ class TopicRules {
       return add(Kind::source_fenced, "the source is fenced, or about to be, by a promotion to another cluster",
                  "If that has finished, mirror from there, and otherwise cancel it. If that cluster is lost, lift the "
                  "fence by hand: see \"The fence\" in the manual.");
-    if (source.record && source.record->state != State::promoted)
+    if (is_a_copy(source.record))
       add(Kind::source_is_copy,
           fmt::format("the source is itself a copy, of cluster {}, where applications could go on writing",
                       source.record->source_cluster_id),
@@ -314,8 +319,10 @@ std::string describe_unrestored(const TopicRecord& record, const std::string& ke
   if (key == "retention.bytes")
     return lead +
            (value == "-1" ? "the size of the log is unknown (that needs Describe on the cluster)"
-                          : "the log, with its markers, would lose records that the source has") +
+                          : "that limit would delete records that the source has") +
            fmt::format(". Lower it when applications have written {} bytes to each partition", real);
+  if (key == "retention.ms" && record.is_chained)
+    return lead + "the source is a copy too, and may have older records. Lower it if they may go";
   if (key == "retention.ms")
     return lead + fmt::format(
                       "brokers would take the first records, which have no timestamp, for expired. Lower it "

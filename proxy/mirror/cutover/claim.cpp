@@ -8,6 +8,13 @@ FatalError taken_over(const std::string& topic) {
                     ", or a mirror has changed its record. `mirrorpid status` shows its state"};
 }
 
+// Mirrors note their options and the source's settings at any time. Losing that is as if the claim had come first.
+bool is_changed_by_mirror(const std::optional<TopicRecord>& before, const std::optional<TopicRecord>& after) {
+  return before && after && before != after && before->is_synced() && after->is_synced() &&
+         before->destination_topic_id == after->destination_topic_id &&
+         before->source_cluster_id == after->source_cluster_id;
+}
+
 }  // namespace
 
 Async<> Claim::take(const Changes& changes) {
@@ -16,7 +23,16 @@ Async<> Claim::take(const Changes& changes) {
 
 Async<> Claim::take(std::string topic, Change change) {
   change.desired.owner = records_.owner();
-  co_await store(topic, change.expected, change.desired);
+  for (bool is_stored = false; !is_stored;) {
+    try {
+      co_await store(topic, change.expected, change.desired);
+      is_stored = true;
+    } catch (const FatalError&) {
+      const auto current = records_.find(topic);
+      if (!is_changed_by_mirror(change.expected, current)) throw;
+      change.expected = current;
+    }
+  }
   if (change.expected && (change.expected->is_synced() || !change.expected->owner.empty()))
     exclusive_at_ = scheduler_.now() + TopicRecords::lease + kafka::transit_max;
 }

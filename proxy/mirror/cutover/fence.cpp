@@ -277,6 +277,7 @@ Async<> Fence::admit_writers(const Targets& targets) {
 
 // A fence without an owner is one of release 0.2, or one whose owner a tool has removed.
 Async<> Fence::restore(const Target& target, bool releases, std::set<std::string>& foreign) {
+  if (target.partitions == 0) co_return;  // the topic was deleted
   const auto seen = co_await observe(target);
   if (seen.ownership == Ownership::other) {
     foreign.insert(target.name);

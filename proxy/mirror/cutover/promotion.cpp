@@ -23,7 +23,10 @@ TopicRecord promoting(const TopicFacts& topic, PromotionOptions options, const T
           unfenced_state(topic.source.config, record.unfenced, topic.fence.has_owner, topic.fence.has_acl);
     record = in_state(record, State::promoting);
   }
-  note_source_config(record, topic.source.config);
+  const auto source = real_config(topic.source.config, topic.source.record);
+  const auto delayed = delayed_retention(record, source);
+  note_source_config(record, source);
+  for (const auto& [key, value] : delayed) record.source_configs[key] = value;
   record.mirror.add(
       {mirror.group, mirror.groups, mirror.acls, mirror.quotas, record.mirror.name, record.mirror.source});
   return record;

@@ -39,8 +39,9 @@ Restoration plan_restoration(const TopicRecord& record, const kafka::TopicConfig
   if (content) {
     if (const auto limit = limit_to_restore(record, copy, "retention.bytes"); limit >= 0)
       restore_as("retention.bytes", size_limit(limit, *content));
-    if (limit_to_restore(record, copy, "retention.ms") >= 0 &&
-        std::ranges::any_of(*content, &LogContent::begins_without_timestamp))
+    if (limit_to_restore(record, copy, "retention.ms") >= 0 && std::ranges::any_of(*content, [](const LogContent& log) {
+          return log.begins_without_timestamp || log.is_overdue;
+        }))
       restore_as("retention.ms", -1);
     const auto wanted = number_of(real, min_in_sync_key, 1), current = number_of(copy, min_in_sync_key, 1);
     if (wanted > current)
@@ -62,9 +63,14 @@ Async<LogContent> inspect_content(kafka::Client& client, TopicPartition partitio
   const auto end = co_await pending;
   const auto offsets = end - content.start;
 
-  if (limit_to_restore(record, copy, "retention.ms") >= 0 && content.start > 0 && offsets > 0) {
+  const auto age_max = limit_to_restore(record, copy, "retention.ms");
+  if (age_max >= 0 && (content.start > 0 || record.is_chained) && offsets > 0) {
     const auto first = co_await batch_from(view, content.start);
-    content.begins_without_timestamp = first && first->header.max_timestamp < 0;
+    content.begins_without_timestamp = content.start > 0 && first && first->header.max_timestamp < 0;
+    // A marker does not tell the age of the records behind it.
+    content.is_overdue =
+        record.is_chained && first &&
+        (first->header.is_control() || client.scheduler().timestamp() - first->header.max_timestamp > age_max);
   }
   const auto limit = limit_to_restore(record, copy, "retention.bytes");
   if (limit < 0) co_return content;

@@ -7,7 +7,7 @@
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/mirror/verify/discovery.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -110,10 +110,7 @@ class Cancellation final : public Operation {
         records_(context.destination, context.config.name, context.run.id) {}
 
   Async<> plan() override {
-    const auto selection = co_await verification::discover_topics(context_.config, context_.source,
-                                                                  context_.destination, kafka::Use::write);
-    topics_ = selection.topics;
-    co_await read_records(records_);
+    co_await select();
     report_records(report_, records_, topics_);
     std::vector<std::string> promoted;
     for (const auto& topic : topics_) {
@@ -161,6 +158,31 @@ class Cancellation final : public Operation {
   }
 
  private:
+  // A deleted source topic leaves the ACLs of its fence behind.
+  Async<> select() {
+    auto connecting = context_.destination.connect(kafka::Use::write);
+    co_await context_.source.connect(kafka::Use::read);
+    co_await connecting;
+    auto selection = co_await fetch_selection(context_.config, context_.source, context_.destination);
+    topics_ = selection.topics;
+    co_await read_records(records_);
+    for (const auto& topic : select_recorded(context_.config, records_.all(), context_.destination.metadata())) {
+      const auto& record = records_.all().at(topic.destination_name);
+      if (!record || record->phase() != TopicRecord::Phase::promoting ||
+          record->source_cluster_id != context_.source.metadata().cluster_id ||
+          std::ranges::count(topics_, topic.name, &SelectedTopic::name) > 0)
+        continue;
+      const auto permissions = co_await context_.source.topic_permissions(topic.name);
+      if (permissions.exists || permissions.is_hidden)
+        throw FatalError("the source does not list topic " + topic.name + ": check the Describe ACL");
+      topics_.push_back(topic);
+      std::erase_if(selection.unmatched, [&](const std::string& pattern) { return matches({pattern}, topic.name); });
+    }
+    if (!selection.unmatched.empty()) throw FatalError(selection.unmatched_message());
+    for (const auto& topic : selection.topics)
+      if (topic.partitions == 0) throw FatalError("the source reports no partitions of " + topic.name);
+  }
+
   // A listing also omits the topics that may not be described, so only a request by name proves a deletion.
   Async<bool> is_past_commit(const SelectedTopic& topic, const TopicRecord& record) {
     if (record.is_copied()) co_return false;

@@ -22,9 +22,28 @@ bool is_source_recreated(const TopicRecord& record, const SelectedTopic& topic) 
 }
 
 kafka::TopicConfig real_config(kafka::TopicConfig config, const std::optional<TopicRecord>& record) {
-  if (!record || record->state == State::promoted) return config;
-  for (const auto& [key, value] : record->real_configs()) config.values[key] = value;
+  if (!record) return config;
+  const kafka::TopicConfig real{record->real_configs()};
+  // The next promotion works out a size limit and the ISR anew. It could not tell what a lower retention.ms deletes.
+  auto substitutes = is_a_copy(record) ? desired_config(real, config_policy(*record, Retention::none))
+                                       : record->unrestored.value_or(kafka::Configs());
+  if (!is_a_copy(record))
+    std::erase_if(substitutes,
+                  [](const auto& one) { return one.first != "retention.bytes" && one.first != min_in_sync_key; });
+  else if (!config.overrides.contains(min_in_sync_key))
+    substitutes[min_in_sync_key] = config.value(min_in_sync_key);
+  // Applications may have moved to a copy without a promotion, and its settings been changed since.
+  const auto changed = config_changes(substitutes, config);
+  for (const auto& [key, value] : real.values)
+    if (substitutes.contains(key) && !changed.contains(key)) config.values[key] = value;
   return config;
+}
+
+kafka::Configs delayed_retention(const TopicRecord& record, const kafka::TopicConfig& source) {
+  auto earlier = record.log_start_delay.count() > 0 ? record.source_configs : kafka::Configs();
+  std::erase_if(earlier,
+                [&](const auto& entry) { return !retains_less(entry.first, source.value(entry.first), entry.second); });
+  return earlier;
 }
 
 Retention retention_for(bool follows_log_start, const kafka::Permissions& at_copy, const kafka::TopicConfig& copy) {

@@ -12,8 +12,11 @@ std::optional<TopicRecord> record_for_mirror(const std::optional<TopicRecord>& s
 
 bool is_source_recreated(const TopicRecord& record, const SelectedTopic& topic);
 
-// The settings that applications have given a topic. If it is a copy itself, `record` has those that it overrides.
+// The settings that applications have given a topic. If it is or was a copy, `record` has those that it overrides.
 kafka::TopicConfig real_config(kafka::TopicConfig config, const std::optional<TopicRecord>& record);
+
+// The recorded limits that the source has lowered since, if the copy has a log_start_delay.
+kafka::Configs delayed_retention(const TopicRecord& record, const kafka::TopicConfig& source);
 
 // `copy` has no values if it is still to be created.
 Retention retention_for(bool follows_log_start, const kafka::Permissions& at_copy, const kafka::TopicConfig& copy);

@@ -155,6 +155,8 @@ kafka::Configs config_changes(const kafka::Configs& desired, const kafka::TopicC
     if (key == "max.message.bytes" && parse_number(current) > parse_number(value)) continue;
     changes[key] = value;
   }
+  // Release 0.2 copies the owner of its source's fence like any other setting.
+  if (!fence_owner_in(destination).empty()) changes.try_emplace(fence_owner_key, std::to_string(INT64_MAX));
   // Kafka 3 takes unlimited timestamp settings for unset, and then applies this older one.
   if (number_of(destination, legacy_limit, INT64_MAX) < INT64_MAX) changes[legacy_limit] = std::to_string(INT64_MAX);
   return changes;

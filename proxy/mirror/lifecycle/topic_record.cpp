@@ -81,6 +81,7 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "source_configs") record.source_configs = read_configs(value);
     if (key == "retained_from") record.retained_from = read_offsets(value);
     if (key == "log_start_delay_ms") record.log_start_delay = std::chrono::milliseconds(value.as_int64());
+    if (key == "chained") record.is_chained = value.as_bool();
     if (key == "promoted_starts") record.promoted_starts = read_offsets(value);
     if (key == "unrestored") record.unrestored = read_configs(value);
   }
@@ -157,6 +158,7 @@ std::string serialize(const TopicRecord& record) {
   if (record.replication_factor >= 0) json["replication_factor"] = record.replication_factor;
   if (record.retained_from) json["retained_from"] = to_array(*record.retained_from);
   if (record.log_start_delay.count() > 0) json["log_start_delay_ms"] = record.log_start_delay.count();
+  if (record.is_chained) json["chained"] = true;
   if (!record.promoted_starts.empty()) json["promoted_starts"] = to_array(record.promoted_starts);
   if (record.unrestored) json["unrestored"] = to_json(*record.unrestored);
   return boost::json::serialize(json);

@@ -75,6 +75,7 @@ struct TopicRecord {
   kafka::Configs source_configs = {};                           // retention and min.insync.replicas
   std::optional<std::vector<std::int64_t>> retained_from = {};  // see RetentionRules
   std::chrono::milliseconds log_start_delay = {};               // the last explicit setting
+  bool is_chained = false;                                      // the source is itself a copy
   std::vector<std::int64_t> promoted_starts = {};               // the log start offsets at the cutover
   // Set once the real settings are restored. Has those that got another value, to keep records or to stay writable.
   std::optional<kafka::Configs> unrestored = {};
@@ -95,6 +96,10 @@ struct TopicRecord {
 
 // By topic name. An empty entry is a record that is not understood.
 using StoredRecords = std::map<std::string, std::optional<TopicRecord>>;
+
+inline bool is_a_copy(const std::optional<TopicRecord>& record) {
+  return record && record->state != TopicRecord::State::promoted;
+}
 
 // The record under the name, if it is understood and about the topic with this id.
 std::optional<TopicRecord> record_about(const StoredRecords& records, const std::string& name, mapping::TopicId id);

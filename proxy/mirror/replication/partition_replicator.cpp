@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "codec/frame.hpp"
 #include "proxy/mirror/replication/gap_filler.hpp"
 #include "proxy/mirror/replication/source_reader.hpp"
 
@@ -227,9 +228,17 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
                        {"partition", to_string(link_.name)},
                        {"offsets", std::to_string(target - writer_->end())}});
   const auto deletable_at = scheduler_.now() + link_.settings->log_start_delay;
-  for (bool has_warned = false; writer_->end() < target;) {
+  // Records without a timestamp would expire with the padding's segment, unless a marker's timestamp rolls that.
+  auto padded_end = target;
+  if (!link_.settings->may_be_emptied && link_.settings->retention.retention_ms >= 0 && target == start) {
+    const kafka::FetchRequest request{start, kafka::FetchMode::lookup, 16 << 10};
+    auto slice = co_await read_slice(logs_->source, request);
+    const auto first = codec::take_batch(slice.fetched.records);
+    if (!first.empty() && codec::load<codec::RecordBatchHeader>(first).max_timestamp < 0) --padded_end;
+  }
+  for (bool has_warned = false; writer_->end() < padded_end;) {
     const bool may_empty = link_.settings->may_be_emptied && scheduler_.now() >= deletable_at;
-    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, target, may_empty);
+    const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, padded_end, may_empty);
     progress_.advanced(writer_->end());
     if (is_slow && writer_->end() < start && !std::exchange(has_warned, true))
       progress_.warn(
@@ -237,6 +246,7 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
           "source's log start offset. Stop the group to make that much faster",
           start - writer_->end());
   }
+  co_await fill_with_markers(*writer_, target);
   tail_.source_start = start;
   tail_.source_batch.reset();
   co_return State::copying;

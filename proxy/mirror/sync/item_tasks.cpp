@@ -12,6 +12,11 @@ void ItemTasks::start(const std::string& name, const std::function<Async<>()>& w
   if (item.task.is_done()) item.task = run(name, work());
 }
 
+bool ItemTasks::has_failed(const std::string& name) const {
+  const auto found = items_.find(name);
+  return found != items_.end() && !found->second.problem.text.empty();
+}
+
 Async<> ItemTasks::run(std::string name, Async<> work) {
   Problem outcome;
   try {

@@ -29,6 +29,7 @@ class ItemTasks {
 
   // One item's error and the number of others. Retriable if any is.
   Problem problem() const;
+  bool has_failed(const std::string& name) const;
 
  private:
   struct Item {

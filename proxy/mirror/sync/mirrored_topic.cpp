@@ -172,10 +172,10 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
 Async<kafka::TopicConfig> MirroredTopic::describe_source() {
   auto pending = clusters_.source_record(topic_);
   auto config = co_await clusters_.source.describe_config(topic_.name);
-  const auto record = co_await pending;
+  source_record_ = co_await pending;
   if (auto disputes = disputed_settings(config); std::exchange(disputes_, disputes) != disputes)
     for (const auto& line : disputes) clusters_.warn("topic " + topic_.name + ": " + line);
-  co_return real_config(std::move(config), record);
+  co_return real_config(std::move(config), source_record_);
 }
 
 // While a command has the topic, a mirror at most copies its records.
@@ -293,7 +293,12 @@ Async<> MirroredTopic::begin_record(const kafka::TopicConfig& source, const kafk
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
   record.follow_log_start = clusters_.config.follow_log_start;
   note_options(record.mirror, clusters_);
-  if (seen_record_ && seen_record_->source_topic_id == topic_.id) record.generation = seen_record_->generation;
+  // The applications' ACLs of a former source stay suspended, also when it is recreated or gets another source.
+  if (seen_record_ &&
+      (seen_record_->source_topic_id == topic_.id || seen_record_->destination_topic_id == topic_.destination_id))
+    record.generation = seen_record_->generation;
+  if (source_record_ && source_record_->is_promoted()) record.generation = source_record_->generation + 1;
+  record.is_chained = is_a_copy(source_record_);
   record.initial_offsets = co_await gather(std::move(starts));
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
@@ -330,18 +335,14 @@ void MirroredTopic::note_settings(const kafka::TopicConfig& source) {
   // Only at the start, so that instances with different options do not keep replacing each other's.
   if (!settings_) note_options(record.mirror, clusters_);
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
-  const auto earlier = record.source_configs;
-  note_source_config(record, source);
+  record.is_chained = is_a_copy(source_record_);
   // A failover within the delay must not restore the retention that was lowered by mistake.
-  const auto is_lowered = [&](const auto& entry) {
-    return retains_less(entry.first, source.value(entry.first), entry.second);
-  };
+  const auto delayed = delayed_retention(record, source);
+  note_source_config(record, source);
   const auto now = clusters_.scheduler.now();
-  retention_lowered_at_ =
-      std::ranges::any_of(earlier, is_lowered) ? std::optional(retention_lowered_at_.value_or(now)) : std::nullopt;
-  for (const auto& entry : earlier)
-    if (is_lowered(entry) && now < *retention_lowered_at_ + record.log_start_delay)
-      record.source_configs[entry.first] = entry.second;
+  retention_lowered_at_ = delayed.empty() ? std::nullopt : std::optional(retention_lowered_at_.value_or(now));
+  for (const auto& [key, value] : delayed)
+    if (now < *retention_lowered_at_ + record.log_start_delay) record.source_configs[key] = value;
 }
 
 Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {

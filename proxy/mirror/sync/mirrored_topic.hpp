@@ -74,8 +74,9 @@ class MirroredTopic {
   Scheduler::Time phase_began_at_;
   Retention retention_ = Retention::none;
   std::optional<Scheduler::Time> retention_lowered_at_;  // at the source, while the record has the earlier value
-  std::vector<std::string> disputes_;                    // the last ones logged
-  std::optional<TopicRecord> seen_record_;  // the last one read under this name, whichever topic it is about
+  std::vector<std::string> disputes_;
+  std::optional<TopicRecord> source_record_;  // the last ones logged
+  std::optional<TopicRecord> seen_record_;    // the last one read under this name, whichever topic it is about
   std::optional<TopicRecord> record_;
   std::optional<TopicRecord> settled_record_;            // the last one stored, or refused by the destination
   std::map<std::string, ConfigAdjustment> adjustments_;  // by key

@@ -20,6 +20,10 @@ Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
   auto& scheduler = clusters_.scheduler;
   for (;;) {
     if (scheduler.now() >= next_listing_) tasks_.start("listing topics", [this] { return start_round(); });
+    // A topic that keeps failing is busy whenever it is listed, and would never learn that its copy is gone.
+    if (selection_ && !problem().text.empty())
+      for (const auto& selected : selection_->topics)
+        if (tasks_.has_failed("topic " + selected.name)) start_due(selected);
     for (const auto& entry : topics_)
       if (entry.second.state() == State::pending || entry.second.is_urgent()) start_due(entry.second.topic());
     // Each change of the subscription is a rebalance, so topics that are ready within moments join together.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/verify/discovery.hpp"
 
@@ -84,8 +85,11 @@ Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka
   Verdict verdict;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     auto progress = observer.show_progress(partitions[i], budget);
-    const auto result = co_await comparisons.result(i);
+    auto result = co_await comparisons.result(i);
     progress = {};
+    const auto& topic = topics.at(partitions[i].topic);
+    if (topic.record && topic.record->is_copied() && is_source_recreated(*topic.record, topic.selected))
+      result.add_difference(result.from, "the source topic was deleted and recreated since the copy began");
     verdict.differences += result.differences;
     observer.on_compared(partitions[i], result);
   }
