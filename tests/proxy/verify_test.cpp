@@ -1,3 +1,4 @@
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/preflight/cost_model.hpp"
 #include "proxy/mirror/verify/comparison.hpp"
 #include "tests/support/catch.hpp"
@@ -120,12 +121,16 @@ TEST_CASE("verify applies only the retention limits that are in force") {
     return kafka::TopicConfig{{{"cleanup.policy", policy}, {"retention.ms", limit}, {"retention.bytes", limit}}};
   };
   const auto limited = config("delete", "100"), unlimited = config("delete", "-1");
-  CHECK(cleanup_rules(limited, limited).retention_bytes == 100);
-  CHECK(cleanup_rules(limited, unlimited).retention_bytes == -1);
-  CHECK(cleanup_rules(unlimited, limited).retention_bytes == -1);
-  CHECK(cleanup_rules(unlimited, limited).retention_ms == -1);
-  CHECK(cleanup_rules(config("compact", "100"), limited).retention_ms == -1);
-  CHECK(cleanup_rules(config("compact,delete", "100"), limited).retention_ms == 100);
+  const auto rules = [&](const kafka::TopicConfig& source) { return retention_rules(std::nullopt, source, limited); };
+  CHECK(rules(limited).retention_bytes == 100);
+  CHECK(rules(unlimited).retention_bytes == -1);
+  CHECK(rules(unlimited).retention_ms == -1);
+  CHECK(rules(config("compact", "100")).retention_ms == -1);
+  CHECK(rules(config("compact,delete", "100")).retention_ms == 100);
+  TopicRecord record;
+  record.retained_from = {{7}};
+  CHECK(retention_rules(record, limited, unlimited).expirable_end(0) == 7);
+  CHECK(retention_rules(record, limited, limited).expirable_end(0) == INT64_MAX);
 }
 
 TEST_CASE("verify counts all differences and keeps the first as examples") {

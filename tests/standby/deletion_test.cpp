@@ -43,6 +43,16 @@ TEST_CASE("the restored size limit allows for the markers, there and back") {
   CHECK_FALSE(pair.status(pair.back).notes.contains("unrestored"));
 }
 
+TEST_CASE("a higher size limit is still reported if the command is killed after setting it") {
+  Pair pair;
+  pair.create_orders({{"retention.bytes", "40000"}});
+  pair.a.append_aborted(orders, 1000);
+  pair.start();
+  pair.interrupt(Verb::promote, pair.forth,
+                 [&] { return pair.b.topic_config("orders").value("retention.bytes") != "-1"; });
+  CHECK_THAT(pair.expect(0, Verb::promote, pair.forth), mentions("instead of 40000"));
+}
+
 TEST_CASE("records without a timestamp behind padding survive, also the promotion") {
   Pair pair(memory::as_kafka_3_9({}));
   pair.a.create_topic("orders", 1, 1);

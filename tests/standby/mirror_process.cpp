@@ -79,6 +79,7 @@ class Instance {
 
   void publish_members() {
     std::vector<kafka::GroupMember> members;
+    members.reserve(group_->members.size());
     for (const auto& entry : group_->members)
       members.push_back({std::string(kafka::mirror_member_id), "/127.0.0.1", entry.second.topics});
     if (route_.from->id() == clients_.source.metadata().cluster_id) route_.from->set_members(clusters_->group, members);

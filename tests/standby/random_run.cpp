@@ -381,6 +381,7 @@ class RandomRun {
 
   std::vector<mapping::TopicId> topic_ids(const Cluster& cluster) const {
     std::vector<mapping::TopicId> ids;
+    ids.reserve(topics_.size());
     for (const auto& topic : topics_)
       ids.push_back(cluster.has_topic(topic) ? cluster.topic_id(topic) : mapping::TopicId());
     return ids;

@@ -234,6 +234,18 @@ TEST_CASE("failover moves the topics that have a copy, and names the other") {
   CHECK(pair.state(pair.b, "orders") == State::promoted);
 }
 
+TEST_CASE("reverse finds the permissions that it lacks before it changes anything") {
+  Pair pair(secured, secured);
+  pair.create_orders();
+  pair.start();
+  pair.expect(0, Verb::promote, pair.forth);
+  const auto acl = allow(mirror_user, GENERATE(Operation::create, Operation::alter_configs), "*");
+  pair.a.remove_acl(acl);
+  pair.expect(3, Verb::reverse, pair.back);
+  pair.a.add_acl(acl);
+  pair.expect(0, Verb::reverse, pair.back);
+}
+
 TEST_CASE("a principal that could not fail over is not ready") {
   Pair pair(secured, secured);
   pair.create_orders();

@@ -181,6 +181,12 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& find
   if (promoted && promoted->is_copied() && promoted->source_cluster_id == facts.destination.id)
     findings.add(Kind::not_reversed, name, "it is the copy of a deleted topic");
   if (need == ReversalNeed::nothing) return;
+  constexpr auto grant = "Grant the permissions of a mirror's destination there.";
+  for (const auto& own : facts.own_topics)
+    if (own.name == records_topic_name && own.side.permissions.lacks(Permission::write))
+      findings.add(Kind::irreversible, own.name, "`reverse` needs Write at the destination", grant);
+  if (is_fenced(topic.destination.config) && topic.destination.permissions.lacks(Permission::alter_configs))
+    findings.add(Kind::irreversible, name, "`reverse` needs AlterConfigs at the destination", grant);
   if (promoted->source_cluster_id != facts.destination.id)
     findings.add(Kind::reversal_risk, name,
                  fmt::format("it was promoted from cluster {}. The destination is a new or another cluster, {}",

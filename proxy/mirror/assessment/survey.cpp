@@ -356,6 +356,10 @@ class Survey {
     std::vector<TopicFacts*> topics;
     std::set<std::string> names;
     if (purpose_ == Purpose::reverse) co_await compare_former_sources();
+    if (purpose_ == Purpose::reverse && listed(destination_, records_topic_name).partitions() == 0) {
+      auto records = records_topic(destination_, config_.name);
+      co_await attempt(records_topic_name, records.create(kafka::AdminMode::validate_only));
+    }
     for (auto& topic : facts_.topics) {
       const bool is_moving = purpose_ == Purpose::promote && topic.source.exists() && topic.destination.exists() &&
                              is_copyable(standing_of(facts_, topic));

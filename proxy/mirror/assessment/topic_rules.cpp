@@ -169,7 +169,8 @@ class TopicRules {
           "Unless it is still running, repeat `mirrorpid promote --cancel`.");
     else if (record_->phase() == Phase::promoting)
       add(Kind::promoting, "a promotion is unfinished, and the source may refuse writes",
-          "Unless it is still running, repeat `mirrorpid promote`, or undo it with --cancel.");
+          "Unless it is still running, repeat `mirrorpid promote`, or undo it with --cancel." +
+              std::string(record_->state == State::prepared ? " It is prepared, so --commit finishes it." : ""));
     if (!topic_.may_be_running)
       add(Kind::idle, std::string("no mirror is running, so new records and commits are not copied") +
                           (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));

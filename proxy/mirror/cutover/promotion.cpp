@@ -192,6 +192,11 @@ class Promotion final : public Operation {
   Async<> claim() {
     co_await claim_->take(changes_);
     const auto all = targets();
+    // The topic record has these too, but not for an operator who has lost the destination.
+    for (const auto& one : all)
+      if (one.original && (one.original->is_override || !one.original->flush_ms.empty()))
+        log::info("the fence replaces the topic's own settings",
+                  {{"topic", one.name}, {fence_key, one.original->value}, {fence_owner_key, one.original->flush_ms}});
     co_await fence_.claim(all);
   }
 

@@ -39,6 +39,10 @@ Restoration plan_restoration(const TopicRecord& record, const kafka::TopicConfig
   if (content) {
     if (const auto limit = limit_to_restore(record, copy, "retention.bytes"); limit >= 0)
       restore_as("retention.bytes", size_limit(limit, *content));
+    // An interrupted attempt has set the higher limit already.
+    if (retains_less("retention.bytes", real.value("retention.bytes"), copy.value("retention.bytes")) &&
+        number_of(copy, "retention.bytes", -1) >= 0)
+      plan.unrestored["retention.bytes"] = copy.value("retention.bytes");
     if (limit_to_restore(record, copy, "retention.ms") >= 0 && std::ranges::any_of(*content, [](const LogContent& log) {
           return log.begins_without_timestamp || log.is_overdue;
         }))

@@ -77,15 +77,14 @@ class Rollback {
   Async<> lift_if_open(const Fence::Target& target) {
     if (!target.original) co_return;
     auto& scheduler = source_.scheduler();
-    const kafka::SendGuard is_recent = [&scheduler, deadline = scheduler.uptime() + undecided_lease] {
+    kafka::SendGuard is_recent = [&scheduler, deadline = scheduler.uptime() + undecided_lease] {
       return scheduler.uptime() < deadline;
     };
     const auto configs = co_await source_.describe_config_at_leaders(target.name);
     if (std::ranges::any_of(configs, [](const auto& entry) { return entry.second.value(fence_key) == "0"; }))
       co_return run_.report.warn(
           fmt::format("topic {} stays fenced. If nobody else has promoted it, run `promote --cancel` when the "
-                      "destination is back, or "
-                      "lift the fence by hand as the manual describes: {} was {}",
+                      "destination is back, or lift the fence by hand as the manual describes: {} was {}",
                       target.name, fence_key, target.original->value));
     Fence fence(source_, [&](const std::string&) { return is_recent; });
     const Fence::Targets one{target};
