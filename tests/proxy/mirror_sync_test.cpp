@@ -86,6 +86,7 @@ TEST_CASE("a copy gets the source's log settings and overrides, but none that ch
   const auto desired = desired_config(source, {});
   CHECK(desired == Configs{{"cleanup.policy", "delete"},
                            {"retention.bytes", "-1"},
+                           {"retention.ms", "-1"},
                            {"flush.ms", "6"},
                            {"compression.type", "producer"},
                            {"message.timestamp.type", "CreateTime"},
@@ -103,7 +104,7 @@ TEST_CASE("each phase of seeding overrides its own settings") {
                                    {"retention.ms", "5"},
                                    {"segment.ms", "6"},
                                    {"min.cleanable.dirty.ratio", "0.5"}}};
-  const kafka::TopicConfig settled{desired_config(source, {})};
+  const kafka::TopicConfig settled{desired_config(source, {}), {"retention.ms", "retention.bytes"}};
   const auto in = [&](SeedPhase phase) {
     return desired_config(source, {Retention::none, phase == SeedPhase::writing, phase});
   };

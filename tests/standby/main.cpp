@@ -8,7 +8,7 @@
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
 int main(int count, char** arguments) {
   const std::uint64_t first = count > 1 ? std::strtoull(arguments[1], nullptr, 10) : 1;
-  const std::uint64_t runs = count > 2 ? std::strtoull(arguments[2], nullptr, 10) : count > 1 ? 1 : 500;
+  const std::uint64_t runs = count > 2 ? std::strtoull(arguments[2], nullptr, 10) : count > 1 ? 1 : 600;
   std::map<std::string, int> totals;
   int failures = 0;
   for (auto seed = first; seed < first + runs && failures < 5; ++seed) {

@@ -39,8 +39,10 @@ Async<TopicConfig> describe_once(Client& client, const std::string& name, Freshn
   co_return merge_configs(configs);
 }
 
-// -1 converts to the highest value, and text to the lowest.
+// -1 converts to the highest value, and text to the lowest. A mirror must not write while one leader would still
+// replace timestamps.
 std::uint64_t rank_of(const std::string& text) {
+  if (text == "LogAppendTime") return 1;
   std::int64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return static_cast<std::uint64_t>(number);
