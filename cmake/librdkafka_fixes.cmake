@@ -1,4 +1,4 @@
-# The fix for a crash of the pinned librdkafka.
+# Fixes for the pinned librdkafka.
 
 function(replace_in_file file old new)
   file(READ ${file} text)
@@ -17,4 +17,11 @@ function(fix_librdkafka source)
   replace_in_file(${source}/src/rdkafka_sticky_assignor.c
                   "PartitionMovements_movePartition(partitionMovements,"
                   "if (0) PartitionMovements_movePartition(partitionMovements,")
+  # The last broker of a cluster lists no brokers while it shuts down. A client that forgets them all never reconnects.
+  replace_in_file(${source}/src/rdkafka_metadata.c "if (!has_learned_brokers) {"
+                  "if (!has_learned_brokers || md->broker_cnt == 0) {")
+  # A client also forgets its bootstrap servers after their first response, and then depends on the advertised
+  # addresses. The proxy must go on reporting those when they are wrong or have all changed.
+  replace_in_file(${source}/src/rdkafka_metadata.c "if (rkb->rkb_source == RD_KAFKA_LOGICAL)"
+                  "if (rkb->rkb_source != RD_KAFKA_LEARNED)")
 endfunction()
