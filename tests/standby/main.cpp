@@ -11,7 +11,7 @@ int main(int count, char** arguments) {
   const std::uint64_t runs = count > 2 ? std::strtoull(arguments[2], nullptr, 10) : count > 1 ? 1 : 600;
   std::map<std::string, int> totals;
   int failures = 0;
-  for (auto seed = first; seed < first + runs && failures < 5; ++seed) {
+  for (auto seed = first; seed < first + runs && failures < 3; ++seed) {
     const auto result = standby::run_random(seed);
     if (runs == 1) fmt::print("{}\n", fmt::join(result.log, "\n"));
     for (const auto& [name, number] : result.counts) totals[name] += number;

@@ -306,6 +306,9 @@ class RandomRun {
     auto* source = live_;
     auto* standby = pick_standby();
     const auto down = one_in(2) ? between(1, standby->options().brokers) : 0;
+    // Otherwise the lag would hide whether `status` looks at the ISR.
+    if (down > 0 && standby->options().topic_defaults.contains("min.insync.replicas"))
+      await_readiness(*source, *standby);
     if (down > 0) standby->stop_broker(down);
     if (one_in(2)) pass(4s);
     const bool is_ready = world_.status(route(*source, *standby)).is_ready();
