@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -215,8 +216,13 @@ FileText read_whole_file(const std::string& path) {
   const auto failure = [] { return "cannot be read: " + std::generic_category().message(errno); };
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"), std::fclose);
   if (!file) return {{}, failure()};
-  std::string text(file_size_max + 1, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), file.get()));
+  // In pieces, because a service reads the file every second.
+  std::string text;
+  std::array<char, 4096> piece{};
+  for (auto size = piece.size(); size == piece.size() && text.size() <= file_size_max;) {
+    size = std::fread(piece.data(), 1, piece.size(), file.get());
+    text.append(piece.data(), size);
+  }
   if (std::ferror(file.get()) != 0) return {{}, failure()};
   if (text.size() > file_size_max) return {{}, "is larger than 1 MiB: not a configuration"};
   return {std::move(text), {}};

@@ -143,7 +143,6 @@ class Unacknowledged(RelayCase):
 
     def test_ten_thousand_of_each_form_leave_nothing_behind(self):
         count = 10_000
-        growths = []
         for name in ("F3", "F4", "F6"):
             with self.subTest(name):
                 client, upstream = self.session()
@@ -158,10 +157,8 @@ class Unacknowledged(RelayCase):
                 client.send("ApiVersions", 0)
                 upstream.answer(upstream.request(), {"api_keys": []})
                 self.assertEqual(client.response("ApiVersions", 0)[0], 2)
-                growths.append(self.proxy.peak() - before)
-        # Even an idle proxy allocates one more MiB, once, a second after its start.
-        if not has_sanitizer():
-            self.assertLess(sum(growths), 2 * MIB)
+                if not has_sanitizer():
+                    self.assertLess(self.proxy.peak() - before, MIB)
 
     @staticmethod
     def drop(upstream, count):
