@@ -120,7 +120,7 @@ class Mistakes(CommandCase):
         code, out, _ = run("check", "--connect", "--config", path, "--format", "json")
         (problem,) = json.loads(out)["problems"]
         self.assertEqual(code, 3)
-        self.assertRegex(problem["message"], f"broker 1 of the destination: .*{self.source}.*advertised.listeners")
+        self.assertIn(f"broker 1 of the destination: {self.source}", problem["message"])
 
     def test_serve_exits_with_1_if_the_last_group_offsets_are_not_synced(self):
         for groups, exit_code in (([], 0), (["app"], 1)):

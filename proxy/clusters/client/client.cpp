@@ -39,9 +39,9 @@ Async<> Client::connect(Use use) {
 }
 
 Async<Features> Client::probe_broker(std::int32_t node) {
-  auto pending = cluster_.request<Features>(node, {"ApiVersions"}, [](Broker& to) { return to.features(); });
   try {
-    co_return co_await pending;
+    const auto broker = cluster_.broker(node);
+    co_return co_await broker->features();
   } catch (const Error&) {
     cluster_.avoid_as_controller(node);
     throw;

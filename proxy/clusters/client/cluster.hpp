@@ -30,6 +30,9 @@ class Cluster {
   // the cluster that it first met, so every call fails.
   bool is_replaced() const { return is_replaced_; }
 
+  // Throws if the broker is offline.
+  std::shared_ptr<Broker> broker(std::int32_t node);
+
   // Calls `send(broker)` at once for `target`, a node id or an address, and explains its error.
   template <typename T, typename Target, typename Send>
   Async<T> request(Target target, Purpose purpose, Send send) {
@@ -67,7 +70,6 @@ class Cluster {
   };
 
   std::shared_ptr<Broker> broker(const config::HostPort& address) { return known(address).broker; }
-  std::shared_ptr<Broker> broker(std::int32_t node);
   Known& known(const config::HostPort& address);
   Async<Nothing> send_refresh();
   std::vector<config::HostPort> metadata_servers();
