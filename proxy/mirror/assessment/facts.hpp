@@ -121,6 +121,8 @@ struct Facts {
   std::vector<CheckError> errors = {};
 
   bool has_source() const { return !source.id.empty(); }
+  // `failover` takes hints from a source that responds, but never depends on it.
+  bool uses_source() const { return has_source() && request.purpose != Purpose::failover; }
 };
 
 }  // namespace proxy::assessment

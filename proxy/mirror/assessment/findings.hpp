@@ -135,7 +135,7 @@ class Findings {
 Findings assess(const Facts& facts);
 
 // The parts of assess().
-void assess_topic(const Facts& facts, const TopicFacts& topic, Findings& findings);
+void assess_topics(const Facts& facts, Findings& findings);
 void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& findings);
 
 // Why a promotion has given the setting another value than the source's, and when to correct that.

@@ -19,7 +19,7 @@ void assess_selection(const Facts& facts, Findings& findings) {
                  "the lag is the last one that a mirror reported. Later records, topics without a copy, group offsets "
                  "and ACLs are not checked, and copies that follow the log start do not expire");
   }
-  const bool goes_by_source = facts.has_source() && facts.request.purpose != Purpose::failover;
+  const bool goes_by_source = facts.uses_source();
   for (const auto& pattern : facts.selection.unmatched)
     findings.add(
         Kind::unmatched, pattern,
@@ -137,8 +137,7 @@ void assess_access(const Facts& facts, Findings& findings) {
     findings.add(acls ? Kind::acls_differ : Kind::acls_unsynced, "",
                  "ACLs differ between the clusters, so the destination may refuse applications",
                  "Run `mirrorpid mirror` with --acls.");
-  const bool is_compared = facts.has_source() && facts.request.purpose != Purpose::failover;
-  const auto skipped = is_compared || !facts.held_access ? access.skipped : facts.held_access->skipped;
+  const auto skipped = facts.uses_source() || !facts.held_access ? access.skipped : facts.held_access->skipped;
   for (const auto& line : skipped.withheld)
     findings.add(Kind::acls_withheld, "", line,
                  "Replace the range by single hosts at the source, or upgrade the destination.");
@@ -158,10 +157,9 @@ void assess_access(const Facts& facts, Findings& findings) {
 Findings assess(const Facts& facts) {
   Findings findings(facts.request.purpose);
   assess_selection(facts, findings);
-  for (const auto& topic : facts.topics) {
-    assess_topic(facts, topic, findings);
-    if (facts.request.purpose == Purpose::reverse) assess_reversal(facts, topic, findings);
-  }
+  assess_topics(facts, findings);
+  if (facts.request.purpose == Purpose::reverse)
+    for (const auto& topic : facts.topics) assess_reversal(facts, topic, findings);
   assess_destination(facts, findings);
   assess_groups(facts, findings);
   assess_access(facts, findings);

@@ -4,6 +4,7 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
+#include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/trials.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
@@ -22,11 +23,6 @@ struct Cohort {
 
 ClusterFacts facts_of(const kafka::Client& client) {
   return {client.metadata().cluster_id, client.metadata().brokers, client.cluster().client_file()};
-}
-
-kafka::TopicMetadata listed(const kafka::Client& client, const std::string& name) {
-  const auto found = client.metadata().topics.find(name);
-  return found == client.metadata().topics.end() ? kafka::TopicMetadata() : found->second;
 }
 
 // One pass over the clusters, whose metadata is fresh.
@@ -58,10 +54,11 @@ class Survey {
     facts_.destination = facts_of(destination_);
     co_await describe_own_topics();
     if (!is_offline(records_topic_name)) {
-      records_ = co_await load_records(destination_, config_.name);
+      const auto records = co_await load_records(destination_, config_.name);
+      std::map<TopicPartition, LastKnown> reports;
       if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse && !is_offline("__mirrorpid_progress"))
-        reports_ = co_await load_last_known(destination_);
-      select();
+        reports = co_await load_last_known(destination_);
+      select_scope(facts_, {source_.metadata(), destination_.metadata(), source_records_, records, reports});
     }
     std::list<Async<>> checks;
     for (auto& topic : facts_.topics) checks.push_back(attempt(topic.topic.name, describe(topic)));
@@ -77,8 +74,6 @@ class Survey {
   }
 
  private:
-  bool uses_source() const { return facts_.has_source() && purpose_ != Purpose::failover; }
-
   bool is_offline(const std::string& topic, std::int32_t index = 0) const {
     const auto found = destination_.metadata().topics.find(topic);
     return found != destination_.metadata().topics.end() && index < found->second.partitions() &&
@@ -102,7 +97,7 @@ class Survey {
 
   Async<> describe_own_topics() {
     for (const auto* name : {records_topic_name, ledger_topic_name}) {
-      OwnTopicFacts own{name, {listed(destination_, name)}};
+      OwnTopicFacts own{name, {listed(destination_.metadata(), name)}};
       if (!own.side.exists()) continue;
       own.side.permissions = co_await destination_.topic_permissions(name);
       if (!own.side.permissions.lacks(kafka::Permission::describe_configs))
@@ -112,81 +107,6 @@ class Survey {
     facts_.cluster_permissions = co_await destination_.cluster_permissions();
   }
 
-  // ---- Which topics
-
-  // The source's topics, and the copies of those that it does not list.
-  void select() {
-    if (facts_.has_source()) facts_.selection = select_topics(config_, source_.metadata(), destination_.metadata());
-    std::map<std::string, SelectedTopic> all;
-    for (auto& topic : std::exchange(facts_.selection.topics, {})) all.emplace(topic.name, std::move(topic));
-    const auto recorded = select_recorded(config_, records_, destination_.metadata());
-    std::vector<TopicRecord> copies;
-    for (const auto& topic : recorded)
-      if (const auto record = record_about(records_, topic.destination_name, topic.destination_id))
-        copies.push_back(*record);
-    const auto sources = source_clusters(config_, facts_.source.id, copies);
-    for (const auto& topic : recorded) {
-      const auto& stored = records_.at(topic.destination_name);
-      const bool is_ours = !stored || sources.contains(stored->source_cluster_id) || topic.destination_partitions == 0;
-      if (!is_ours && !uses_source()) all.erase(topic.name);
-      if (is_ours && (!uses_source() || (stored && stored->is_copied()))) all.emplace(topic.name, topic);
-    }
-    if (purpose_ == Purpose::failover && !facts_.has_source()) add_unrecorded(all);
-    for (auto& [name, selected] : all) add_topic(std::move(selected));
-    if (!uses_source()) find_unmatched();
-  }
-
-  void add_unrecorded(std::map<std::string, SelectedTopic>& all) const {
-    kafka::Metadata as_source;
-    for (const auto& [name, topic] : destination_.metadata().topics)
-      if (name.starts_with(config_.topic_prefix) && !record_about(records_, name, topic.id))
-        as_source.topics[name.substr(config_.topic_prefix.size())] = topic;
-    for (const auto& topic : select_topics(config_, as_source, destination_.metadata()).topics)
-      all.emplace(topic.name, topic);
-  }
-
-  void add_topic(SelectedTopic selected) {
-    auto& topic = facts_.topics.emplace_back(TopicFacts{std::move(selected)});
-    const auto &name = topic.topic.name, &copy = topic.topic.destination_name;
-    if (facts_.has_source() && topic.topic.partitions > 0) {
-      topic.source.metadata = listed(source_, name);
-      topic.source.record = record_about(source_records_, name, topic.topic.id);
-    }
-    topic.destination.metadata = listed(destination_, copy);
-    topic.destination.record = record_about(records_, copy, topic.topic.destination_id);
-    if (const auto found = records_.find(copy); found != records_.end()) {
-      topic.stored = found->second;
-      topic.has_unreadable_record = !found->second;
-    }
-    topic.partitions.resize(static_cast<std::size_t>(
-        uses_source() && topic.source.exists() ? topic.topic.partitions : topic.topic.destination_partitions));
-    std::set<std::string> older;
-    for (auto at = reports_.lower_bound({copy, 0}); at != reports_.end() && at->first.topic == copy; ++at) {
-      if (at->first.partition < std::ssize(topic.partitions))
-        topic.partitions[static_cast<std::size_t>(at->first.partition)].report = at->second;
-      older.insert(at->second.older_instances.begin(), at->second.older_instances.end());
-    }
-    if (!uses_source()) topic.older_instances.assign(older.begin(), older.end());
-  }
-
-  void find_unmatched() {
-    auto& unmatched = facts_.selection.unmatched = config_.topics;
-    const auto has_record = [](const TopicFacts& topic) {
-      return topic.destination.record || topic.has_unreadable_record;
-    };
-    if (std::ranges::none_of(facts_.topics, has_record)) return;
-    const auto note = [&](const std::string& name) {
-      std::erase_if(unmatched, [&](const std::string& pattern) { return matches({pattern}, name); });
-    };
-    for (const auto& topic : facts_.topics)
-      if (has_record(topic) || topic.source.exists()) note(topic.topic.name);
-    for (const auto& entry : facts_.has_source() ? source_.metadata().topics : destination_.metadata().topics)
-      if (const auto name = entry.first.substr(
-              facts_.has_source() || !entry.first.starts_with(config_.topic_prefix) ? 0 : config_.topic_prefix.size());
-          matches(config_.exclude, name, true))
-        note(name);
-  }
-
   Async<> describe_source(TopicFacts& topic) {
     topic.source.config = co_await source_.describe_config(topic.topic.name);
   }
@@ -194,16 +114,16 @@ class Survey {
   Async<> describe(TopicFacts& topic) {
     auto probing = destination_.topic_permissions(topic.topic.destination_name);
     Async<> original;
-    if (uses_source() && topic.source.exists()) original = describe_source(topic);
+    if (facts_.uses_source() && topic.source.exists()) original = describe_source(topic);
     topic.destination.permissions = co_await probing;
     if (topic.destination.exists())
       topic.destination.config = co_await destination_.describe_config(topic.topic.destination_name);
-    if (uses_source() && topic.source.exists()) co_await original;
-    if (!uses_source() && topic.source.exists())
+    if (facts_.uses_source() && topic.source.exists()) co_await original;
+    if (!facts_.uses_source() && topic.source.exists())
       co_await finishes_within(source_.scheduler(), 3s, attempt(topic.topic.name, describe_source(topic)));
-    if (uses_source() && !topic.source.exists())
+    if (facts_.uses_source() && !topic.source.exists())
       topic.source.permissions = co_await source_.topic_permissions(topic.topic.name);
-    if (uses_source() && !topic.source.exists() && topic.source.permissions.exists)
+    if (facts_.uses_source() && !topic.source.exists() && topic.source.permissions.exists)
       throw RetriableError("the source does not list its partitions");
     described_.insert(&topic);
   }
@@ -218,7 +138,8 @@ class Survey {
       const bool is_compared =
           topic.source.exists() &&
           (is_copyable(standing) || (standing == Standing::original && purpose_ == Purpose::preflight));
-      if (!described_.contains(&topic) || (!is_compared && uses_source() && standing != Standing::promoted)) continue;
+      if (!described_.contains(&topic) || (!is_compared && facts_.uses_source() && standing != Standing::promoted))
+        continue;
       auto& options = topic.options;
       if (topic.destination.record && standing != Standing::foreign_copy) options = topic.destination.record->mirror;
       if (!config_.group.empty()) options.group = config_.group;
@@ -260,7 +181,7 @@ class Survey {
     MirrorClusters clusters(cohort.config, source_, destination_, nullptr);
     if (facts_.has_source() && purpose_ != Purpose::preflight) {
       auto finding = attempt("the mirror's instances", find_instances(cohort, clusters.group));
-      const auto limit = uses_source() ? Scheduler::Duration(1h) : 3s;
+      const auto limit = facts_.uses_source() ? Scheduler::Duration(1h) : 3s;
       co_await finishes_within(source_.scheduler(), limit, std::move(finding));
     }
     std::list<Async<>> checks;
@@ -271,7 +192,7 @@ class Survey {
       if (standing_of(facts_, *topic) != Standing::promoted) copies.insert(topic->topic.name);
       may_be_running = may_be_running || topic->may_be_running;
     }
-    if (uses_source() && (purpose_ == Purpose::status || purpose_ == Purpose::promote))
+    if (facts_.uses_source() && (purpose_ == Purpose::status || purpose_ == Purpose::promote))
       checks.push_back(attempt("group offsets", check_groups(cohort.config, copies, may_be_running)));
     for (auto& check : checks) co_await check;
   }
@@ -304,7 +225,7 @@ class Survey {
                           std::shared_ptr<const TopicSettings> settings) {
     auto& facts = topic.partitions[static_cast<std::size_t>(index)];
     const auto& record = topic.destination.record;
-    if (!uses_source()) {
+    if (!facts_.uses_source()) {
       if (record && (record->is_copied() || purpose_ == Purpose::failover)) co_await meter_.recall_lag(topic, index);
     } else if (standing == Standing::promoted) {
       const TopicPartition partition{topic.topic.name, index};
@@ -332,7 +253,7 @@ class Survey {
     for (const auto& topic : facts_.topics) {
       config.acls = config.acls || topic.options.acls;
       config.quotas = config.quotas || topic.options.quotas;
-      if (const auto& record = topic.destination.record; record && record->state != TopicRecord::State::promoted)
+      if (const auto& record = topic.destination.record; record && (is_a_copy(record) || purpose_ == Purpose::failover))
         copies.emplace(topic.topic.destination_name, *record);
     }
     if (is_offline(ledger_topic_name)) co_return;
@@ -345,7 +266,7 @@ class Survey {
       facts_.ledger_refusal = error.what();
     }
     const auto is_copy = [this](const TopicFacts& topic) { return is_copyable(standing_of(facts_, topic)); };
-    if (!uses_source() || std::ranges::none_of(facts_.topics, is_copy)) co_return;
+    if (!facts_.uses_source() || std::ranges::none_of(facts_.topics, is_copy)) co_return;
     MirrorClusters clusters(config, source_, destination_, nullptr);
     facts_.access = co_await compare_access(clusters);
   }
@@ -356,7 +277,7 @@ class Survey {
     std::vector<TopicFacts*> topics;
     std::set<std::string> names;
     if (purpose_ == Purpose::reverse) co_await compare_former_sources();
-    if (purpose_ == Purpose::reverse && listed(destination_, records_topic_name).partitions() == 0) {
+    if (purpose_ == Purpose::reverse && listed(destination_.metadata(), records_topic_name).partitions() == 0) {
       auto records = records_topic(destination_, config_.name);
       co_await attempt(records_topic_name, records.create(kafka::AdminMode::validate_only));
     }
@@ -400,8 +321,7 @@ class Survey {
   kafka::Client& source_;
   kafka::Client& destination_;
   LogMeter meter_;
-  StoredRecords records_, source_records_;
-  std::map<TopicPartition, LastKnown> reports_;
+  StoredRecords source_records_;
   bool has_groups_ = true;                                           // the source
   std::map<std::string, std::optional<std::size_t>> member_counts_;  // by group
   std::set<const TopicFacts*> described_;
@@ -409,40 +329,7 @@ class Survey {
 
 // ---- A source that may be down
 
-constexpr auto source_timeout = 6s, measurement_timeout = 60s;
-
-Async<> note_response(const Probe& probe, config::HostPort server, bool& has_responded) {
-  co_await probe(server);
-  has_responded = true;
-}
-
-// The failure, or empty if the source responds. The client tries one server at a time, and one that hangs must not pass
-// for the loss of the cluster, so a slow request makes it probe all of them.
-Async<std::string> contact(kafka::Client& source, const Probe& probe) {
-  auto& scheduler = source.scheduler();
-  const auto began_at = scheduler.now();
-  auto request = source.refresh_metadata();
-  bool has_responded = false;
-  std::list<Async<>> probes;
-  while (!request.is_done() && !has_responded) {
-    if (scheduler.now() > began_at + source_timeout)
-      co_return fmt::format("no response within {} s", source_timeout.count());
-    if (probes.empty() && scheduler.now() > began_at + source_timeout / 3) {
-      for (const auto& server : source.cluster().bootstrap_servers())
-        probes.push_back(note_response(probe, server, has_responded));
-      for (const auto& broker : source.metadata().brokers)
-        probes.push_back(note_response(probe, broker.second, has_responded));
-    }
-    co_await scheduler.sleep(20ms);
-  }
-  try {
-    co_await request;
-    co_return "";
-  } catch (const kafka::Error& error) {
-    if (error.code() == kafka::Code::authentication_failed || !error.is_retriable()) throw;
-    co_return error.what();
-  }
-}
+constexpr auto measurement_timeout = 60s;
 
 Async<> survey_both(Survey& survey, Signal& finished) {
   const Finally notify([&finished] { finished.notify(); });

@@ -1,10 +1,8 @@
 #pragma once
 #include "proxy/mirror/assessment/facts.hpp"
+#include "proxy/mirror/assessment/reachability.hpp"
 
 namespace proxy::assessment {
-
-// Requests metadata from one server of the source, independently of any other request.
-using Probe = std::function<Async<>(const config::HostPort&)>;
 
 // Gathers what the request's purpose needs. `status` and `failover` do without a source that does not respond, and go
 // by what mirrors last reported; only `status` needs `probe`.

@@ -24,12 +24,13 @@ std::string connection_options(const ClusterFacts& cluster, std::string_view add
 
 class TopicRules {
  public:
-  TopicRules(const Facts& facts, const TopicFacts& topic, Findings& findings)
+  TopicRules(const Facts& facts, const TopicFacts& topic, bool has_copies, Findings& findings)
       : facts_(facts),
         topic_(topic),
         name_(topic.topic.name),
         record_(topic.destination.record),
         standing_(standing_of(facts, topic)),
+        has_copies_(has_copies),
         findings_(findings) {}
 
   void run() {
@@ -51,10 +52,7 @@ class TopicRules {
   }
 
   // Topics are often promoted a few at a time, which says nothing against the rest.
-  Kind unless_others_are_copies(Kind all, Kind some) const {
-    const auto is_copy = [this](const TopicFacts& other) { return is_copyable(standing_of(facts_, other)); };
-    return std::ranges::any_of(facts_.topics, is_copy) ? some : all;
-  }
+  Kind unless_others_are_copies(Kind all, Kind some) const { return has_copies_ ? some : all; }
 
   // The preflight prints a whole command for each topic, and the others one sentence for all.
   std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, const char* otherwise) const {
@@ -305,13 +303,16 @@ class TopicRules {
   const std::string& name_;
   const std::optional<TopicRecord>& record_;
   Standing standing_;
+  bool has_copies_;  // among the selected topics
   Findings& findings_;
 };
 
 }  // namespace
 
-void assess_topic(const Facts& facts, const TopicFacts& topic, Findings& findings) {
-  TopicRules(facts, topic, findings).run();
+void assess_topics(const Facts& facts, Findings& findings) {
+  const bool has_copies = std::ranges::any_of(
+      facts.topics, [&](const TopicFacts& topic) { return is_copyable(standing_of(facts, topic)); });
+  for (const auto& topic : facts.topics) TopicRules(facts, topic, has_copies, findings).run();
 }
 
 std::string describe_unrestored(const TopicRecord& record, const std::string& key) {

@@ -1,0 +1,104 @@
+#include "proxy/mirror/assessment/scope.hpp"
+
+#include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+class Scope {
+ public:
+  Scope(Facts& facts, const Listings& listings) : facts_(facts), config_(facts.request.config), listings_(listings) {}
+
+  // The source's topics, and the copies of those that it does not list.
+  void select() {
+    if (facts_.has_source()) facts_.selection = select_topics(config_, listings_.source, listings_.destination);
+    std::map<std::string, SelectedTopic> all;
+    for (auto& topic : std::exchange(facts_.selection.topics, {})) all.emplace(topic.name, std::move(topic));
+    const auto recorded = select_recorded(config_, listings_.records, listings_.destination);
+    std::vector<TopicRecord> copies;
+    for (const auto& topic : recorded)
+      if (const auto record = record_about(listings_.records, topic.destination_name, topic.destination_id))
+        copies.push_back(*record);
+    const auto sources = source_clusters(config_, facts_.source.id, copies);
+    for (const auto& topic : recorded) {
+      const auto& stored = listings_.records.at(topic.destination_name);
+      const bool is_ours = !stored || sources.contains(stored->source_cluster_id) || topic.destination_partitions == 0;
+      if (!is_ours && !facts_.uses_source()) all.erase(topic.name);
+      if (is_ours && (!facts_.uses_source() || (stored && stored->is_copied()))) all.emplace(topic.name, topic);
+    }
+    if (facts_.request.purpose == Purpose::failover && !facts_.has_source()) add_unrecorded(all);
+    for (auto& [name, selected] : all) add_topic(std::move(selected));
+    if (!facts_.uses_source()) find_unmatched();
+  }
+
+ private:
+  void add_unrecorded(std::map<std::string, SelectedTopic>& all) const {
+    kafka::Metadata as_source;
+    for (const auto& [name, topic] : listings_.destination.topics)
+      if (name.starts_with(config_.topic_prefix) && !record_about(listings_.records, name, topic.id))
+        as_source.topics[name.substr(config_.topic_prefix.size())] = topic;
+    for (const auto& topic : select_topics(config_, as_source, listings_.destination).topics)
+      all.emplace(topic.name, topic);
+  }
+
+  void add_topic(SelectedTopic selected) {
+    auto& topic = facts_.topics.emplace_back(TopicFacts{std::move(selected)});
+    const auto &name = topic.topic.name, &copy = topic.topic.destination_name;
+    if (facts_.has_source() && topic.topic.partitions > 0) {
+      topic.source.metadata = listed(listings_.source, name);
+      topic.source.record = record_about(listings_.source_records, name, topic.topic.id);
+    }
+    topic.destination.metadata = listed(listings_.destination, copy);
+    topic.destination.record = record_about(listings_.records, copy, topic.topic.destination_id);
+    if (const auto found = listings_.records.find(copy); found != listings_.records.end()) {
+      topic.stored = found->second;
+      topic.has_unreadable_record = !found->second;
+    }
+    topic.partitions.resize(static_cast<std::size_t>(
+        facts_.uses_source() && topic.source.exists() ? topic.topic.partitions : topic.topic.destination_partitions));
+    std::set<std::string> older;
+    for (auto at = listings_.reports.lower_bound({copy, 0}); at != listings_.reports.end() && at->first.topic == copy;
+         ++at) {
+      if (at->first.partition < std::ssize(topic.partitions))
+        topic.partitions[static_cast<std::size_t>(at->first.partition)].report = at->second;
+      older.insert(at->second.older_instances.begin(), at->second.older_instances.end());
+    }
+    if (!facts_.uses_source()) topic.older_instances.assign(older.begin(), older.end());
+  }
+
+  void find_unmatched() {
+    auto& unmatched = facts_.selection.unmatched = config_.topics;
+    const auto has_record = [](const TopicFacts& topic) {
+      return topic.destination.record || topic.has_unreadable_record;
+    };
+    if (std::ranges::none_of(facts_.topics, has_record)) return;
+    const auto note = [&](const std::string& name) {
+      std::erase_if(unmatched, [&](const std::string& pattern) { return matches({pattern}, name); });
+    };
+    for (const auto& topic : facts_.topics)
+      if (has_record(topic) || topic.source.exists()) note(topic.topic.name);
+    for (const auto& entry : facts_.has_source() ? listings_.source.topics : listings_.destination.topics)
+      if (const auto name = entry.first.substr(
+              facts_.has_source() || !entry.first.starts_with(config_.topic_prefix) ? 0 : config_.topic_prefix.size());
+          matches(config_.exclude, name, true))
+        note(name);
+  }
+
+  Facts& facts_;
+  const config::Mirror& config_;
+  const Listings& listings_;
+};
+
+}  // namespace
+
+void select_scope(Facts& facts, const Listings& listings) {
+  Scope(facts, listings).select();
+}
+
+kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name) {
+  const auto found = metadata.topics.find(name);
+  return found == metadata.topics.end() ? kafka::TopicMetadata() : found->second;
+}
+
+}  // namespace proxy::assessment

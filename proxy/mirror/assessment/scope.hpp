@@ -1,0 +1,19 @@
+#pragma once
+#include "proxy/mirror/assessment/facts.hpp"
+
+// Which topics an assessment is about. These functions do no I/O.
+namespace proxy::assessment {
+
+struct Listings {
+  const kafka::Metadata &source, &destination;
+  const StoredRecords &source_records, &records;
+  const std::map<TopicPartition, LastKnown>& reports;
+};
+
+// Sets the selection and the topics of `facts`, with what the listings say about each.
+void select_scope(Facts& facts, const Listings& listings);
+
+// Without partitions if the topic is not listed.
+kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name);
+
+}  // namespace proxy::assessment
