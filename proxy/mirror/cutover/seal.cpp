@@ -2,7 +2,6 @@
 
 #include "codec/frame.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
-#include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/replication/read.hpp"
 
 namespace proxy::cutover {
@@ -26,14 +25,6 @@ Async<Writer> writer_at(LogView view, std::int64_t offset) {
 }
 
 }  // namespace
-
-Async<std::optional<BatchFacts>> batch_from(LogView view, std::int64_t offset) {
-  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 16 << 10};
-  auto slice = co_await read_slice(view, request);
-  const auto batch = codec::take_batch(slice.fetched.records);
-  if (batch.empty()) co_return std::nullopt;
-  co_return BatchFacts{codec::load<codec::RecordBatchHeader>(batch), is_padding(batch)};
-}
 
 Async<> delete_padding(kafka::Client& destination, TopicPartition partition, std::int64_t end, kafka::SendGuard guard,
                        Report& report) {

@@ -1,5 +1,4 @@
 #pragma once
-#include "codec/record_batch.hpp"
 #include "proxy/mirror/cutover/run.hpp"
 #include "proxy/mirror/replication/read.hpp"
 
@@ -13,13 +12,5 @@ Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, c
 // A mirror that is stopped while it pads leaves null records at the log start, up to `end`.
 Async<> delete_padding(kafka::Client& destination, TopicPartition partition, std::int64_t end, kafka::SendGuard guard,
                        Report& report);
-
-struct BatchFacts {
-  codec::RecordBatchHeader header;
-  bool is_padding;
-};
-
-// The first batch at or after the offset. Nothing at the end of the log.
-Async<std::optional<BatchFacts>> batch_from(LogView view, std::int64_t offset);
 
 }  // namespace proxy::cutover

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "codec/frame.hpp"
 #include "proxy/mirror/replication/gap_filler.hpp"
 #include "proxy/mirror/replication/source_reader.hpp"
 
@@ -231,10 +230,8 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   // Records without a timestamp would expire with the padding's segment, unless a marker's timestamp rolls that.
   auto padded_end = target;
   if (!link_.settings->may_be_emptied && link_.settings->retention.retention_ms >= 0 && target == start) {
-    const kafka::FetchRequest request{start, kafka::FetchMode::lookup, 16 << 10};
-    auto slice = co_await read_slice(logs_->source, request);
-    const auto first = codec::take_batch(slice.fetched.records);
-    if (!first.empty() && codec::load<codec::RecordBatchHeader>(first).max_timestamp < 0) --padded_end;
+    const auto first = co_await batch_from(logs_->source, start);
+    if (first && first->header.max_timestamp < 0) --padded_end;
   }
   for (bool has_warned = false; writer_->end() < padded_end;) {
     const bool may_empty = link_.settings->may_be_emptied && scheduler_.now() >= deletable_at;

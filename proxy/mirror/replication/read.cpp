@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
-#include "codec/record_batch.hpp"
+#include "proxy/mirror/replication/padding.hpp"
 
 namespace proxy {
 namespace {
@@ -68,6 +68,14 @@ Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request) {
                       view.role, slice.from));
     co_await view.scheduler.sleep(100ms);
   }
+}
+
+Async<std::optional<BatchFacts>> batch_from(LogView view, std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 16 << 10};
+  auto slice = co_await read_slice(view, request);
+  const auto batch = codec::take_batch(slice.fetched.records);
+  if (batch.empty()) co_return std::nullopt;
+  co_return BatchFacts{codec::load<codec::RecordBatchHeader>(batch), is_padding(batch)};
 }
 
 Async<std::int64_t> log_end_offset(LogView view) {

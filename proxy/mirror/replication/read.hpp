@@ -1,4 +1,5 @@
 #pragma once
+#include "codec/record_batch.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
@@ -26,6 +27,14 @@ struct LogSlice {
 // the response, and for other reasons. So only a later batch proves a hole, except at the end of a compacted log, where
 // the leader must confirm that the offset is in its local log.
 Async<LogSlice> read_slice(LogView view, kafka::FetchRequest request);
+
+struct BatchFacts {
+  codec::RecordBatchHeader header;
+  bool is_padding;
+};
+
+// The first batch at or after the offset. Nothing at the end of the log.
+Async<std::optional<BatchFacts>> batch_from(LogView view, std::int64_t offset);
 
 // The leader's log end offset, which its followers may not have reached.
 Async<std::int64_t> log_end_offset(LogView view);
