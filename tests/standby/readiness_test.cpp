@@ -153,6 +153,21 @@ TEST_CASE("an ALLOW is withheld if the destination cannot enforce the DENY that 
   CHECK(pair.b.acls().contains(allow("User:reader", Operation::read, "orders")));
 }
 
+TEST_CASE("failover keeps failing for a withheld ACL until that access is granted") {
+  Pair pair(secured, memory::as_kafka_3_9(secured));
+  pair.create_orders();
+  auto range = deny("User:reader", Operation::read, "orders");
+  range.host = "127.0.0.0/8";
+  pair.a.add_acl(range);
+  pair.a.add_acl(allow("User:reader", Operation::read, "orders"));
+  pair.start();
+  pair.a.stop();
+  for (int run = 0; run < 2; ++run) CHECK_THAT(pair.expect(1, Verb::failover, pair.forth), mentions("127.0.0.0/8"));
+  CHECK(pair.b.accepts_writes(app, orders));
+  pair.b.add_acl(allow("User:reader", Operation::read, "orders"));
+  pair.expect(0, Verb::failover, pair.forth);
+}
+
 TEST_CASE("the ACLs of a recreated source do not open the old copy") {
   Pair pair(secured, secured);
   pair.create_orders();

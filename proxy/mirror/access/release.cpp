@@ -72,10 +72,15 @@ Async<HeldAccess> preview_release(kafka::Client& destination, Copies copies) {
   held.topics = with_entries(stored.ledger(), copies, true);
   const auto unreleased = with_entries(stored.ledger(), copies, false);
   held.changes_acls = !unreleased.empty();
-  if (!held.changes_acls) co_return held;
+  if (held.topics.empty()) co_return held;
   AclSupport support;
   support.features = co_await destination.features();
-  const auto plan = plan_acls(stored.ledger(), {}, unreleased, AccessStage::promoted, 0, support);
+  auto plan = plan_acls(stored.ledger(), {}, held.topics, AccessStage::promoted, 0, support);
+  if (!plan.withheld.empty()) {  // the operator may have granted that access since
+    const auto existing = co_await list_acls(destination);
+    plan = plan_acls(stored.ledger(), existing.value_or(Acls()), held.topics, AccessStage::promoted,
+                     destination.scheduler().timestamp(), support);
+  }
   held.skipped = {plan.withheld, plan.meaningless};
   co_return held;
 }

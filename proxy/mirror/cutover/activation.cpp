@@ -191,7 +191,11 @@ Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Cl
   co_await step;
   if (activation.withheld().empty()) co_return;
   for (const auto& line : activation.withheld()) run.report.warn(line);
-  run.report.advice = "The topics are promoted. Give the applications the access that the warnings name.";
+  fail_for_withheld_acls(run.report);
+}
+
+void fail_for_withheld_acls(Report& report) {
+  report.advice = "The topics are promoted. Give the applications the access that the warnings name.";
   throw FatalError("the destination lacks ACLs that applications had at the source");
 }
 

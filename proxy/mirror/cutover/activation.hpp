@@ -8,4 +8,7 @@ namespace proxy::cutover {
 // Throws FatalError at the end if ACLs had to be withheld.
 Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics);
 
+// Throws FatalError. The report's warnings must name the ACLs.
+[[noreturn]] void fail_for_withheld_acls(Report& report);
+
 }  // namespace proxy::cutover

@@ -36,6 +36,8 @@ class Failover final : public Operation {
     for (const auto& topic : facts_.topics)
       if (needs_failover(facts_, topic)) pending_.push_back(topic.topic);
     if (pending_.empty()) std::ranges::copy(report_.left_behind, std::back_inserter(report_.problems));
+    if (pending_.empty() && facts_.held_access && !facts_.held_access->skipped.withheld.empty())
+      fail_for_withheld_acls(report_);
     if (pending_.empty()) co_return;
     report_.plan = {"end the mirroring of " + count_of(pending_.size(), "topic") +
                         " without waiting for the source. This cannot be cancelled",

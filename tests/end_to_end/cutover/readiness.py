@@ -33,7 +33,8 @@ def an_allow_is_withheld_if_the_destination_cannot_enforce_its_deny(drill):
     with drill.unchanged():
         for name in ("status", "promote"):
             drill.assertIn("127.0.0.0/8", drill.call(name, exit_code=3).output())
-    drill.assertIn("127.0.0.0/8", drill.call("failover", exit_code=1).output())
+    for _ in range(2):
+        drill.assertIn("127.0.0.0/8", drill.call("failover", exit_code=1).output())
     drill.assert_failed_over()
     drill.assertEqual(drill.b.acls(drill.topic) & {limited, other}, {other})
 
