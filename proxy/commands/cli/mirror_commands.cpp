@@ -15,7 +15,8 @@ Options options_with(std::initializer_list<Options> parts) {
       {"--destination-config", "FILE", "Client properties for the --to cluster"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--prefix", "TEXT", "Prefix of the topic names at the destination"},
-      {"--groups", "PATTERN,...", "Consumer groups whose offsets are included (default: none)"},
+      {"--groups", "PATTERN,...",
+       "Consumer groups whose offsets are included (default: none; status and the cutover commands use the mirror's)"},
       {"--group", "NAME", "The mirror's own consumer group at the source (default: named after the destination)"}};
   for (const auto& part : parts) all.insert(all.end(), part.begin(), part.end());
   all.push_back(log_level_option());
