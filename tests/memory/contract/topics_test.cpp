@@ -163,7 +163,8 @@ TEST_CASE_METHOD(Contract, "a write whose guard no longer holds when it is to be
   auto queued = admin.produce(partition, at, bytes, guard);
   holds = false;
   const auto is_withheld = [&](auto call) { return error_of(std::move(call)) == kafka::not_sent().code(); };
-  CHECK(is_withheld(std::move(queued)));
+  const bool queued_is_withheld = is_withheld(std::move(queued));
+  CHECK(queued_is_withheld);
   CHECK(is_withheld(admin.write_markers(partition, at, {7, 0, 0, 1, 1}, guard)));
   CHECK(is_withheld(admin.delete_records(partition, at, 1, guard)));
   CHECK(is_withheld(admin.create_partitions("guarded", 2, guard)));
