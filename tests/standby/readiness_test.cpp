@@ -83,6 +83,28 @@ TEST_CASE("topic records under min.insync.replicas are not ready, and failover n
   pair.expect(0, Verb::failover, pair.forth);
 }
 
+TEST_CASE("a destination where groups cannot commit is not ready") {
+  Pair pair;
+  pair.create_orders({}, 1, 3);
+  pair.a.commit("billing", orders, 5);
+  pair.start();
+  pair.b.alter_config("__consumer_offsets", {{{"min.insync.replicas", "3"}}});
+  pair.b.stop_broker(1);
+  CHECK_THAT(pair.expect_status({"unavailable"}), mentions("__consumer_offsets"));
+  pair.b.start_broker(1);
+  pair.expect_status({});
+}
+
+TEST_CASE("a copy with fewer replicas in sync than its source demands is reported") {
+  Pair pair;
+  pair.create_orders({{"min.insync.replicas", "3"}}, 1, 3);
+  pair.start();
+  pair.b.stop_broker(1);
+  CHECK(pair.status(pair.forth).notes.contains("weaker_copy"));
+  pair.b.start_broker(1);
+  CHECK_FALSE(pair.status(pair.forth).notes.contains("weaker_copy"));
+}
+
 TEST_CASE("the dry run finds a policy that forbids the topic records") {
   Pair pair;
   pair.create_orders();

@@ -97,6 +97,8 @@ struct ClusterFacts {
   bool are_records_denied = false;
 };
 
+inline constexpr const char* offsets_topic_name = "__consumer_offsets";
+
 // One of the mirror's own topics that a failover writes to.
 struct OwnTopicFacts {
   std::string name;
@@ -111,6 +113,7 @@ struct Facts {
   Selection selection = {};  // without its topics
   std::vector<TopicFacts> topics = {};
   std::vector<OwnTopicFacts> own_topics = {};
+  TopicSide offsets_topic = {};                 // __consumer_offsets at the destination
   kafka::Permissions cluster_permissions = {};  // at the destination
   std::optional<std::size_t> instances = {};    // of the mirror, if its groups could be described
   GroupComparison groups = {};

@@ -84,6 +84,11 @@ void assess_destination(const Facts& facts, Findings& findings) {
 }
 
 void assess_groups(const Facts& facts, Findings& findings) {
+  const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
+  if (std::ranges::any_of(facts.topics, has_groups) && !unavailable_partitions(facts, facts.offsets_topic).empty())
+    findings.add(Kind::unavailable, offsets_topic_name,
+                 "a partition has no leader or too few replicas in sync at the destination, so groups cannot commit",
+                 "Start its brokers.");
   for (const auto& topic : facts.topics) {
     if (!topic.source.exists() || !is_copyable(standing_of(facts, topic))) continue;
     if (topic.options.groups.empty())

@@ -95,15 +95,22 @@ class Survey {
     }
   }
 
+  Async<TopicSide> describe_internal_topic(const char* name) {
+    TopicSide side{listed(destination_.metadata(), name)};
+    if (!side.exists()) co_return side;
+    side.permissions = co_await destination_.topic_permissions(name);
+    if (!side.permissions.lacks(kafka::Permission::describe_configs))
+      side.config = co_await destination_.describe_config(name);
+    co_return side;
+  }
+
   Async<> describe_own_topics() {
+    auto offsets = describe_internal_topic(offsets_topic_name);
     for (const auto* name : {records_topic_name, ledger_topic_name}) {
-      OwnTopicFacts own{name, {listed(destination_.metadata(), name)}};
-      if (!own.side.exists()) continue;
-      own.side.permissions = co_await destination_.topic_permissions(name);
-      if (!own.side.permissions.lacks(kafka::Permission::describe_configs))
-        own.side.config = co_await destination_.describe_config(name);
-      facts_.own_topics.push_back(std::move(own));
+      auto side = co_await describe_internal_topic(name);
+      if (side.exists()) facts_.own_topics.push_back({name, std::move(side)});
     }
+    facts_.offsets_topic = co_await offsets;
     facts_.cluster_permissions = co_await destination_.cluster_permissions();
   }
 

@@ -199,6 +199,11 @@ class TopicRules {
       add(Kind::weaker_copy,
           fmt::format("the replication factor is {} at the source and {} at the destination", wanted, replicas),
           "kafka-reassign-partitions.sh adds replicas.");
+    const auto min_in_sync = number_of(real_config(source.config, source.record), min_in_sync_key, 1);
+    const auto is_below = [&](std::int64_t in_sync) { return in_sync < std::min(min_in_sync, replicas); };
+    if (std::ranges::any_of(copy.metadata.in_sync_counts, is_below))
+      add(Kind::weaker_copy, "the copy has fewer replicas in sync than the source's min.insync.replicas",
+          "Start its brokers.");
     for (const auto& line : disputed_settings(source.config)) add(Kind::disputed_default, line, "Set it on the topic.");
     if (standing_ == Standing::copy && record_->state == State::mirroring && !topic_.has_divergence()) {
       const auto needed = desired_config(real_config(source.config, source.record), {Retention::source});
