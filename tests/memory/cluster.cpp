@@ -104,6 +104,15 @@ void Cluster::add_partitions(const std::string& name, std::int32_t total) {
   state_->add_partitions(topic, total, topic.partitions.front().replicas.size());
 }
 
+void Cluster::add_replicas(const Partition& partition) {
+  auto& changed = state_->topic(partition.topic).partitions.at(static_cast<std::size_t>(partition.partition));
+  for (const auto& node : state_->nodes) {
+    if (std::ranges::count(changed.replicas, node.id) > 0) continue;
+    changed.replicas.push_back(node.id);
+    changed.isr.push_back(node.id);
+  }
+}
+
 bool Cluster::has_topic(const std::string& name) const {
   return state_->topics.contains(name);
 }
@@ -299,6 +308,10 @@ void Cluster::commit(const std::string& group, const Partition& partition, std::
 std::int64_t Cluster::committed(const std::string& group, const Partition& partition) const {
   const auto* found = state_->groups.find(group);
   return found != nullptr && found->offsets.contains(partition) ? found->offsets.at(partition).offset : -1;
+}
+
+void Cluster::delete_group(const std::string& group) {
+  state_->groups.by_id.erase(group);
 }
 
 void Cluster::set_members(const std::string& group, std::vector<kafka::GroupMember> members, kafka::GroupType type) {

@@ -36,6 +36,8 @@ class Cluster : public Policies {
                     kafka::Configs configs = {});
   void delete_topic(const std::string& name);
   void add_partitions(const std::string& name, std::int32_t total);
+  // A reassignment that has finished: every broker has a replica, in sync.
+  void add_replicas(const Partition& partition);
   bool has_topic(const std::string& name) const;
   std::vector<std::string> topics() const;
   mapping::TopicId topic_id(const std::string& name) const;
@@ -102,6 +104,7 @@ class Cluster : public Policies {
   void commit(const std::string& group, const Partition& partition, std::int64_t offset, std::string metadata = {});
   // -1 if there is none.
   std::int64_t committed(const std::string& group, const Partition& partition) const;
+  void delete_group(const std::string& group);
   // While a group has members, it refuses OffsetCommit requests.
   void set_members(const std::string& group, std::vector<kafka::GroupMember> members,
                    kafka::GroupType type = kafka::GroupType::classic);

@@ -37,6 +37,8 @@ std::vector<kafka::Group> Handler::list_groups() const {
 }
 
 std::shared_ptr<const kafka::GroupOffsets> Handler::group_offsets(const kafka::Group& group) const {
+  if (group.type == GroupType::share && cluster_.options.is_kafka_3)
+    throw kafka::Error(Code::unsupported_api, "the broker does not offer DescribeShareGroupOffsets");
   auto offsets = std::make_shared<kafka::GroupOffsets>();
   const auto* found = described_group(group.id);
   if (found == nullptr || (found->type == GroupType::share) != (group.type == GroupType::share)) return offsets;

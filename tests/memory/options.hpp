@@ -29,7 +29,7 @@ struct Options {
   std::int64_t segment_bytes_min = 14;  // Kafka 4 demands 1 MiB, which would make simulations slow
   // As in Kafka 3.9: an offline partition reports the last member of its ISR, and the cleaner keeps the header of the
   // last batch that it has emptied.
-  bool is_kafka_3 = false;
+  bool is_kafka_3 = false;  // it has no API for the offsets of share groups either
 };
 
 // The options with everything in which Kafka 3.9 differs from 4.4.
