@@ -1,4 +1,4 @@
-"""Runs the README's walkthrough between two clusters with TLS, SCRAM and ACLs. Only addresses and paths are changed."""
+"""Runs docs/secured.md between two clusters with TLS, SCRAM and ACLs. Only addresses and paths are changed."""
 
 import re
 import shlex
@@ -10,13 +10,14 @@ from tests.end_to_end.source_topics import produce, records
 from tests.support import mirrorpid
 from tests.support.authority import Authority
 
+PAGE = mirrorpid.REPOSITORY / "docs/secured.md"
 VERSION = "4.4.0"
 TIMEOUT = 900  # seconds
 LOGIN_LIFETIME = 3_600_000  # milliseconds
 
 
 def code_blocks(language):
-    return "".join(re.findall(rf"```{language}\n(.*?)```", (mirrorpid.REPOSITORY / "README.md").read_text(), re.DOTALL))
+    return "".join(re.findall(rf"```{language}\n(.*?)```", PAGE.read_text(), re.DOTALL))
 
 
 class Walkthrough(unittest.TestCase):
