@@ -2,6 +2,7 @@
 option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12, g++ 14 or clang 19" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers as -fsanitize takes them, e.g. address,undefined")
 option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
+option(UNITY "Compile the files of a target together, which takes less than half of the time" ON)
 
 # Functions and lines, which is what a stack trace needs; variables would take a quarter of the time to compile.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
@@ -17,7 +18,11 @@ endif()
 add_library(dev INTERFACE)
 target_compile_features(dev INTERFACE cxx_std_20)
 target_include_directories(dev INTERFACE ${PROJECT_SOURCE_DIR})
-target_compile_options(dev INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
+target_compile_options(dev INTERFACE -Wall -Wextra -Wpedantic -Wconversion)
+# Where files are compiled together, one file's constant would count as shadowed by the variables of the next.
+set(is_unity "$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>")
+target_compile_options(dev INTERFACE "$<$<NOT:${is_unity}>:-Wshadow>"
+                       "$<$<AND:${is_unity},$<CXX_COMPILER_ID:GNU>>:-Wshadow=local;-Wno-subobject-linkage>")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Not ours: std::stable_sort of libstdc++ 12, and the macros of librdkafka's rd_kafka_producev.
   target_compile_options(dev INTERFACE -Wno-deprecated-declarations -Wno-gnu-statement-expression-from-macro-expansion)
@@ -46,6 +51,19 @@ endif()
 if(FUZZ)
   target_compile_options(dev INTERFACE -fsanitize=fuzzer-no-link)
 endif()
+
+# Compiles a target's files in groups of 16, so that they share the templates of Asio, fmt and the standard library.
+# Names in unnamed namespaces must then differ between them.
+function(compile_together)
+  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${UNITY} UNITY_BUILD_BATCH_SIZE 16)
+endfunction()
+
+# For targets that no record passes through: -O1 compiles a sixth faster than -O2.
+function(optimise_lightly)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+  endforeach()
+endfunction()
 
 # Programs that use librdkafka and run under the thread sanitizer: see tests/support/tsan_threads.cpp.
 function(prepare_for_tsan program)

@@ -4,3 +4,5 @@ add_library(codec api_versions.cpp batch_writer.cpp compressor.cpp crc32c.cpp de
 target_link_libraries(codec PUBLIC dev Boost::headers PRIVATE PkgConfig::lz4 PkgConfig::snappy PkgConfig::zlib PkgConfig::zstd)
 target_precompile_headers(codec PUBLIC
   <boost/endian/arithmetic.hpp> <boost/system/result.hpp> <algorithm> <array> <optional> <span> <string> <vector>)
+compile_together(codec)
+set_source_files_properties(records.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # its `Bytes` is another type

@@ -19,13 +19,13 @@
 namespace codec {
 namespace {
 
-using Bytes = std::vector<std::byte>;
+using Output = std::vector<std::byte>;
 using View = std::span<const std::byte>;
 
 constexpr std::size_t block_size = 64 << 10;  // the lz4 header announces this size
 constexpr std::size_t output_step = 4 << 10;
 
-std::span<std::byte> extend(Bytes& out, std::size_t size) {
+std::span<std::byte> extend(Output& out, std::size_t size) {
   out.resize(out.size() + size);
   return std::span(out).last(size);
 }
@@ -41,7 +41,7 @@ class GzipEncoder final : public Compressor::Encoder {
   GzipEncoder& operator=(const GzipEncoder&) = delete;
   ~GzipEncoder() override { deflateEnd(&stream_); }
 
-  void encode(View block, bool is_last, Bytes& out) override {
+  void encode(View block, bool is_last, Output& out) override {
     stream_.next_in = reinterpret_cast<Bytef*>(const_cast<std::byte*>(block.data()));
     stream_.avail_in = static_cast<uInt>(block.size());
     do {
@@ -59,9 +59,9 @@ class GzipEncoder final : public Compressor::Encoder {
 
 class SnappyEncoder final : public Compressor::Encoder {
  public:
-  explicit SnappyEncoder(Bytes& out) { store(extend(out, snappy_header.size()), snappy_header); }
+  explicit SnappyEncoder(Output& out) { store(extend(out, snappy_header.size()), snappy_header); }
 
-  void encode(View block, bool /*is_last*/, Bytes& out) override {
+  void encode(View block, bool /*is_last*/, Output& out) override {
     constexpr std::size_t chunk_size = 32 << 10;  // as in snappy-java
     while (!block.empty()) {
       const auto chunk = take_front(block, chunk_size);
@@ -78,14 +78,14 @@ class SnappyEncoder final : public Compressor::Encoder {
 
 class Lz4Encoder final : public Compressor::Encoder {
  public:
-  explicit Lz4Encoder(Bytes& out) {
+  explicit Lz4Encoder(Output& out) {
     // The descriptor: version 1 with independent blocks (Kafka reads no others), blocks of 64 KiB, its own checksum.
     constexpr std::array<unsigned char, 3> descriptor{0x60, 0x40, 0x82};
     store(extend(out, 4), boost::endian::little_uint32_t(lz4_magic));
     store(extend(out, descriptor.size()), descriptor);
   }
 
-  void encode(View block, bool is_last, Bytes& out) override {
+  void encode(View block, bool is_last, Output& out) override {
     if (!block.empty()) {
       const auto room = extend(out, 4 + block.size());
       const auto plain_size = static_cast<int>(block.size());
@@ -104,11 +104,11 @@ class Lz4Encoder final : public Compressor::Encoder {
 
 class ZstdEncoder final : public Compressor::Encoder {
  public:
-  explicit ZstdEncoder(const Bytes& out) : frame_begin_(out.size()) {
+  explicit ZstdEncoder(const Output& out) : frame_begin_(out.size()) {
     if (!context_) throw std::bad_alloc();
   }
 
-  void encode(View block, bool is_last, Bytes& out) override {
+  void encode(View block, bool is_last, Output& out) override {
     content_size_ += block.size();
     ZSTD_inBuffer input{block.data(), block.size(), 0};
     std::size_t unflushed = 0;
@@ -125,7 +125,7 @@ class ZstdEncoder final : public Compressor::Encoder {
  private:
   // A streamed frame lacks the content size, without which kafka-python reads at most 1 MiB. The field follows the
   // magic number, the frame header descriptor and the window descriptor.
-  void declare_content_size(Bytes& out) const {
+  void declare_content_size(Output& out) const {
     if (ZSTD_getFrameContentSize(&out[frame_begin_], out.size() - frame_begin_) != ZSTD_CONTENTSIZE_UNKNOWN) return;
     constexpr std::byte has_eight_byte_size{0xc0};
     out[frame_begin_ + 4] |= has_eight_byte_size;
@@ -138,7 +138,7 @@ class ZstdEncoder final : public Compressor::Encoder {
   std::uint64_t content_size_ = 0;
 };
 
-std::unique_ptr<Compressor::Encoder> begin_frame(Compression compression, Bytes& out) {
+std::unique_ptr<Compressor::Encoder> begin_frame(Compression compression, Output& out) {
   switch (compression) {
     case Compression::none: break;
     case Compression::gzip: return std::make_unique<GzipEncoder>();
@@ -165,14 +165,14 @@ void Compressor::append(View bytes) {
   }
 }
 
-Bytes Compressor::finish() {
+Output Compressor::finish() {
   if (compression_ != Compression::none) encode_block(true);
   encoder_.reset();
   size_ = 0;
   return std::exchange(output(), {});
 }
 
-Bytes& Compressor::output() {
+Output& Compressor::output() {
   if (output_.empty()) output_.resize(prefix_size_);
   return output_;
 }

@@ -12,7 +12,7 @@ namespace {
 
 using View = std::span<const std::byte>;
 
-constexpr std::size_t piece_size = 1 << 20;  // blocks up to this size are left to libsnappy, which is faster
+constexpr std::size_t snappy_piece_size = 1 << 20;  // blocks up to this size are left to libsnappy, which is faster
 
 // Either literal bytes, or a copy of `size` bytes that begin `distance` bytes before the end of the output.
 struct Element {
@@ -42,7 +42,7 @@ bool SnappyBlockReader::open(View block) {
   std::size_t size = 0;
   if (!snappy::GetUncompressedLength(data, block.size(), &size)) return false;
   delivered_ = window_size_ = 0;
-  if (size <= piece_size) {
+  if (size <= snappy_piece_size) {
     output_.resize(size);
     return snappy::RawUncompress(data, block.size(), reinterpret_cast<char*>(output_.data()));
   }
@@ -67,7 +67,7 @@ View SnappyBlockReader::read() {
     output_.erase(output_.begin(), output_.end() - static_cast<std::ptrdiff_t>(window_size_));
     delivered_ = window_size_;
   }
-  while (!elements_.empty() && output_.size() - delivered_ < piece_size) {
+  while (!elements_.empty() && output_.size() - delivered_ < snappy_piece_size) {
     const auto [literal, size, distance] = take_element(elements_);
     output_.insert(output_.end(), literal.begin(), literal.end());
     output_.resize(output_.size() + size);

@@ -10,7 +10,7 @@ namespace {
 
 constexpr int variables_max = 100;
 
-std::set<std::string> split_list(const std::string& text) {
+std::set<std::string> split_names(const std::string& text) {
   std::set<std::string> items;
   std::istringstream stream(text);
   for (std::string item; std::getline(stream, item, ',');) items.insert(trim_value(item));
@@ -41,7 +41,7 @@ class Providers {
       : file_(file),
         environment_(environment),
         read_file_(read_file),
-        names_(split_list(file.value("config.providers"))) {}
+        names_(split_names(file.value("config.providers"))) {}
 
   Parsed<std::string> expand(std::string_view text, const Place& place) {
     std::string value;
@@ -88,7 +88,7 @@ class Providers {
                   "org.apache.kafka.common.config.provider"};
     if (colon == std::string::npos) return {{}, "write ${" + name + ":PATH:KEY}"};
     const auto path = reference.substr(0, colon) + (is_directory ? "/" + key : "");
-    if (!is_allowed(path, split_list(setting("param.allowed.paths")))) return {{}, "allowed.paths excludes it"};
+    if (!is_allowed(path, split_names(setting("param.allowed.paths")))) return {{}, "allowed.paths excludes it"};
     const auto text = read_file_(path);
     if (!text.value) return {{}, "its file " + text.problem};
     return is_directory ? text : value_in(*text.value, key);

@@ -8,7 +8,7 @@
 namespace config {
 namespace {
 
-bool is_name_character(char c) {
+bool is_topic_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '.' || c == '_' || c == '-';
 }
 
@@ -50,7 +50,7 @@ std::optional<std::string> as_topic_name(std::string_view pattern) {
   std::string name;
   for (std::size_t i = 0; i < pattern.size(); ++i) {
     if (pattern.substr(i).starts_with("\\.")) continue;
-    if (!is_name_character(pattern[i])) return std::nullopt;
+    if (!is_topic_character(pattern[i])) return std::nullopt;
     name += pattern[i];
   }
   return name;
@@ -67,7 +67,7 @@ std::optional<std::string> pattern_warning(std::string_view pattern) {
     return fmt::format("'{}' is one pattern, for names with a comma: give each name an item of its own", pattern);
   std::string meant;
   for (const char c : pattern) {
-    if (c != '*' && !is_name_character(c)) return std::nullopt;
+    if (c != '*' && !is_topic_character(c)) return std::nullopt;
     if (c == '*' && !meant.ends_with('.')) meant += '.';
     meant += c;
   }

@@ -5,3 +5,4 @@ add_library(mapping
 target_link_libraries(mapping PUBLIC dev Boost::headers)
 target_precompile_headers(mapping PUBLIC
   <algorithm> <atomic> <map> <mutex> <optional> <string> <variant> <vector>)
+compile_together(mapping)

@@ -3,6 +3,7 @@
 
 import argparse
 import concurrent.futures
+import json
 import os
 import re
 import subprocess
@@ -55,25 +56,55 @@ def included_by(names: list[str]) -> set[str]:
     return found
 
 
-def clang_tidy_commands(names: list[str], build: Path) -> list[list[str]]:
-    """One command per source file. A header costs a command only if none of these source files includes it."""
-    covered = included_by([name for name in names if name.endswith(".cpp")])
-    headers = (included_by(names) | set(names)) - exempt_files()
-    header_filter = "/(" + "|".join(re.escape(name) for name in sorted(headers)) + ")$"
+def write_units(sources: list[str], build: Path, alone: bool) -> list[Path]:
+    """Writes build/lint/compile_commands.json, and returns the files to run clang-tidy on.
+
+    Most of its time goes into the headers, so sources that the build compiles together are checked together."""
+    folder = build / "lint"
+    folder.mkdir(exist_ok=True)
+    pending = {(REPOSITORY / name).resolve() for name in sources}
+    entries = []
+    groups: list[Path] = []
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        if Path(entry["file"]).parent.name != "Unity":
+            entries.append(entry)
+            continue
+        members = [Path(name).resolve() for name in INCLUDE.findall(Path(entry["file"]).read_text())]
+        selected = [] if alone else [member for member in members if member in pending]
+        if len(selected) > 1:
+            # The analyzer follows included source files only under this name.
+            group = folder / f"UnifiedSource{len(groups)}.cpp"
+            group.write_text("".join(f'#include "{one}"  // NOLINT(bugprone-suspicious-include)\n' for one in selected))
+            groups.append(group)
+            members.append(group)
+            pending -= set(selected)
+        for path in members:
+            entries.append({**entry, "file": str(path), "command": entry["command"].replace(entry["file"], str(path))})
+    (folder / "compile_commands.json").write_text(json.dumps(entries))
     # Largest first, so that the last command does not keep one core busy for long.
-    units = sorted(set(names) - covered, key=lambda name: (-(REPOSITORY / name).stat().st_size, name))
-    return [["clang-tidy-19", "--quiet", f"-p={build}", f"--header-filter={header_filter}", name] for name in units]
+    return groups + sorted(pending, key=lambda path: (-path.stat().st_size, path))
 
 
-def commands_of(checker: str, names: list[str], build: Path) -> list[list[str]]:
+def clang_tidy_commands(names: list[str], build: Path, alone: bool) -> list[list[str]]:
+    """A header costs a command only if none of these source files includes it."""
+    covered = included_by([name for name in names if name.endswith(".cpp")])
+    checked = (included_by(names) | set(names)) - exempt_files()
+    header_filter = "/(" + "|".join(re.escape(name) for name in sorted(checked)) + ")$"
+    options = ["--quiet", f"-p={build / 'lint'}", "--config-file=.clang-tidy", f"--header-filter={header_filter}"]
+    return [["clang-tidy-19", *options, str(unit)] for unit in write_units(sorted(set(names) - covered), build, alone)]
+
+
+def commands_of(checker: str, names: list[str], build: Path, alone: bool) -> list[list[str]]:
+    if not names:
+        return []
     if checker == "clang-tidy":
-        return clang_tidy_commands(names, build)
+        return clang_tidy_commands(names, build, alone)
     command = {
         "ruff": [str(PYTHON_TOOLS / "ruff"), "check"],
         "mypy": [str(PYTHON_TOOLS / "mypy")],
         "shellcheck": ["shellcheck", "--external-sources"],
     }[checker]
-    return [command + names] if names else []
+    return [command + names]
 
 
 def passes(command: list[str]) -> bool:
@@ -94,6 +125,7 @@ def main() -> int:
     parser.add_argument("--only", choices=CHECKERS, action="append", help="run this checker; may be repeated")
     parser.add_argument("--build", type=Path, default=REPOSITORY / "build/dev", help="a finished build made by clang")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="default: one per core")
+    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone, which takes longer")
     options = parser.parse_args()
     for path in options.files:
         if not path.is_file() or not path.resolve().is_relative_to(REPOSITORY):
@@ -109,7 +141,7 @@ def main() -> int:
             results = [False]
         else:
             with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-                results = list(pool.map(passes, commands_of(checker, names, options.build.resolve())))
+                results = list(pool.map(passes, commands_of(checker, names, options.build.resolve(), options.alone)))
         print(f"{checker}: {'passed' if all(results) else 'FAILED'} (files: {len(names)})", flush=True)
         failed |= not all(results)
     return 1 if failed else 0

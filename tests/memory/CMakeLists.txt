@@ -13,3 +13,5 @@ target_link_libraries(contract_tests PRIVATE memory_cluster clusters)
 target_precompile_headers(contract_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests/support/catch.hpp
   <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <boost/endian/arithmetic.hpp> <coroutine> <map> <set>)
 discover_tests(contract_tests contract)
+compile_together(memory_cluster contract_tests)
+optimise_lightly(contract_tests)

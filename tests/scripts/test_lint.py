@@ -62,6 +62,23 @@ class Checkers(unittest.TestCase):
                 self.assert_lint(1, finding)
             (self.root / name).unlink()
 
+    def test_files_that_are_compiled_together_are_all_checked_and_analysed(self):
+        unity = self.root / "build/dev/Unity/unity_0_cxx.cxx"
+        self.write(unity, "".join(f'#include "{self.root}/proxy/{name}.cpp"\n' for name in ("old", "one", "two")))
+        command = f"clang++-19 -std=c++20 -I{self.root} -c {unity}"
+        entry = {"directory": str(self.root), "file": str(unity), "command": command}
+        self.write("build/dev/compile_commands.json", json.dumps([entry]))
+        self.write("proxy/old.cpp", "int OldName();\n")
+        self.write("proxy/one.cpp", "int one();\n")
+        for text, exit_code, finding in (
+            ("int two();\n", 0, "clang-tidy: passed (files: 2)"),
+            ("int BadName();\n", 1, "two.cpp:1:5"),
+            ("int read() { int* p = nullptr; return *p; }\n", 1, "clang-analyzer-core.NullDereference"),
+        ):
+            self.write("proxy/two.cpp", text)
+            self.assert_lint(exit_code, finding)
+            self.assert_lint(exit_code, finding, "--alone")
+
     def test_a_new_header_is_checked_behind_an_exempt_one(self):
         self.write("proxy/new.cpp", '#include "proxy/old.hpp"\n')
         self.write("proxy/old.hpp", '#include "proxy/new.hpp"\n')

@@ -4,3 +4,4 @@ target_link_libraries(simulation PUBLIC mirror_replication)
 target_compile_options(simulation PRIVATE $<$<CONFIG:Debug>:-O1>)
 
 add_folder_tests(simulation random_test.cpp scale_test.cpp scenario_test.cpp unit_test.cpp)
+compile_together(simulation_tests)

@@ -49,14 +49,26 @@ def with_option(command: list[str], option: str, value: Path) -> list[str]:
     return [*command[:at], str(value), *command[at + 1 :]]
 
 
+def files_of(unit: str) -> list[Path]:
+    """The source files that one compile command covers."""
+    is_unity = Path(unit).parent.name == "Unity"
+    return [
+        Path(name).resolve()
+        for name in (re.findall(r'#include "(.*)"', Path(unit).read_text()) if is_unity else [unit])
+    ]
+
+
 def build_with(bug: Bug, target: str, build: Path, scratch: Path) -> Path:
     entries = json.loads((build / "compile_commands.json").read_text())
-    entry = next(entry for entry in entries if entry["file"].endswith(f"/mirror/{bug.file}"))
-    text = Path(entry["file"]).read_text()
+    original = Path(__file__).resolve().parents[2] / "proxy/mirror" / bug.file
+    entry = next(entry for entry in entries if original in files_of(entry["file"]))
+    text = original.read_text()
     if text.count(bug.right) != 1:
         sys.exit(f"{bug.file} must contain `{bug.right}` once; update this script")
     source, mutant, program = scratch / "mutant.cpp", scratch / "mutant.o", scratch / target
-    source.write_text(text.replace(bug.right, bug.wrong))
+    changed = scratch / original.name
+    changed.write_text(text.replace(bug.right, bug.wrong))
+    source.write_text("".join(f'#include "{changed if one == original else one}"\n' for one in files_of(entry["file"])))
     compile_command = with_option(with_option(shlex.split(entry["command"]), "-c", source), "-o", mutant)
     subprocess.run([*compile_command, "-w"], cwd=entry["directory"], check=True)
 

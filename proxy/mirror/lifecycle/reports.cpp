@@ -11,7 +11,7 @@
 namespace proxy {
 namespace {
 
-constexpr std::int64_t version = 1;
+constexpr std::int64_t report_version = 1;
 
 std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& values, const std::string& key,
                                       mapping::TopicId copy) {
@@ -19,7 +19,7 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
   if (found == values.end()) return std::nullopt;
   try {
     const auto json = boost::json::parse(found->second);
-    if (json.at("version") != version || std::string(json.at("topic_id").as_string()) != copy.text())
+    if (json.at("version") != report_version || std::string(json.at("topic_id").as_string()) != copy.text())
       return std::nullopt;
     LastKnown known{json.at("timestamp").as_int64()};
     for (const auto& [name, value] : json.as_object()) {
@@ -50,7 +50,7 @@ std::string report_key(const TopicPartition& partition) {
 std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   constexpr std::size_t problem_size_max = 1000;
   boost::json::object json;
-  json["version"] = version;
+  json["version"] = report_version;
   json["topic_id"] = copy.text();
   json["timestamp"] = known.timestamp;
   json["source_end"] = known.source_end;
@@ -61,7 +61,7 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
 
 std::string topic_report(mapping::TopicId copy, std::int64_t timestamp, const std::vector<std::string>& older) {
   return boost::json::serialize(
-      boost::json::object{{"version", version},
+      boost::json::object{{"version", report_version},
                           {"topic_id", copy.text()},
                           {"timestamp", timestamp},
                           {"older_instances", boost::json::array(older.begin(), older.end())}});
