@@ -26,7 +26,7 @@ mkdir -p "$logs" || exit 1
 # Runs a command as a step: step NAME KIND SECONDS_MAX COMMAND... (kinds: see scripts/summary.py). The limits only catch
 # hangs, so they allow for a heavily loaded machine.
 step() {
-  local name=$1 kind=$2 limit=$3 status
+  local name=$1 kind=$2 limit=$3 began=$SECONDS status
   shift 3
   printf '[%4d s] %s\n' $SECONDS "$name"
   # INT first: it lets Python tests end what they started.
@@ -36,6 +36,7 @@ step() {
   status=$?
   child=
   echo "$name $kind $status" >>"$logs/steps"
+  printf '[%4d s] %s took %d s\n' $SECONDS "$name" $((SECONDS - began))
   [ $status = 0 ] && return
   printf -- '--- %s failed (status %d); the end of %s:\n' "$name" $status "$logs/$name.log"
   tail -n 40 "$logs/$name.log"
@@ -92,11 +93,11 @@ for checker in ruff mypy shellcheck; do
   step "$checker" check 1800 scripts/lint.py --only "$checker"
 done
 build build-dev dev
-# The last four targets are for the tests on real Kafka.
+# The last three targets are for the tests on real Kafka.
 [ "$quick" ] || build build-release release mirrorpid standby_simulation \
-  kafka_client librdkafka_job verbatim_mirror_tool contract_tests
+  kafka_client librdkafka_job contract_tests
 # clang-tidy uses the dev build's precompiled headers, and the CPU time in which the tests wait.
-background_step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs"
+background_step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
 unit_tests unit-tests dev
 step planted-bugs check 3600 tests/simulation/planted_bugs.py replicator build/dev
 python_tests script-tests 1800 build/dev/mirrorpid "$jobs" tests/scripts tests/support

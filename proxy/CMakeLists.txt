@@ -33,7 +33,7 @@ add_library(proxy
   session/session.cpp
   server/certificates.cpp server/door.cpp server/history.cpp server/server.cpp server/service.cpp
   server/supervisor.cpp server/worker.cpp
-  demo/mock_cluster.cpp demo/verbatim_mirror.cpp)
+  demo/mock_cluster.cpp demo/mock_merge.cpp)
 target_link_libraries(proxy PUBLIC mirror_service mirror_cutover)
 target_precompile_headers(proxy REUSE_FROM clusters)
 # For those that use it, above all its tests.
@@ -57,3 +57,7 @@ target_link_libraries(mirrorpid PRIVATE proxy CLI11::CLI11 prometheus-cpp::core)
 target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSION}")
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)
+
+compile_together(kafka_client_lib clusters proxy mirrorpid)
+optimise_lightly(mirrorpid)
+set_source_files_properties(state/end_offsets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # store.cpp has a `pause` too

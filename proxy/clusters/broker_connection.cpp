@@ -10,6 +10,7 @@
 
 #include "codec/client_messages.hpp"
 #include "codec/frame.hpp"
+#include "codec/listener_query.hpp"
 #include "proxy/clusters/auth/authenticate.hpp"
 #include "proxy/net/connect.hpp"
 
@@ -75,7 +76,11 @@ Result<codec::Version> BrokerConnection::version_of(const Call& call) const {
 Result<BrokerConnection::Encoded> BrokerConnection::encode(const Call& call, const WriteBody& write_body) {
   const auto negotiated = version_of(call);
   if (!negotiated) return negotiated.error();
-  const auto version = *negotiated;
+  return encode(call, *negotiated, write_body);
+}
+
+BrokerConnection::Encoded BrokerConnection::encode(const Call& call, codec::Version version,
+                                                   const WriteBody& write_body) {
   const Sent sent{&call, version, ++correlation_id_};
   codec::Writer request(call.response->is_flexible(version));
   request.integer(std::int32_t{0});  // the size of what follows, once it is known
@@ -127,6 +132,17 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::ask(const 
   const auto sent = co_await send(call, std::move(write_body));
   if (!sent) co_return sent.error();
   co_return co_await receive(*sent);
+}
+
+asio::awaitable<Result<std::optional<std::string>>> BrokerConnection::ask_listener_source() {
+  namespace query = codec::listener_query;
+  static constexpr Call call{"ApiVersions", query::response.versions, &query::response};
+  const auto request = encode(call, query::version, [](auto& body, auto) { query::write_request(body); });
+  const auto written = co_await write(request.frame);
+  if (!written) co_return written.error();
+  auto response = co_await receive(request.sent);
+  if (!response) co_return response.error();
+  co_return query::source_in(response->bytes);
 }
 
 asio::awaitable<Result<>> BrokerConnection::write(std::span<const std::byte> bytes, Deadline deadline) {

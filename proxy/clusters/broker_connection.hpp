@@ -76,6 +76,9 @@ class BrokerConnection {
   // Both, with nothing else on its way.
   asio::awaitable<Result<Response>> ask(const Call& call, WriteBody write_body);
 
+  // The source cluster whose listener of the proxy this is. Nothing: it is no such listener.
+  asio::awaitable<Result<std::optional<std::string>>> ask_listener_source();
+
   // The newest version that both sides know.
   Result<codec::Version> version_of(const Call& call) const;
   // send() in two steps, for callers whose request body does not live until it is written.
@@ -101,6 +104,7 @@ class BrokerConnection {
   asio::awaitable<Result<>> write(std::span<const std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> read(std::span<std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> wait(ErrorCode why, asio::awaitable<ErrorCode> ready, Deadline deadline);
+  Encoded encode(const Call& call, codec::Version version, const WriteBody& write_body);
   asio::awaitable<Result<>> log_in();
   void extend(Deadline& deadline, std::size_t& transferred) const;
   Failure fail(std::string reason);

@@ -7,6 +7,7 @@
 
 #include "config/config.hpp"
 #include "proxy/base/log.hpp"
+#include "proxy/mirror/model/merge_options.hpp"
 
 // What the command line offers beside the proxy itself. Data goes to standard output, notes and errors to standard
 // error.
@@ -41,6 +42,7 @@ struct MirrorCommand {
   std::string source_properties, destination_properties;  // names of files; empty: none
   bool is_once = false;                                   // ends when all is copied
   bool is_dry_run = false;                                // tells what would be done, and does nothing
+  std::optional<MergeOptions> merge;                      // of `merge`
   log::Level log_level = log::Level::info;
   Format format = Format::text;
 };

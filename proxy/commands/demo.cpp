@@ -24,7 +24,7 @@
 #include "proxy/commands/producer_ids.hpp"
 #include "proxy/demo/loopback_ports.hpp"
 #include "proxy/demo/mock_cluster.hpp"
-#include "proxy/demo/verbatim_mirror.hpp"
+#include "proxy/demo/mock_merge.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
@@ -34,12 +34,11 @@ namespace json = boost::json;
 using codec::RecordBatchHeader;
 using Bytes = std::vector<std::byte>;
 
-constexpr std::chrono::seconds patience{10};
 constexpr std::int64_t source_pid = 5;
 constexpr const char* topic = "orders";
 constexpr const char* topic_without = "orders-without-mirrorpid";
 // Of the cluster in the middle of the chain.
-constexpr const char* middle_cluster_id = "bWlycm9ycGlkLWRlbW8tQg";
+const std::string middle_cluster_id = "bWlycm9ycGlkLWRlbW8tQg";
 
 // A source and what its producer has become. The ids that are expected were computed by hand, not by the mapping that
 // they judge: bit 63, the region, the producer.
@@ -119,7 +118,12 @@ class Demo {
     destination_.create_topic(topic, 1);
     destination_.create_topic(topic_without, 1);
     end_.create_topic(topic, 1);
-    if (produce() && mirror_without() && mirror_through() && mirror_on()) check();
+    try {
+      produce();
+      if (mirror_without() && mirror_through() && mirror_on()) check();
+    } catch (const std::runtime_error& error) {
+      fail(error.what());
+    }
   }
 
  private:
@@ -128,28 +132,17 @@ class Demo {
     return false;
   }
 
-  bool produce() {
+  void produce() {
     for (std::size_t i = 0; i < sources.size(); ++i) {
       clusters_[i].create_topic(topic, 1);
       sources[i].batches = make_batches(sources[i].name);
-      const auto written = clusters_[i].write(topic, 0, sources[i].batches);
-      if (!written) return fail(written.error().reason);
+      clusters_[i].write(topic, 0, sources[i].batches);
     }
-    return true;
-  }
-
-  bool mirror(const config::HostPort& from, const config::HostPort& to, const char* to_topic) {
-    const auto result = mirror_verbatim(
-        {.from = from, .to = to, .topic = topic, .to_topic = to_topic, .timeout = patience, .patience = patience});
-    if (result.failure) return fail("mirroring stopped: " + result.failure->reason);
-    for (const auto& error : result.errors)
-      fail(fmt::format("mirroring: partition {}, offset {}: error {}", error.partition, error.offset, error.code));
-    return result.is_complete();
   }
 
   bool mirror_without() {
     for (std::size_t i = 0; i < sources.size(); ++i)
-      if (!mirror(clusters_[i].address(), destination_.address(), topic_without)) return false;
+      merge_partition(clusters_[i].address(), destination_.address(), topic, topic_without);
     return read_back(destination_, topic_without, &SourceStory::pid_without);
   }
 
@@ -158,7 +151,7 @@ class Demo {
     for (const auto& source : sources) proxy.add_source(source.name, source.cluster_id);
     if (const auto started = proxy.start(); !started) return fail(started.error().reason);
     for (std::size_t i = 0; i < sources.size(); ++i)
-      if (!mirror(clusters_[i].address(), proxy.listener(i), topic)) return false;
+      merge_partition(clusters_[i].address(), proxy.listener(i), topic, topic, &sources[i].cluster_id);
     return read_back(destination_, topic, &SourceStory::pid_with);
   }
 
@@ -167,18 +160,18 @@ class Demo {
     DemoProxy proxy(end_);
     proxy.add_source("middle", middle_cluster_id);
     if (const auto started = proxy.start(); !started) return fail(started.error().reason);
-    return mirror(destination_.address(), proxy.listener(0), topic) && read_back(end_, topic, &SourceStory::pid_at_end);
+    merge_partition(destination_.address(), proxy.listener(0), topic, topic, &middle_cluster_id);
+    return read_back(end_, topic, &SourceStory::pid_at_end);
   }
 
   // Reads what a topic holds, and finds every source's batches in it: all there once, and nothing else.
   bool read_back(const MockCluster& cluster, const char* name, std::optional<std::int64_t> SourceStory::* pid) {
     const auto batches = cluster.read(name, 0);
-    if (!batches) return fail(batches.error().reason);
-    for (const auto& batch : *batches)
+    for (const auto& batch : batches)
       if (!recognise(batch, pid)) return fail(fmt::format("{} has a batch that no source sent", name));
     const auto expected = sources[0].batches.size() + sources[1].batches.size();
-    return batches->size() == expected ||
-           fail(fmt::format("{} has {} batches instead of {}", name, batches->size(), expected));
+    return batches.size() == expected ||
+           fail(fmt::format("{} has {} batches instead of {}", name, batches.size(), expected));
   }
 
   // A batch is known by all that may not change: everything from the attributes on but the producer id. Its checksum
@@ -304,7 +297,7 @@ void print_next_steps(const Printer& out) {
   out.line("");
   out.line("  2. mirrorpid check --config mirrorpid.yaml --connect");
   out.line("  3. mirrorpid serve --config mirrorpid.yaml");
-  out.line("  4. Give the mirror tool of eu-west this-host.example:19092 as the destination's bootstrap server.");
+  out.line("  4. mirrorpid merge --from eu-west.example:9092 --to this-host.example:19092 orders");
 }
 
 void print_json(const Demo& demo) {

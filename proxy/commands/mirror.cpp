@@ -191,7 +191,7 @@ int mirror(MirrorCommand command) {
   sigset_t signals = block_signals({SIGTERM, SIGINT, SIGHUP});  // before any thread starts
   if (!prepare(command)) return exit_usage;
 
-  Mirror mirror(command.mirror, command.destination, command.is_once);
+  Mirror mirror(command.mirror, command.destination, command.is_once, command.merge);
   if (const auto started = mirror.start(); !started) {
     complain(started.error().reason);
     return exit_usage;
@@ -207,7 +207,9 @@ int mirror(MirrorCommand command) {
     }
   }
   sigdelset(&signals, SIGHUP);
-  end_at_once_when_asked_again(signals, "writes in flight are checked at the next start", is_asked_to_end ? 1 : 2);
+  const auto* consequence =
+      command.merge ? "the next start may store records twice" : "writes in flight are checked at the next start";
+  end_at_once_when_asked_again(signals, consequence, is_asked_to_end ? 1 : 2);
   mirror.stop();
   const auto status = mirror.status();
   const auto stopped = std::ranges::count_if(

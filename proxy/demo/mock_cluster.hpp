@@ -4,13 +4,11 @@
 #include <librdkafka/rdkafka_mock.h>
 
 #include <cstddef>
-#include <initializer_list>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "config/host_port.hpp"
-#include "proxy/base/result.hpp"
 
 namespace proxy {
 
@@ -27,16 +25,13 @@ class MockCluster {
   // The brokers are numbered from 1.
   int brokers() const { return brokers_; }
   void create_topic(const std::string& topic, int partitions);
-  void set_leader(const std::string& topic, int partition, int broker);
   // Whether a broker accepts connections; they end where not.
   void set_up(int broker, bool is_up);
-  // How the next requests of an API are answered; RD_KAFKA_RESP_ERR_NO_ERROR: as usual.
-  void push_errors(std::int16_t api_key, std::initializer_list<rd_kafka_resp_err_t> errors);
 
   // Both over a connection of their own, and done when they return. What is read is as it was written: the offset and
-  // the leader's epoch, which are the broker's, are taken back.
-  Result<> write(const std::string& topic, int partition, const Batches& batches) const;
-  Result<Batches> read(const std::string& topic, int partition) const;
+  // the leader's epoch, which are the broker's, are taken back. They throw std::runtime_error.
+  void write(const std::string& topic, int partition, const Batches& batches) const;
+  Batches read(const std::string& topic, int partition) const;
 
  private:
   struct Destroy {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "codec/api_versions.hpp"
+#include "codec/listener_query.hpp"
 #include "codec/splice.hpp"
 #include "proxy/filters/response_reader.hpp"
 
@@ -46,7 +47,10 @@ void ResponseFilter::answer_local(Sink& out) {
   while (request != nullptr && request->is_local && in_flight_.front().may_stay_unanswered) in_flight_.pop();
   std::vector<std::byte> answers;  // in one write
   while (!in_flight_.empty() && in_flight_.front().is_local) {
-    const auto answer = codec::unsupported_api_versions(in_flight_.front().correlation_id);
+    const auto& asked = in_flight_.front();
+    const auto answer = asked.version == codec::listener_query::version
+                            ? codec::listener_query::response_frame(asked.correlation_id, source_cluster_id_)
+                            : codec::unsupported_api_versions(asked.correlation_id);
     answers.insert(answers.end(), answer.begin(), answer.end());
     observer_.on_response(in_flight_.pop().size + answer.size());
   }

@@ -31,11 +31,13 @@ class ResponseFilter {
   using Turn = RequestFilter::Turn;
 
   ResponseFilter(InFlight& in_flight, const codec::Advertise& advertise, TrafficObserver& observer,
-                 std::span<const std::int16_t> hidden_apis = {}, Collisions* collisions = nullptr)
+                 std::span<const std::int16_t> hidden_apis = {}, Collisions* collisions = nullptr,
+                 std::string_view source_cluster_id = {})
       : in_flight_(in_flight),
         advertise_(advertise),
         hidden_apis_(hidden_apis),
         collisions_(collisions),
+        source_cluster_id_(source_cluster_id),
         observer_(observer) {}
 
   // The window must be able to hold tail_size_max bytes and a step of the walker at once.
@@ -70,6 +72,7 @@ class ResponseFilter {
   const codec::Advertise& advertise_;
   std::span<const std::int16_t> hidden_apis_;  // API keys that clients are not told of
   Collisions* collisions_;                     // nothing with `state: off`
+  std::string_view source_cluster_id_;
   TrafficObserver& observer_;
 
   Part part_ = Part::head;

@@ -53,7 +53,8 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       collisions_(make_collisions(thread.server, listener.source, ends_)),
       requests_(listener.source.mapper, in_flight_, thread.server.config.limits.frame_size_max, *this,
                 pointer_to(collisions_), listener.source.denied_apis),
-      responses_(in_flight_, listener.source.advertise, *this, listener.source.hidden_apis, pointer_to(collisions_)),
+      responses_(in_flight_, listener.source.advertise, *this, listener.source.hidden_apis, pointer_to(collisions_),
+                 listener.source.config.cluster_id),
       to_client_(client_),
       room_(client_.socket().get_executor(), asio::steady_timer::time_point::max()) {
   counters_.connections.add();

@@ -24,13 +24,16 @@ TEST_CASE("a group whose coordinator is gone is left without waiting for it") {
   Lease lease(mirror.session_timeout);
   std::promise<void> assigned, revoked;
   Membership::Positions positions;  // on the membership's thread
-  auto membership = std::make_unique<Membership>(
-      mirror, "mirrors", lease,
-      Membership::Calls{[&](const auto& partitions) {
-                          positions[partitions.at(0)] = {1, {}};
-                          assigned.set_value();
-                        },
-                        [&](const auto&) { revoked.set_value(); }, [] {}, [&] { return positions; }});
+  auto membership = std::make_unique<Membership>(mirror, "mirrors", lease,
+                                                 Membership::Calls{[&](const auto& partitions) {
+                                                                     positions[partitions.at(0)] = {1, {}};
+                                                                     assigned.set_value();
+                                                                   },
+                                                                   [&](const auto&) {
+                                                                     revoked.set_value();
+                                                                     return positions;
+                                                                   },
+                                                                   [] {}, [&] { return positions; }});
   REQUIRE(membership->start().has_value());
   membership->subscribe({"orders"});
   REQUIRE(assigned.get_future().wait_for(patience) == std::future_status::ready);

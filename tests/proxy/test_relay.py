@@ -65,6 +65,13 @@ class Versions(RelayCase):
             client.send_bytes(request[begin : begin + 1000])
         self.assertEqual(client.frame()[4:10], struct.pack(">ih", 77, 35))
 
+    def test_the_listener_query_is_answered_with_the_cluster_id_of_the_source(self):
+        client, upstream = self.session()
+        client.send_bytes(kafka_wire.frame(struct.pack(">hhihb", 18, 0x6D70, 77, -1, 0)))
+        self.assertEqual(client.frame()[4:], struct.pack(">ihh", 77, 0, len(CLUSTER_ID)) + CLUSTER_ID.encode())
+        client.send("ListOffsets", 1)
+        self.assertEqual(upstream.request().correlation_id, 2)  # the query was not forwarded
+
     def test_read_apis_are_clamped_to_what_the_tables_describe_and_others_stay(self):
         client, upstream = self.session()
         client.send("ApiVersions", 4)
@@ -205,7 +212,7 @@ class InFlight(RelayCase):
         for _ in range(256):
             upstream.request()
         client.reset()
-        upstream.close()
+        self.assertEqual(upstream.read_to_end(), b"")
 
 
 class Splitting(RelayCase):

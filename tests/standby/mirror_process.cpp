@@ -1,6 +1,8 @@
-// The mirror's Engine with a model of its consumer group, in place of the threads of proxy/mirror/service/.
+// The mirror's Engine, or a Merger, with a model of its consumer group, in place of the threads of
+// proxy/mirror/service/.
 #include "proxy/mirror/instance/engine.hpp"
 #include "proxy/mirror/lifecycle/checkpoint.hpp"
+#include "proxy/mirror/merge/merger.hpp"
 #include "tests/standby/world.hpp"
 
 namespace standby {
@@ -49,21 +51,34 @@ class Instance {
     }
   }
 
+  void start_engine() {
+    const auto lease = [this] { return this->lease(); };
+    const auto subscribe = [this](std::set<std::string> topics) { topics_ = std::move(topics); };
+    if (route_.merge) {
+      group_name_ =
+          merge_clusters_.emplace(route_.config, *route_.merge, clients_.source, clients_.destination, lease).group;
+      engine_ = std::make_unique<proxy::Merger>(*merge_clusters_, subscribe);
+      return;
+    }
+    const auto problem =
+        proxy::same_cluster_problem(route_.config, clients_.source.metadata(), clients_.destination.metadata());
+    if (!problem.empty()) throw proxy::FatalError(problem);
+    group_name_ = clusters_.emplace(route_.config, clients_.source, clients_.destination, lease).group;
+    clusters_->is_service = !is_once_;
+    engine_ = std::make_unique<proxy::Engine>(*clusters_, subscribe);
+  }
+
   Async<> run() {
     try {
       co_await connect();
-      const auto problem =
-          proxy::same_cluster_problem(route_.config, clients_.source.metadata(), clients_.destination.metadata());
-      if (!problem.empty()) throw proxy::FatalError(problem);
-      clusters_.emplace(route_.config, clients_.source, clients_.destination, [this] { return lease(); });
-      clusters_->is_service = !is_once_;
-      group_ = &world_.groups[{clients_.source.metadata().cluster_id, clusters_->group}];
-      engine_.emplace(*clusters_, [this](std::set<std::string> topics) { topics_ = std::move(topics); });
+      start_engine();
+      group_ = &world_.groups[{clients_.source.metadata().cluster_id, group_name_}];
       membership_ = take_part();
       if (!is_once_) co_return;
       const auto outcome = co_await engine_->copy_once();
       co_await engine_->close();
-      outcome_ = outcome;
+      const bool is_finished = co_await engine_->finish(outcome);
+      outcome_ = is_finished ? outcome : MirrorOutcome::failed;
     } catch (const std::runtime_error& error) {
       world_.note(std::string("mirror failed: ") + error.what());
       outcome_ = MirrorOutcome::failed;
@@ -82,7 +97,7 @@ class Instance {
     members.reserve(group_->members.size());
     for (const auto& entry : group_->members)
       members.push_back({std::string(kafka::mirror_member_id), "/127.0.0.1", entry.second.topics});
-    if (route_.from->id() == clients_.source.metadata().cluster_id) route_.from->set_members(clusters_->group, members);
+    if (route_.from->id() == clients_.source.metadata().cluster_id) route_.from->set_members(group_name_, members);
   }
 
   // The members that subscribe to a topic take its partitions in turn.
@@ -123,14 +138,13 @@ class Instance {
         publish_members();
       member_count_ = group_->members.size();
       if (is_new)
-        world_.network.adopt(
-            expire(world_, *group_, *route_.from, clusters_->group, id_, route_.config.session_timeout));
+        world_.network.adopt(expire(world_, *group_, *route_.from, group_name_, id_, route_.config.session_timeout));
 
       const auto wanted = is_new ? std::set<TopicPartition>() : share();
       std::vector<TopicPartition> revoked, assigned;
       std::ranges::set_difference(owned, wanted, std::back_inserter(revoked));
       if (!revoked.empty()) {
-        auto closing = engine_->revoke(revoked, [] {});
+        auto closing = engine_->revoke(revoked, [this] { commit_positions(); });
         co_await closing;
         for (const auto& partition : revoked) owned.erase(partition);
         if (group_->members.contains(id_)) group_->members.at(id_).partitions = owned;
@@ -153,7 +167,7 @@ class Instance {
     for (const auto& [partition, one] : engine_->status("").partitions)
       if ((one.position >= 0 || one.has_diverged()) && route_.from->has_topic(partition.topic)) {
         const proxy::Checkpoint checkpoint{std::max<std::int64_t>(one.position, 0), one.copy, !one.has_diverged()};
-        route_.from->commit(clusters_->group, partition, checkpoint.offset, metadata_of(checkpoint));
+        route_.from->commit(group_name_, partition, checkpoint.offset, metadata_of(checkpoint));
       }
   }
 
@@ -169,7 +183,9 @@ class Instance {
   std::uint64_t era_ = 0;
   MirrorOutcome outcome_ = MirrorOutcome::running;
   std::optional<proxy::MirrorClusters> clusters_;
-  std::optional<proxy::Engine> engine_;
+  std::optional<proxy::MergeClusters> merge_clusters_;  // instead
+  std::string group_name_;
+  std::unique_ptr<proxy::Instance> engine_;
   Async<> membership_, task_;
 };
 

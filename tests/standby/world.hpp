@@ -2,6 +2,7 @@
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/cutover/report.hpp"
 #include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/model/merge_options.hpp"
 #include "tests/memory/cluster.hpp"
 
 // Mirrors and commands, as the program has them, between clusters in memory.
@@ -23,6 +24,7 @@ struct Route {
   Cluster* to;
   config::Mirror config = {};
   std::string source_user = mirror_user, destination_user = mirror_user;
+  std::optional<proxy::MergeOptions> merge = {};  // set: start_mirror() starts a merge
 };
 
 // Selects all topics and groups, and ACLs if both clusters have an authorizer.

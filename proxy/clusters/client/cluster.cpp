@@ -119,11 +119,12 @@ Async<Nothing> Cluster::send_refresh() {
       known(address).metadata_turn = scheduler.now() + 30s;
       if (error.code() == Code::wrong_cluster && std::ranges::count(bootstrap_servers_, address) > 0)
         is_replaced = true;
-      // A server that is down must not hide that another one refused the credentials.
-      if (last.code() != Code::authentication_failed) last = error;
+      // A server that is down must not hide that another one refused the credentials, or is the wrong one.
+      if (last.code() != Code::authentication_failed && last.code() != Code::wrong_listener) last = error;
     }
   }
   is_replaced_ = is_replaced;
+  if (last.code() == Code::wrong_listener) throw Error(last);
   // A listener closes the connection of a client that uses another protocol. Earlier metadata rules that out.
   const std::string_view reason = last.what();
   const bool may_be_protocol = metadata_.brokers.empty() && last.code() == Code::no_response &&

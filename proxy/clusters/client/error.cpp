@@ -12,6 +12,7 @@ bool Error::is_authorization_failure() const {
 
 bool Error::is_retriable() const {
   switch (code_) {
+    case Code::wrong_listener:
     case Code::unsupported_api:
     case Code::offset_out_of_range:
     case Code::message_too_large:

@@ -8,6 +8,7 @@ namespace proxy::kafka {
 
 // The error codes that the mirror tells apart. Brokers may send any other.
 enum class Code : std::int16_t {
+  wrong_listener = -6,         // raised by the client: the address is not the proxy's listener for the source
   wrong_cluster = -5,          // raised by the client: the broker belongs to another cluster
   authentication_failed = -4,  // raised by the client: the broker refused the credentials, or TLS verification failed
   unsupported_api = -3,        // raised by the client: the broker lacks the API or the version

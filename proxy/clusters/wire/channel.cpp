@@ -4,9 +4,30 @@
 #include <boost/asio/steady_timer.hpp>
 #include <deque>
 
+#include "mapping/cluster_id.hpp"
 #include "proxy/clusters/wire/metadata_api.hpp"
 
 namespace proxy::kafka {
+namespace {
+
+// The listener of another source would give this source's producers the IDs of that one's.
+void require_listener(const std::string& address, const std::optional<std::string>& source,
+                      const std::string& expected) {
+  if (!source)
+    throw Error(Code::wrong_listener,
+                address +
+                    " is not a listener of the mirrorpid proxy (0.3 or later). Producer IDs would collide there, and "
+                    "brokers would drop records as duplicates. Start `mirrorpid serve` and give --to the source's "
+                    "`listen` address, or use `mirrorpid mirror`");
+  const auto id = mapping::ClusterId::parse(expected);
+  if (*source != expected && (!id || id != mapping::ClusterId::parse(*source)))
+    throw Error(Code::wrong_listener,
+                fmt::format("{} is the proxy's listener for cluster {}, but --from is cluster {}. Give --to the "
+                            "listener of that source, or correct its `cluster_id` in the proxy's configuration",
+                            address, *source, expected));
+}
+
+}  // namespace
 
 // Shared with the socket's coroutines, which may outlive the channel and the callers.
 struct Channel::Connection : std::enable_shared_from_this<Connection> {
@@ -39,9 +60,15 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     throw Error(code, name + ": " + result.error().reason);
   }
 
-  asio::awaitable<void> open(config::HostPort address, ClientOptions options, std::string cluster_id) {
+  asio::awaitable<void> open(config::HostPort address, ClientOptions options, std::string cluster_id,
+                             std::optional<std::string> listener_of) {
     auto opened = co_await BrokerConnection::open(std::move(address), std::move(options));
     check(opened);
+    if (listener_of) {
+      const auto source = co_await (*opened)->ask_listener_source();
+      check(source);
+      require_listener(name, *source, *listener_of);
+    }
     // An advertised address can lead to another cluster, whose logs would then pass for this one's.
     if (!cluster_id.empty()) {
       const BrokerConnection::WriteBody write = std::bind_front(write_metadata, std::set<std::string>());
@@ -97,6 +124,8 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
 Channel::Channel(Endpoint endpoint, ClientOptions options)
     : endpoint_(std::move(endpoint)), options_(std::move(options)) {
   options_.progress_min = 4096;
+  // The proxy takes a connection with the program's usual client id for a loop, and closes it.
+  if (endpoint_.listener_of != nullptr) options_.client_id = "mirrorpid-merge";
 }
 
 Channel::~Channel() {
@@ -114,7 +143,8 @@ Async<codec::Version> Channel::ready(const Call& call) {
       if (++connects > connects_max)
         throw Error(Code::no_response, to_string(endpoint_.address) + " closes new connections");
       connection_ = std::make_shared<Connection>(endpoint_.loop, endpoint_.address);
-      connection_->spawn(connection_->open(endpoint_.address, options_, endpoint_.cluster_id));
+      const auto listener_of = endpoint_.listener_of ? std::optional(*endpoint_.listener_of) : std::nullopt;
+      connection_->spawn(connection_->open(endpoint_.address, options_, endpoint_.cluster_id, listener_of));
     }
     const auto connection = connection_;
     if (connection->can_write()) break;

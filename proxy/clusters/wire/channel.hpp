@@ -10,7 +10,8 @@ namespace proxy::kafka {
 struct Endpoint {
   EventLoop& loop;
   config::HostPort address;
-  const std::string& cluster_id;  // that the broker must report; empty: not known yet
+  const std::string& cluster_id;             // that the broker must report; empty: not known yet
+  const std::string* listener_of = nullptr;  // see TransportOptions
 };
 
 // A pipelined connection to one broker. It connects on demand, reconnects before a SASL session expires, and pauses

@@ -7,29 +7,33 @@ namespace {
 
 class WireTransport final : public Transport {
  public:
-  WireTransport(EventLoop& loop, std::unique_ptr<const Access> access, FetchLimits limits)
-      : loop_(loop), access_(std::move(access)), budget_(loop, limits.memory_max, limits.rate_max) {}
+  WireTransport(EventLoop& loop, std::unique_ptr<const Access> access, TransportOptions options)
+      : loop_(loop),
+        access_(std::move(access)),
+        budget_(loop, options.memory_max, options.rate_max),
+        listener_of_(options.listener_of) {}
 
   Scheduler& scheduler() const override { return loop_; }
   std::string principal() const override { return access_->principal(); }
   FetchPressure fetch_pressure() const override { return budget_.pressure(); }
 
   std::shared_ptr<Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
-    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id}, *access_, budget_);
+    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id, listener_of_}, *access_, budget_);
   }
 
  private:
   EventLoop& loop_;
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
+  const std::string* listener_of_;
 };
 
 }  // namespace
 
-std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config, FetchLimits limits) {
+std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config, TransportOptions options) {
   auto access = Access::make(config);
   if (!access) throw Error(Code::invalid_config, access.error().reason);
-  return std::make_unique<WireTransport>(loop, std::move(*access), limits);
+  return std::make_unique<WireTransport>(loop, std::move(*access), options);
 }
 
 }  // namespace proxy::kafka

@@ -5,17 +5,20 @@
 
 namespace proxy::kafka {
 
-struct FetchLimits {
+struct TransportOptions {
   std::size_t memory_max = 64 << 20;  // bytes
   std::uint64_t rate_max = 0;         // bytes per second; 0: unlimited
+  // If set, every connection must lead to the proxy's listener for the cluster with this id. It outlives the client.
+  const std::string* listener_of = nullptr;
 };
 
 // Reaches brokers through sockets. Throws Error if the cluster's client properties are invalid.
-std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config, FetchLimits limits = {});
+std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config,
+                                          TransportOptions options = {});
 
 struct WireClient : Client {
-  WireClient(EventLoop& loop, const config::Cluster& config, std::string role, FetchLimits limits = {})
-      : Client(wire_transport(loop, config, limits), config, std::move(role)) {}
+  WireClient(EventLoop& loop, const config::Cluster& config, std::string role, TransportOptions options = {})
+      : Client(wire_transport(loop, config, options), config, std::move(role)) {}
 };
 
 }  // namespace proxy::kafka

@@ -35,17 +35,36 @@ Options file_options() {
       {"--mirror", "NAME", "Which mirror of the file, if it has several"}};
 }
 
+// What `mirror` and `merge` share.
 Options copy_options() {
   return {{"--once", "", "Exit when the records that exist now are copied"},
-          {"--dry-run", "", "Check both clusters and estimate the copy; change nothing"},
           {"--rate", "SIZE", "Maximum bytes per second, such as 200MiB"},
           {"--memory", "SIZE", "Memory for records (default: 64MiB)"},
           {"--session-timeout", "DURATION", "Time until another instance takes over from a failed one (default: 10s)"},
+          {"--replication-factor", "N",
+           "Replicas of new copies (default: as at the source, or the destination's default if higher)"}};
+}
+
+Options merge_options() {
+  Options all{
+      {"--from", "HOST:PORT,...", "Bootstrap servers of the source cluster"},
+      {"--to", "HOST:PORT,...", "The proxy's listener for that source"},
+      {"--source-config", "FILE", "Client properties for the --from cluster"},
+      {"--destination-config", "FILE", "Client properties for the --to listener"},
+      {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
+      {"--exclude", "PATTERN,...", "Topics to leave out"},
+      {"--group", "NAME", "The consumer group at the source (default: named after the destination and --into)"}};
+  std::ranges::copy(copy_options(), std::back_inserter(all));
+  all.push_back(log_level_option());
+  all.push_back(format_option());
+  return all;
+}
+
+Options mirror_options() {
+  return {{"--dry-run", "", "Check both clusters and estimate the copy; change nothing"},
           {"--follow-log-start", "on|off",
            "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
           {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
-          {"--replication-factor", "N",
-           "Replicas of new copies (default: as at the source, or the destination's default if higher)"},
           {"--seeding", "auto|always|never",
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
            "transaction markers (default: auto)"}};
@@ -58,15 +77,31 @@ Options cutover_options(const Options& own) {
   return options_with({sync_options(), file_options(), own, shared});
 }
 
-int run_mirror(const Arguments& arguments) {
+MirrorCommand read_copy(const Arguments& arguments) {
   auto command = read_mirror_options(arguments);
   command.is_once = arguments.has("--once");
   arguments.read("--rate", command.mirror.rate_max, config::parse_rate);
   arguments.read("--memory", command.mirror.memory_max, config::parse_memory);
   arguments.read("--session-timeout", command.mirror.session_timeout, config::parse_session_timeout);
+  arguments.read("--replication-factor", command.mirror.replication_factor, config::parse_replication_factor);
+  return command;
+}
+
+int run_merge(const Arguments& arguments) {
+  auto command = read_copy(arguments);
+  command.mirror.name = "merge";
+  auto& into = command.merge.emplace().into;
+  arguments.read("--into", into, config::parse_not_empty);
+  arguments.read("--into", into, config::parse_topic_part);
+  if (into.starts_with("__"))
+    throw UsageError("--into: '" + into + "' begins with __, which is reserved for internal topics");
+  return mirror(std::move(command));
+}
+
+int run_mirror(const Arguments& arguments) {
+  auto command = read_copy(arguments);
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
-  arguments.read("--replication-factor", command.mirror.replication_factor, config::parse_replication_factor);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
   return mirror(std::move(command));
 }
@@ -116,11 +151,18 @@ std::vector<Command> mirror_commands() {
       {.name = "mirror",
        .summary = "Replicate topics, with the same records at the same offsets",
        .usages = {direct},
-       .options = options_with({sync_options(), copy_options()}),
+       .options = options_with({sync_options(), copy_options(), mirror_options()}),
        .operands = Operands::topics,
        .examples = {"mirror --from a:9092 --to b:9092 --groups '.*' orders 'payments-.*'",
                     "mirror --from a:9092 --to b:9092 --dry-run '.*'"},
        .run = run_mirror},
+      {.name = "merge",
+       .summary = "Copy topics through the proxy, at least once, keeping their batches",
+       .usages = {direct},
+       .options = merge_options(),
+       .operands = Operands::topics,
+       .examples = {"merge --from eu:9092 --to mirrorpid:19092 orders --into all-orders"},
+       .run = run_merge},
       {.name = "verify",
        .summary = "Compare topics record by record, and group offsets with --groups",
        .usages = {direct, from_file},

@@ -2,16 +2,15 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/copy_target.hpp"
+
 namespace proxy {
 namespace {
 
 using namespace std::chrono_literals;
-using kafka::OffsetSpec;
 using TopicState = MirroredTopic::State;
 
 constexpr auto poll_interval = 100ms;
-constexpr auto transaction_wait = 5s;
-constexpr std::chrono::minutes stall_max{10};  // twice the longest session timeout
 
 }  // namespace
 
@@ -94,21 +93,9 @@ Async<> CatchUp::wait_for(TopicPartition partition) {
 }
 
 Async<std::int64_t> CatchUp::find_target(const TopicPartition& partition) {
-  auto& scheduler = clusters_.scheduler;
-  const auto end = co_await clusters_.source.offset(partition, OffsetSpec::high_watermark);
-  for (const auto deadline = scheduler.now() + transaction_wait;;) {
-    const auto stable = co_await clusters_.source.offset(partition, OffsetSpec::last_stable);
-    if (stable >= end) co_return stable;
-    if (scheduler.now() >= deadline) {
-      ++result_.open_transactions;
-      clusters_.warn(
-          fmt::format("{}: offsets {} to {} are left out, because an open transaction at the source begins "
-                      "at offset {}",
-                      to_string(partition), stable, end - 1, stable));
-      co_return stable;
-    }
-    co_await scheduler.sleep_until(scheduler.next_tick(500ms));
-  }
+  const auto target = co_await find_copy_target(clusters_.source, partition, clusters_.config.name);
+  if (target.has_open_transaction) ++result_.open_transactions;
+  co_return target.offset;
 }
 
 // -1: not known yet. Throws FatalError or DivergedError if the partition will not reach the target.

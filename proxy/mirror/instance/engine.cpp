@@ -42,7 +42,7 @@ TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<Topi
 
 }  // namespace
 
-Engine::Engine(MirrorClusters& clusters, std::function<void(std::set<std::string>)> subscribe)
+Engine::Engine(MirrorClusters& clusters, Subscribe subscribe)
     : clusters_(clusters),
       topics_(clusters, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
       assignment_(clusters, topics_),
@@ -60,7 +60,7 @@ Engine::Engine(MirrorClusters& clusters, std::function<void(std::set<std::string
       access_task_(access_.run()) {}
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
-  membership_ = MembershipState::member;
+  join();
   assignment_.add(partitions);
   reporter_.note_rebalance();
 }
@@ -128,7 +128,12 @@ Async<> Engine::close() {
         padded));
 }
 
-Async<bool> Engine::sync_final_offsets() {
+Async<bool> Engine::finish(MirrorOutcome outcome) {
+  if (outcome != MirrorOutcome::running || clusters_.config.groups.empty() || is_retired()) co_return true;
+  if (!is_member()) {
+    log::error(no_final_group_sync, {{"mirror", clusters_.config.name}});
+    co_return false;
+  }
   const auto copied = assignment_.copied();
   const auto unknown = std::ranges::count_if(assignment_.partitions(), [&](const TopicPartition& partition) {
     return !copied.contains(partition) && clusters_.records.may_change(clusters_.at_destination(partition).topic);
@@ -145,7 +150,7 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   status.name = clusters_.config.name;
   status.group = clusters_.group;
   status.refused_topics = topics_.refused_count();
-  status.has_begun = membership_ != MembershipState::joining || is_retired();
+  status.has_begun = has_joined() || is_retired();
   status.idle = idle_reason(membership_error);
   assignment_.describe(status);
   describe_topics(status);
@@ -186,12 +191,8 @@ std::string Engine::idle_reason(const std::string& membership_error) const {
   using State = MirroredTopic::State;
   if (!topics_.selection()) return MirrorStatus().idle;
   if (is_retired()) return "";
-  if (topics_.count(State::refused) + topics_.count(State::left_out) == topics_.topics().size())
-    return "has nothing to copy: the source has no topic that matches, or the log says why it is left out";
-  if (is_member()) return "";
-  if (!membership_error.empty()) return "cannot join its group at the source: " + membership_error;
-  if (membership_ == MembershipState::lost) return "lost its membership of the group at the source, and is rejoining";
-  return "waiting for its assignment: the partitions of a killed instance are free after `session_timeout`";
+  if (topics_.count(State::refused) + topics_.count(State::left_out) == topics_.topics().size()) return nothing_to_copy;
+  return membership_problem(membership_error);
 }
 
 }  // namespace proxy

@@ -111,6 +111,13 @@ Selection select_topics(const config::Mirror& config, const kafka::Metadata& sou
   return selection;
 }
 
+std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata) {
+  using namespace std::chrono_literals;
+  std::int64_t partitions = 0;
+  for (const auto& [name, topic] : metadata.topics) partitions += topic.partitions();
+  return std::clamp<std::chrono::milliseconds>(partitions * 15ms, 5s, 30s);
+}
+
 Async<Selection> fetch_selection(const config::Mirror& config, kafka::Client& source, kafka::Client& destination) {
   auto pending = destination.refresh_metadata();
   co_await source.refresh_metadata();

@@ -32,6 +32,9 @@ inline constexpr const char* left_out_reason = "a pattern does not select topics
 std::string same_cluster_problem(const config::Mirror& config, const kafka::Metadata& source,
                                  const kafka::Metadata& destination);
 
+// How often a cluster's topics are listed. Larger clusters are listed less often, which bounds the idle traffic.
+std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata);
+
 // The topics that a mirror's patterns select, given the metadata of all topics of both clusters.
 Selection select_topics(const config::Mirror& config, const kafka::Metadata& source,
                         const kafka::Metadata& destination);

@@ -9,7 +9,7 @@ namespace {
 constexpr double startup_seconds = 0.5, startup_round_trips = 25, seconds_per_new_partition = 0.005;
 constexpr double seconds_per_request = 0.001, seeding_phases_seconds = 3;
 constexpr double bytes_per_second = 100e6, markers_per_second = 25'000, marker_runs_per_second = 6000;
-constexpr double padding_per_second = 13e6, seeded_holes_per_second = 2e6;
+constexpr double padding_per_second = 10e6, seeded_holes_per_second = 2e6;
 
 // Sizes in the log.
 constexpr double batch_header_size = 61, marker_size = 78, null_record_size = 12, compressed_null_record_size = 1.5;

@@ -69,11 +69,11 @@ void PartitionProgress::written(const Write& write) {
   if (write.kind == Write::Kind::markers) {
     status_.markers += count;
   } else {
-    status_.records += count - static_cast<std::uint64_t>(write.null_records);
+    const auto header = codec::load<codec::RecordBatchHeader>(write.batch);
+    status_.records += static_cast<std::uint64_t>(header.record_count - write.null_records);
     status_.bytes += write.batch.size();
     // A timestamp in the future must not hide later lag.
-    const auto timestamp = std::min(codec::load<codec::RecordBatchHeader>(write.batch).max_timestamp.value(),
-                                    link_.context.scheduler.timestamp());
+    const auto timestamp = std::min(header.max_timestamp.value(), link_.context.scheduler.timestamp());
     status_.reached_timestamp = std::max(status_.reached_timestamp, timestamp);
   }
   advanced(write.to);
@@ -83,6 +83,12 @@ void PartitionProgress::advanced(std::int64_t position) {
   status_.offsets += static_cast<std::uint64_t>(position - status_.position);
   status_.position = position;
   succeeded();
+}
+
+void PartitionProgress::rewound(std::int64_t position) {
+  warn("the source's log was truncated, so the destination keeps records that the source has lost",
+       status_.position - position);
+  status_.position = position;
 }
 
 void PartitionProgress::source_deleted_up_to(std::int64_t source_start) {

@@ -21,6 +21,8 @@ class PartitionProgress {
   void sending(const Write& write);
   void written(const Write& write);
   void advanced(std::int64_t position);
+  // The source has lost its records from `position` on, and a merge continues there.
+  void rewound(std::int64_t position);
 
   // The source begins at `source_start`, after the position.
   void source_deleted_up_to(std::int64_t source_start);

@@ -78,7 +78,7 @@ void Membership::run() {
         (lease_.era() > 0 || committed_at_ != Lease::Duration::zero()))
       continue;
     next_commit = std::chrono::steady_clock::now() + commit_interval * (committed_.size() > 1000 ? 2 : 1);
-    commit();
+    if (committed_at_ == Lease::Duration::zero()) commit(calls_.positions());
   }
   leave();
 }
@@ -151,17 +151,19 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
       problem_.clear();
     }
     error.reset(rd_kafka_incremental_assign(consumer_.get(), none.get()));
+    owned_.insert(changed.begin(), changed.end());
     calls_.assigned(changed);
   } else {
     if (rd_kafka_assignment_lost(consumer_.get()) == 1) {
       lease_.give_up();
       calls_.lost();
     }
-    calls_.revoked(changed);
+    auto last_positions = calls_.revoked(changed);
     constexpr int patience_ms = 1000;
     take_commits(patience_ms);
-    commit();
+    commit(std::move(last_positions));
     take_commits(patience_ms);
+    for (const auto& partition : changed) owned_.erase(partition);
     error.reset(rd_kafka_incremental_unassign(consumer_.get(), none.get()));
   }
   if (error)
@@ -172,9 +174,10 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
 }
 
 // The answer comes to `commits_`.
-void Membership::commit() {
+void Membership::commit(Positions positions) {
   if (committed_at_ != Lease::Duration::zero()) return;
-  auto positions = calls_.positions();
+  // A position that is published late must not replace the next owner's commit.
+  std::erase_if(positions, [this](const auto& entry) { return !owned_.contains(entry.first); });
   if (positions.empty()) return;
   const List list(rd_kafka_topic_partition_list_new(1));
   auto before = committed_.begin();

@@ -28,9 +28,10 @@ class Membership {
   using Positions = std::map<TopicPartition, Checkpoint>;
   struct Calls {  // on the membership's thread
     std::function<void(const Partitions&)> assigned;
-    std::function<void(const Partitions&)> revoked;  // returns when nothing of them is under way any more
-    std::function<void()> lost;                      // the membership, until `assigned` is called
-    std::function<Positions()> positions;            // of all that are owned, as far as they are known
+    // Returns the positions when no write of these partitions is in flight any more. They are committed a last time.
+    std::function<Positions(const Partitions&)> revoked;
+    std::function<void()> lost;            // the membership, until `assigned` is called
+    std::function<Positions()> positions;  // of all that are owned, as far as they are known
   };
 
   static constexpr std::chrono::milliseconds commit_interval{500};
@@ -55,7 +56,7 @@ class Membership {
   void run();
   void leave();
   void subscribe_now();
-  void commit();
+  void commit(Positions positions);
   void take_commits(int timeout_ms);
   void rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_list_t* partitions);
 
@@ -67,6 +68,7 @@ class Membership {
   KafkaQueue commits_;
   Lease::Duration committed_at_{};  // when the commit under way was sent; 0: none is
   Positions committed_;             // as last sent, unless that failed
+  std::set<TopicPartition> owned_;
   log::Limit failures_;
 
   mutable std::mutex mutex_;  // of the next

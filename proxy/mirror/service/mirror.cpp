@@ -9,6 +9,7 @@
 #include "proxy/mirror/instance/bottleneck.hpp"
 #include "proxy/mirror/instance/engine.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/mirror/merge/merger.hpp"
 #include "proxy/mirror/service/membership.hpp"
 
 namespace proxy {
@@ -23,12 +24,13 @@ class Mirror::Runner {
         config_(mirror.config_),
         lease_(config_.session_timeout),
         source_(loop_, config_.source, "source", {config_.memory_max, config_.rate_max}),
-        destination_(loop_, mirror.destination_, "destination") {}
+        destination_(loop_, mirror.destination_, "destination",
+                     {.listener_of = mirror.merge_ ? &source_.metadata().cluster_id : nullptr}) {}
 
   // Returns whether it has ended because a cluster was replaced.
   bool run() {
     loop_.run(run_until_stopped());
-    has_ended_ = true;
+    is_closed_ = true;
     membership_.reset();  // commits the final positions
     return is_replaced();
   }
@@ -60,26 +62,28 @@ class Mirror::Runner {
     }
     task = {};
     if (is_replaced()) co_return end_work();
-    if (engine_) co_await engine_->close();
-    const bool is_retired = engine_ ? engine_->is_retired() : retired_.has_value();
-    if (outcome_ == MirrorOutcome::running && !config_.groups.empty() && !is_retired) {
-      bool is_synced = false;
-      if (engine_ && engine_->is_member())
-        is_synced = co_await engine_->sync_final_offsets();
-      else
-        log::error("the latest group offsets are not synced: the mirror is not a member of its group at the source",
-                   {{"mirror", config_.name}});
-      if (!is_synced && !mirror_.is_once_) outcome_ = MirrorOutcome::failed;  // an interrupted `--once` fails anyway
+    bool is_finished = true;
+    if (instance_) {
+      co_await instance_->close();
+      publish();
+      // A merge waits for its commits, which a blocked rebalance would hold up. A mirror still writes group offsets.
+      if (mirror_.merge_) is_closed_ = true;
+      is_finished = co_await instance_->finish(outcome_);
+    } else if (outcome_ == MirrorOutcome::running && !config_.groups.empty() && !retired_) {
+      log::error(no_final_group_sync, {{"mirror", config_.name}});
+      is_finished = false;
     }
+    const bool is_interrupted = mirror_.is_once_ && outcome_ == MirrorOutcome::running;  // that fails anyway
+    if (!is_finished && !is_interrupted) outcome_ = MirrorOutcome::failed;
     publish();
   }
 
   Async<> work() {
     try {
       co_await connect();
-      start_engine();
+      start_instance();
       if (!mirror_.is_once_) co_return;
-      outcome_ = co_await engine_->copy_once();
+      outcome_ = co_await instance_->copy_once();
     } catch (const std::exception& error) {
       log::error(error.what(), {{"mirror", config_.name}});
       problem_ = error.what();
@@ -92,51 +96,71 @@ class Mirror::Runner {
   Async<> connect() {
     for (const auto deadline = loop_.now() + 10min;;) {
       try {
-        auto pending = destination_.connect(kafka::Use::write);
-        auto topics = source_.refresh_metadata();
-        co_await source_.connect(kafka::Use::read);
-        co_await topics;
-        co_await pending;
+        co_await connect_once();
         problem_.clear();
         retired_.reset();
         co_return;
       } catch (const kafka::Error& error) {
         const bool is_final = !error.is_retriable() || error.code() == kafka::Code::authentication_failed;
+        if (error.code() == kafka::Code::wrong_listener) throw;
         if (mirror_.is_once_ && (is_final || loop_.now() > deadline)) throw;
         if (std::exchange(problem_, error.what()) != error.what())
           log::warn("retrying: " + problem_, {{"mirror", config_.name}});
       }
-      if (!mirror_.is_once_) retired_ = co_await retired_status(config_, destination_);
+      if (!mirror_.is_once_ && !mirror_.merge_) retired_ = co_await retired_status(config_, destination_);
       const auto pause = retired_ ? 10s : 1s;
       co_await loop_.sleep(pause);
     }
   }
 
-  void start_engine() {
+  // A listener is checked against the source's cluster id, so a merge connects to the source first.
+  Async<> connect_once() {
+    Async<> destination;
+    if (!mirror_.merge_) destination = destination_.connect(kafka::Use::write);
+    auto topics = source_.refresh_metadata();
+    co_await source_.connect(kafka::Use::read);
+    co_await topics;
+    if (mirror_.merge_) destination = destination_.refresh_metadata();
+    co_await destination;
+  }
+
+  void start_instance() {
+    const auto lease = [this] { return lease_.holds() ? std::optional(lease_.era()) : std::nullopt; };
+    const auto subscribe = [this](std::set<std::string> topics) {
+      if (!is_stopping_) membership_->subscribe(std::move(topics));
+    };
+    if (mirror_.merge_) {
+      merge_clusters_.emplace(config_, *mirror_.merge_, source_, destination_, lease);
+      join(merge_clusters_->group, "merging");
+      instance_ = std::make_unique<Merger>(*merge_clusters_, subscribe);
+      return;
+    }
     if (const auto problem = same_cluster_problem(config_, source_.metadata(), destination_.metadata());
         !problem.empty())
       throw FatalError(problem);
-    clusters_.emplace(config_, source_, destination_,
-                      [this] { return lease_.holds() ? std::optional(lease_.era()) : std::nullopt; });
+    clusters_.emplace(config_, source_, destination_, lease);
     clusters_->is_service = !mirror_.is_once_;
-    membership_.emplace(
-        config_, clusters_->group, lease_,
-        Membership::Calls{[this](const auto& partitions) { post([=, this] { engine_->assign(partitions); }); },
-                          [this](const auto& partitions) { revoke(partitions); },
-                          [this] { post([this] { engine_->lose_membership(); }); }, [this] { return checkpoints(); }});
-    if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
-      throw FatalError(started.error().reason);
-    log::milestone("mirroring", {{"mirror", config_.name}, {"group", clusters_->group}});
+    join(clusters_->group, "mirroring");
     if (config_.groups.empty())
       log::info("no consumer group offsets are synced; select groups with --groups or `groups`",
                 {{"mirror", config_.name}});
-    engine_.emplace(*clusters_, [this](std::set<std::string> topics) {
-      if (!is_stopping_) membership_->subscribe(std::move(topics));
-    });
+    instance_ = std::make_unique<Engine>(*clusters_, subscribe);
+  }
+
+  void join(const std::string& group, const char* activity) {
+    membership_.emplace(
+        config_, group, lease_,
+        Membership::Calls{[this](const auto& partitions) { post([=, this] { instance_->assign(partitions); }); },
+                          [this](const auto& partitions) { return revoke(partitions); },
+                          [this] { post([this] { instance_->lose_membership(); }); },
+                          [this] { return checkpoints(); }});
+    if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
+      throw FatalError(started.error().reason);
+    log::milestone(activity, {{"mirror", config_.name}, {"group", group}});
   }
 
   void publish() {
-    auto status = engine_ ? engine_->status(membership_->problem()) : retired_.value_or(MirrorStatus());
+    auto status = instance_ ? instance_->status(membership_->problem()) : retired_.value_or(MirrorStatus());
     status.name = config_.name;
     status.outcome = outcome_;
     timespec cpu{};
@@ -157,16 +181,19 @@ class Mirror::Runner {
   }
 
   // Blocks the rebalance until no write of these partitions is in flight.
-  void revoke(const Membership::Partitions& partitions) {
-    const auto closed = std::make_shared<std::promise<void>>();
-    const auto future = closed->get_future();
+  Membership::Positions revoke(const Membership::Partitions& partitions) {
+    const auto closed = std::make_shared<std::promise<Membership::Positions>>();
+    auto future = closed->get_future();
     post([=, this] {
-      revocation_ = engine_->revoke(partitions, [=, this] {
+      revocation_ = instance_->revoke(partitions, [=, this] {
         publish();
-        closed->set_value();
+        closed->set_value(checkpoints());
       });
     });
-    while (!has_ended_ && future.wait_for(50ms) != std::future_status::ready) {
+    for (;;) {
+      const bool is_closed = is_closed_;
+      if (future.wait_for(is_closed ? 0ms : 50ms) == std::future_status::ready) return future.get();
+      if (is_closed) return checkpoints();
     }
   }
 
@@ -187,21 +214,22 @@ class Mirror::Runner {
   EventLoop loop_;
   kafka::WireClient source_, destination_;
   std::optional<MirrorClusters> clusters_;
+  std::optional<MergeClusters> merge_clusters_;  // instead
   std::optional<Membership> membership_;
-  std::optional<Engine> engine_;
+  std::unique_ptr<Instance> instance_;
   Async<> revocation_;
   BottleneckMonitor bottleneck_;
 
-  std::string problem_;                  // why the engine has not started or has failed
+  std::string problem_;                  // why the instance has not started or has failed
   std::optional<MirrorStatus> retired_;  // while the source is unreachable and all topics are promoted
   MirrorOutcome outcome_ = MirrorOutcome::running;
   bool is_stopping_ = false;
   Signal changed_;
-  std::atomic<bool> has_ended_ = false;  // the event loop no longer runs
+  std::atomic<bool> is_closed_ = false;  // nothing is written any more, and the published positions are final
 };
 
-Mirror::Mirror(config::Mirror config, config::Cluster destination, bool is_once)
-    : config_(std::move(config)), destination_(std::move(destination)), is_once_(is_once) {
+Mirror::Mirror(config::Mirror config, config::Cluster destination, bool is_once, std::optional<MergeOptions> merge)
+    : config_(std::move(config)), destination_(std::move(destination)), is_once_(is_once), merge_(std::move(merge)) {
   status_.name = config_.name;
 }
 

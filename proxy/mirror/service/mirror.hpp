@@ -6,6 +6,7 @@
 
 #include "config/config.hpp"
 #include "proxy/base/result.hpp"
+#include "proxy/mirror/model/merge_options.hpp"
 #include "proxy/mirror/model/status.hpp"
 
 namespace proxy {
@@ -15,8 +16,9 @@ namespace proxy {
 // One thread runs the Engine, and another keeps the instance in its consumer group (Membership).
 class Mirror {
  public:
-  // With `is_once` it ends when it has copied what the source had at the start.
-  Mirror(config::Mirror config, config::Cluster destination, bool is_once = false);
+  // With `is_once` it ends when it has copied what the source had at the start. With `merge` it runs a Merger instead.
+  Mirror(config::Mirror config, config::Cluster destination, bool is_once = false,
+         std::optional<MergeOptions> merge = {});
   ~Mirror();
   Mirror(const Mirror&) = delete;
   Mirror& operator=(const Mirror&) = delete;
@@ -39,6 +41,7 @@ class Mirror {
   const config::Mirror config_;
   const config::Cluster destination_;
   const bool is_once_;
+  const std::optional<MergeOptions> merge_;
 
   mutable std::mutex mutex_;  // guards the next three
   bool is_stopping_ = false;

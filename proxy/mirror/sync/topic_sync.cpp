@@ -5,13 +5,6 @@
 namespace proxy {
 
 using namespace std::chrono_literals;
-using State = MirroredTopic::State;
-
-std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata) {
-  std::int64_t partitions = 0;
-  for (const auto& [name, topic] : metadata.topics) partitions += topic.partitions();
-  return std::clamp<std::chrono::milliseconds>(partitions * 15ms, 5s, 30s);
-}
 
 TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
     : clusters_(clusters), find_owned_(std::move(find_owned)), tasks_(clusters.scheduler, clusters.config.name) {}
@@ -25,7 +18,8 @@ Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
       for (const auto& selected : selection_->topics)
         if (tasks_.has_failed("topic " + selected.name)) start_due(selected);
     for (const auto& entry : topics_)
-      if (entry.second.state() == State::pending || entry.second.is_urgent()) start_due(entry.second.topic());
+      if (entry.second.state() == MirroredTopic::State::pending || entry.second.is_urgent())
+        start_due(entry.second.topic());
     // Each change of the subscription is a rebalance, so topics that are ready within moments join together.
     co_await finishes_within(scheduler, 3s, tasks_.wait_for_all());
     std::set<std::string> ready;
@@ -34,7 +28,7 @@ Async<> TopicSync::run(std::function<void(std::set<std::string>)> subscribe) {
     subscribe(std::move(ready));
     const auto failure = problem();
     if (failure.is_retriable) next_listing_ = std::min(next_listing_, scheduler.now() + 2s);
-    const auto pause = !failure.text.empty() ? 2500ms : count(State::pending) > 0 ? 300ms : 1000ms;
+    const auto pause = !failure.text.empty() ? 2500ms : count(MirroredTopic::State::pending) > 0 ? 300ms : 1000ms;
     co_await scheduler.sleep(pause);
   }
 }
@@ -87,13 +81,14 @@ std::shared_ptr<const TopicSettings> TopicSync::settings(const std::string& topi
   return found == topics_.end() ? nullptr : found->second.settings();
 }
 
-std::size_t TopicSync::count(State state) const {
+std::size_t TopicSync::count(MirroredTopic::State state) const {
   return static_cast<std::size_t>(
       std::ranges::count(topics_, state, [](const auto& entry) { return entry.second.state(); }));
 }
 
 std::size_t TopicSync::refused_count() const {
-  return count(State::refused) + count(State::frozen) + (selection_ ? selection_->reserved.size() : 0);
+  return count(MirroredTopic::State::refused) + count(MirroredTopic::State::frozen) +
+         (selection_ ? selection_->reserved.size() : 0);
 }
 
 }  // namespace proxy

@@ -4,9 +4,6 @@
 
 namespace proxy {
 
-// How often a cluster's topics are listed. Larger clusters are listed less often, which bounds the idle traffic.
-std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata);
-
 // The topic task: finds the source topics that match, and reconciles each one independently.
 class TopicSync {
  public:
