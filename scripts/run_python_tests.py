@@ -9,6 +9,7 @@ failed as one test or none, it names no result for a test in a module that died,
 
 import argparse
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -117,7 +118,7 @@ def write_results(path, outcomes, seconds):
 
 
 def run_module(module, results):
-    suite = unittest.defaultTestLoader.loadTestsFromName(module)
+    suite = unittest.defaultTestLoader.loadTestsFromNames(module.split(","))
     ids = list(test_ids(suite))  # before the run: a suite forgets its tests as it goes
     recorder = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Recorder).run(suite)
     outcomes = outcomes_by_method(ids, recorder.outcomes) or {module: ("failed", "holds no tests")}
@@ -183,12 +184,17 @@ def run_modules(top, modules, jobs, folder, ended):
 
 
 def modules_under(top, folders):
+    """Modules with the same `SHARES = "NAME"` come as one, joined by commas: they share a process, and its brokers."""
+    groups = {}
     for folder in folders:
         found = [top / folder] if folder.endswith(".py") else sorted((top / folder).rglob("test*.py"))
         if not found:
             sys.exit(f"there are no tests (test*.py) in {top / folder}")
         for path in found:
-            yield ".".join(path.relative_to(top).with_suffix("").parts)
+            shares = re.search(r'^SHARES = "(.+)"$', path.read_text(), re.MULTILINE)
+            module = ".".join(path.relative_to(top).with_suffix("").parts)
+            groups.setdefault(shares[1] if shares else path, []).append(module)
+    return [",".join(modules) for modules in groups.values()]
 
 
 def run_all(top, modules, jobs, results):
@@ -225,7 +231,7 @@ def main():
     sys.path.insert(0, str(args.top))
     if args.module:
         return run_module(args.module, args.results)
-    return run_all(args.top, list(modules_under(args.top, args.folders)), max(args.jobs, 1), args.results)
+    return run_all(args.top, modules_under(args.top, args.folders), max(args.jobs, 1), args.results)
 
 
 if __name__ == "__main__":

@@ -33,9 +33,8 @@ def check_built():
         raise FileNotFoundError(f"{mirrorpid.program()} is not built: cmake --build --preset release")
 
 
-def new_cluster():
-    """Three nodes; node 1 is the controller, so the others may be killed."""
-    return kafka.Cluster("4.4.0", nodes=3, extra={"broker.session.timeout.ms": 6000})
+# Node 1 is the controller, so the others may be killed.
+CLUSTER = kafka.Cluster("4.4.0", nodes=3, extra={"broker.session.timeout.ms": 6000})
 
 
 def sources(*cluster_ids, **extra):

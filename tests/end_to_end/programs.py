@@ -19,7 +19,6 @@ def _path(variable, relative):
 def check_built():
     """Fails before anything has been started where a program is missing."""
     _kafka_client()
-    _verbatim_mirror()
     if not os.access(mirrorpid.program(), os.X_OK):
         raise FileNotFoundError(f"{mirrorpid.program()} is not built: cmake --build --preset release")
 
@@ -28,11 +27,7 @@ def _kafka_client():
     return _path("KAFKA_CLIENT", "tests/end_to_end/kafka_client")
 
 
-def _verbatim_mirror():
-    return _path("VERBATIM_MIRROR", "tests/support/verbatim_mirror")
-
-
-def _run_all(commands, exit_codes=(0,)):
+def _run_all(commands):
     """Runs commands at the same time; each prints a line of JSON."""
     running = [
         subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
@@ -46,7 +41,7 @@ def _run_all(commands, exit_codes=(0,)):
                 process.kill()
                 process.wait()
     for process, (out, err) in zip(running, outputs):
-        if process.returncode not in exit_codes:
+        if process.returncode != 0:
             text = (out + err).decode(errors="replace")
             raise AssertionError(f"{' '.join(process.args)}: exit code {process.returncode}\n{text[-4000:]}")
     return [json.loads(out) for out, _ in outputs]
@@ -77,13 +72,3 @@ def consume(address, topic, isolation="read_uncommitted", **options):
     command = [_kafka_client(), "consume", "--bootstrap", endpoint(address), "--topic", topic, "--check-crcs"]
     more = [word for name, value in options.items() for word in (f"--{name}", str(value))]
     return _run_all([command + ["--isolation", isolation, *more]])[0]
-
-
-def mirror(*routes, may_be_refused=False):
-    """Mirrors routes (from address, to address, topic, destination topic) verbatim, all at the same time."""
-    commands = [
-        [_verbatim_mirror(), "--from", endpoint(origin), "--to", endpoint(target), "--topic", topic]
-        + ["--to-topic", to_topic, "--transactional-id", "mirror"]
-        for origin, target, topic, to_topic in routes
-    ]
-    return _run_all(commands, exit_codes=(0, 1) if may_be_refused else (0,))

@@ -6,7 +6,7 @@ sent directly, so that it is seen that the case is one.
 
 import unittest
 
-from tests.end_to_end import kafka, programs
+from tests.end_to_end import programs, shared_clusters
 from tests.end_to_end.versions import VERSIONS, on_each_version
 from tests.support import kafka_batch, kafka_wire
 from tests.support.mapping import mapped, region_of
@@ -21,11 +21,10 @@ MARK = 1 << 62  # an id of the destination's own, as mirrorpid shows it to clien
 START = 1_700_000_000_000  # ms
 MINUTE = 60_000
 
-# Cleans as soon as there is something to clean; what makes it so is in the topic's configuration below.
-EAGER_CLEANER = {"log.cleaner.backoff.ms": 100}
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": MINUTE // 2, "min.cleanable.dirty.ratio": 0.001}
 
-DESTINATIONS = {version: kafka.Cluster(version, nodes=2, extra=EAGER_CLEANER) for version in VERSIONS}
+SHARES = "two nodes"
+DESTINATIONS = {version: shared_clusters.two_nodes(version) for version in VERSIONS}
 
 NEWEST = {  # version of an API that a broker speaks
     "4.4.0": {"ApiVersions": 5, "Metadata": 13, "DescribeCluster": 2, "FindCoordinator": 6, "Produce": 13, "Fetch": 18},
@@ -37,9 +36,7 @@ NEWEST = {  # version of an API that a broker speaks
 
 def setUpModule():
     programs.check_built()
-    kafka.start_all(DESTINATIONS.values())
-    for cluster in DESTINATIONS.values():
-        unittest.addModuleCleanup(cluster.close)
+    shared_clusters.start(DESTINATIONS.values())
 
 
 def produce(connection, version, topic, records, transactional_id=None):

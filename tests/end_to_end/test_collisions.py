@@ -8,7 +8,7 @@ import collections
 import itertools
 import unittest
 
-from tests.end_to_end import collisions as support
+from tests.end_to_end import collisions as support, shared_clusters
 from tests.end_to_end import salted_load, topic_reader
 from tests.end_to_end.collisions import CONFIGS, FIRST, PID_LIMIT, REGION, SECOND, SEED, Judgement, Proxy, sources
 from tests.end_to_end.salted_load import BY_ID, BY_NAME, NOT_ENOUGH_REPLICAS, OLD, Identity, Load
@@ -23,14 +23,14 @@ LONE = "MkU3OEVBNTcwNTJENDM2Qg"  # a cluster that shares its region with nobody
 REGIONS = {FIRST: REGION, SECOND: REGION, LONE: region_of(LONE)}
 PIDS = (0, 1, 2, 1 + PID_LIMIT)
 
-cluster = support.new_cluster()
+SHARES = "three nodes"
+cluster = support.CLUSTER
 
 
 def setUpModule():
     support.check_built()
     print(f"seed {SEED}")
-    cluster.__enter__()
-    unittest.addModuleCleanup(cluster.close)
+    shared_clusters.start([cluster])
 
 
 def loads_of_every_client(cluster_id, topic, routes, pids=PIDS, batches=12, seed=SEED):

@@ -9,7 +9,7 @@ import random
 import time
 import unittest
 
-from tests.end_to_end import collisions, salted_load, topic_reader
+from tests.end_to_end import collisions, salted_load, shared_clusters, topic_reader
 from tests.end_to_end.collisions import CONFIGS, FIRST, IS_LONG, PID_LIMIT, REGION, SECOND, SEED
 from tests.end_to_end.collisions import Judgement, Proxy, sources
 from tests.end_to_end.salted_load import BY_ID, BY_NAME, NOT_ENOUGH_REPLICAS, OLD, Identity, Load
@@ -23,14 +23,14 @@ REGIONS = {FIRST: REGION, SECOND: REGION}
 COMPACTED = {"cleanup.policy": "compact", "delete.retention.ms": 2 * 86_400_000}
 LAST_MOMENT = 0.05  # seconds: a kill comes up to so much later than what it waits for
 
-cluster = collisions.new_cluster()
+SHARES = "three nodes"
+cluster = collisions.CLUSTER
 
 
 def setUpModule():
     collisions.check_built()
     print(f"seed {SEED}, {KILLS} kills")
-    cluster.__enter__()
-    unittest.addModuleCleanup(cluster.close)
+    shared_clusters.start([cluster])
 
 
 class Faults(unittest.TestCase):

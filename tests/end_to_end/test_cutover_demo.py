@@ -18,12 +18,15 @@ class KafkaDemo(unittest.TestCase):
         self.assertEqual(process.wait(900), exit_code, process.log())
         return process.log()
 
-    def test_the_consumer_resumes_and_no_broker_files_remain(self):
+    def test_the_proxy_saves_records_the_consumer_resumes_and_no_broker_files_remain(self):
         kafka_jars.get("4.4.0")
         scratch = temporary_directory("mirrorpid-demo-")
         output = self.demo(0, TMPDIR=str(scratch))
         commands = re.findall(r"(?m)^\$ mirrorpid (\w+)", output)
-        self.assertEqual(commands, ["mirror", "verify", "promote", "reverse", "mirror", "verify"])
+        self.assertEqual(commands[:4], ["serve", "merge", "merge", "state"])
+        self.assertEqual(commands[4:], ["mirror", "verify", "promote", "reverse", "mirror", "verify"])
+        self.assertIn("24 records were acknowledged, and 12 are in the log: 12 are lost", output)
+        self.assertIn("24 records were sent, and 24 are in the log", output)
         self.assertEqual(re.findall(r"(?m)^order-(\d+)$", output), list("0123456789"))
         self.assertEqual(list(scratch.glob("mirrorpid-kafka-*")), [])
 

@@ -8,7 +8,7 @@ With MIRRORPID_LONG=1 on two more releases.
 import pathlib
 import unittest
 
-from tests.end_to_end import jvm, kafka, programs
+from tests.end_to_end import jvm, kafka, programs, shared_clusters
 from tests.end_to_end.collisions import IS_LONG
 from tests.support import kafka_batch, kafka_wire
 from tests.support.mapping import mapped, region_of
@@ -30,14 +30,13 @@ WITH_IDS = (
 )
 JAVA_PROGRAM = pathlib.Path(__file__).with_name("Transactions.java")
 
-DESTINATIONS = {version: kafka.Cluster(version, nodes=2) for version in ("4.4.0", "3.9.2")}
+SHARES = "two nodes"
+DESTINATIONS = {version: shared_clusters.two_nodes(version) for version in ("4.4.0", "3.9.2")}
 
 
 def setUpModule():
     programs.check_built()
-    kafka.start_all(DESTINATIONS.values())
-    for cluster in DESTINATIONS.values():
-        unittest.addModuleCleanup(cluster.close)
+    shared_clusters.start(DESTINATIONS.values())
 
 
 class OwnProducers:

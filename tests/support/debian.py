@@ -36,3 +36,10 @@ def command(name, *packages):
     if subprocess.run([*found, "--version"], capture_output=True, timeout=_TIMEOUT).returncode != 0:
         raise unittest.SkipTest(f"{name} is not installed, and does not run without its libraries")
     return found
+
+
+def package_mirror():
+    """The Debian mirror that apt uses on this machine."""
+    command = ["apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI)", "Component: main"]
+    mirrors = subprocess.run(command, check=True, capture_output=True, text=True, timeout=_TIMEOUT).stdout.split()
+    return next(mirror for mirror in mirrors if "security" not in mirror)

@@ -1,42 +1,44 @@
-"""Two real source clusters mirrored verbatim into one topic, through mirrorpid: what the destination's log holds then.
+"""Two real source clusters merged into one topic through the proxy: what the destination's log holds then.
 
 The sources are a Kafka 4.4 and a 3.9, with ordinary producers that own the same low producer ids on both. Each class
-has a destination of another version, of two nodes, so that a mirror needs the listeners of both.
+has a destination of another version, of two nodes, so that a merge needs the listeners of both.
 """
 
 import collections
+import re
+import signal
 import unittest
 
-from tests.end_to_end import kafka, programs
+from tests.end_to_end import admin, collisions, kafka, merge_kills, merging, programs, shared_clusters
+from tests.end_to_end.direct_copy import copy_directly
+from tests.support.kafka_batch import TRANSACTIONAL
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Mirrorpid, Source
+from tests.support.process import Process, temporary_directory, wait_until
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 TOPIC = "orders"
 PARTITIONS = 4
 RECORDS = 240  # of each producer: three batches a partition
 SOURCES = {
-    "eu": kafka.Cluster("4.4.0", cluster_id="MkU3OEVBNTcwNTJENDM2Qg"),
-    "us": kafka.Cluster("3.9.2", cluster_id="4L6g3nShT-eMCtK--X86sw"),
+    "eu": kafka.Cluster("4.4.0", cluster_id="MkU3OEVBNTcwNTJENDM2Qg", extra=merge_kills.BROKER_PROPERTIES),
+    "us": kafka.Cluster("3.9.2", cluster_id="4L6g3nShT-eMCtK--X86sw", extra=merge_kills.BROKER_PROPERTIES),
 }
-DESTINATIONS = {
-    "4.4.0": kafka.Cluster("4.4.0", nodes=2, cluster_id="J6vyCXi7TYaxqdHPwUXoxA"),
-    "3.9.2": kafka.Cluster("3.9.2", nodes=2, cluster_id="Rk1zQVhJc2lQVU5RbWZYdw"),
-}
+SHARES = "two nodes"
+DESTINATIONS = {version: shared_clusters.two_nodes(version) for version in ("4.4.0", "3.9.2")}
 # What DumpLogSegments prints of a batch and mirroring must not change.
 SAME_IN_DUMP = (
-    *("count", "baseSequence", "lastSequence", "producerEpoch", "isTransactional", "isControl"),
+    *("count", "baseSequence", "lastSequence", "producerEpoch", "isControl"),
     *("CreateTime", "size", "magic", "compresscodec"),
 )
 
-source_dumps = {}  # name: {partition: [(row of the dump, batch), ...]}, without control batches
+source_dumps = {}  # name: {partition: [(row of the dump, batch), ...]}, of the committed batches
 
 
 def setUpModule():
     programs.check_built()
-    clusters = [*SOURCES.values(), *DESTINATIONS.values()]
-    kafka.start_all(clusters)
-    for cluster in clusters:
+    shared_clusters.start([*SOURCES.values(), *DESTINATIONS.values()])
+    for cluster in SOURCES.values():
         unittest.addModuleCleanup(cluster.close)
     for seed, cluster in enumerate(SOURCES.values()):
         cluster.create_topic(TOPIC, PARTITIONS)
@@ -47,10 +49,18 @@ def setUpModule():
             options = {"transactional_id": f"tx-{codec}", "transaction_records": 40, "abort_every": 3}
             programs.load(programs.load_command(cluster.address(), TOPIC, codec, RECORDS, PARTITIONS, seed, **options))
     for name, cluster in SOURCES.items():
-        source_dumps[name] = {
-            partition: [pair for pair in pairs if not pair[0]["isControl"]]
-            for partition, pairs in read_log(cluster, TOPIC).items()
-        }
+        source_dumps[name] = {partition: committed(pairs) for partition, pairs in read_log(cluster, TOPIC).items()}
+
+
+def committed(pairs):
+    """A transactional batch shares the fate of its producer's next marker."""
+    kept, is_committed = [], {}
+    for row, batch in reversed(pairs):
+        if batch.is_control:
+            is_committed[batch.producer_id] = batch.read_records()[0].key[2:] == b"\0\1"
+        elif not batch.is_transactional or is_committed[batch.producer_id]:
+            kept.append((row, batch))
+    return kept[::-1]
 
 
 def read_log(cluster, topic):
@@ -97,10 +107,8 @@ class MirroredThrough:
                 bootstrap=cls.destination.bootstrap,
             )
         )
-        cls.destination.create_topic("mirrored", PARTITIONS)
-        cls.results = programs.mirror(
-            *((cluster.address(), cls.proxy.address(name), TOPIC, "mirrored") for name, cluster in SOURCES.items())
-        )
+        for name, cluster in SOURCES.items():
+            merging.once(cluster, cls.proxy.address(name), TOPIC, "--into", "mirrored")
 
     def assert_holds(self, cluster, topic, expected):
         """`expected`: {partition: {producer id: [(row, batch) of the source, ...]}}. Nothing else may be there."""
@@ -110,14 +118,15 @@ class MirroredThrough:
             for producer_id, wanted in expected[partition].items():
                 with self.subTest(partition=partition, producer_id=producer_id):
                     self.assertEqual(len(found[producer_id]), len(wanted))
-                    for (row, batch), (source_row, source_batch) in zip(found[producer_id], wanted):
+                    for (row, batch), (source_row, source_batch) in zip(found[producer_id], wanted, strict=True):
                         self.assert_same_but_for_the_id(row, batch, source_row, source_batch)
 
     def assert_same_but_for_the_id(self, row, batch, source_row, source_batch):
         self.assertTrue(row["isvalid"], "the CRC")
         self.assertEqual({name: row[name] for name in SAME_IN_DUMP}, {name: source_row[name] for name in SAME_IN_DUMP})
-        # In the bytes: all but base offset, leader epoch, CRC and producer id.
-        for first, last in ((8, 12), (16, 17), (21, 43), (51, None)):
+        self.assertEqual(batch.attributes, source_batch.attributes & ~TRANSACTIONAL)
+        # In the bytes: all but base offset, leader epoch, CRC, attributes and producer id.
+        for first, last in ((8, 12), (16, 17), (23, 43), (51, None)):
             self.assertEqual(batch.data[first:last], source_batch.data[first:last], f"bytes {first} to {last}")
 
     def expected_of(self, *names):
@@ -131,9 +140,8 @@ class MirroredThrough:
         return expected
 
     def test_every_producer_keeps_apart_and_every_batch_is_the_source_s_byte_for_byte(self):
-        for result in self.results:
-            self.assertEqual(result["errors"], [])
-            self.assertGreater(result["control_batches_left_out"], 0)
+        # A second run resumes from the group, and adds nothing.
+        self.assertIn("records=0", merging.once(SOURCES["eu"], self.proxy.address("eu"), TOPIC, "--into", "mirrored"))
         self.assert_holds(self.destination, "mirrored", self.expected_of("eu", "us"))
 
     def test_a_consumer_that_checks_crcs_reads_all_of_it_through_mirrorpid(self):
@@ -154,10 +162,10 @@ class MirroredThrough:
             Mirrorpid([Source("a", SOURCES["eu"].cluster_id)], bootstrap=middle.bootstrap) as first,
             Mirrorpid([Source("b", middle.cluster_id)], bootstrap=self.destination.bootstrap) as second,
         ):
-            programs.mirror((SOURCES["eu"].address(), first.address("a"), TOPIC, topic))
+            merging.once(SOURCES["eu"], first.address("a"), TOPIC, "--into", topic)
             # The middle has producers of its own, too; they get its region.
             programs.load(programs.load_command(middle.address(), topic, "gzip", RECORDS, PARTITIONS, 77))
-            programs.mirror((middle.address(), second.address("b"), topic, topic))
+            merging.once(middle, second.address("b"), topic)
         expected = self.expected_of("eu")
         self.assertTrue(all(expected.values()))
         for partition, pairs in read_log(middle, topic).items():
@@ -167,27 +175,29 @@ class MirroredThrough:
                 expected[partition][mapped(region_of(middle.cluster_id), producer_id)] = group
         self.assert_holds(self.destination, topic, expected)
 
-    def test_without_mirrorpid_the_same_load_shares_ids_or_is_acknowledged_and_lost(self):
+    def test_without_the_proxy_the_same_records_are_acknowledged_and_lost(self):
         self.destination.create_topic("control", PARTITIONS)
-        routes = [(cluster.address(), self.destination.address(), TOPIC, "control") for cluster in SOURCES.values()]
-        results = programs.mirror(*routes, may_be_refused=True)
-        acknowledged = sum(result["batches"] - len(result["errors"]) for result in results)
-        refused = collections.Counter(error["code"] for result in results for error in result["errors"])
+        acknowledged = sum(copy_directly(cluster, self.destination, TOPIC, "control") for cluster in SOURCES.values())
+        self.assertLess(merging.end_sum(self.destination, "control"), acknowledged)
 
-        origins = collections.defaultdict(set)  # producer id: the sources whose records stand under it
-        in_log = 0
-        for partition, pairs in read_log(self.destination, "control").items():
-            sources = {batch.records: name for name in SOURCES for _, batch in source_dumps[name][partition]}
-            for row, batch in pairs:
-                origins[row["producerId"]].add(sources[batch.records])
-                in_log += 1
-        shared = sorted(producer_id for producer_id, names in origins.items() if len(names) > 1)
-        lost = acknowledged - in_log
-        print(
-            f"\nwithout mirrorpid, on Kafka {self.version}: {acknowledged} batches acknowledged, {in_log} in the log, "
-            f"{lost} lost; producer ids of both sources: {shared}; refused, by error code: {dict(refused)}"
-        )
-        self.assertTrue(shared or lost > 0, "nothing went wrong, so the tests above prove nothing")
+    def test_a_broker_and_the_listener_of_another_source_are_refused(self):
+        eu, logged = SOURCES["eu"], len(self.destination.broker_log())
+        log = merging.once(eu, self.destination.address(), TOPIC, "--into", "refused", exit_code=1)
+        self.assertIn("is not a listener of the mirrorpid proxy", log)
+        self.assertNotIn("InvalidRequestException", self.destination.broker_log()[logged:])
+        log = merging.once(eu, self.proxy.address("us"), TOPIC, "--into", "refused", exit_code=1)
+        self.assertIn(f"listener for cluster {SOURCES['us'].cluster_id}, but --from is cluster {eu.cluster_id}", log)
+        self.assertEqual(self.destination.leaders("refused"), {})
+
+    def test_too_few_partitions_are_an_error_until_they_are_added(self):
+        self.destination.create_topic("narrow", PARTITIONS - 1)
+        route = SOURCES["us"], self.proxy.address("us"), TOPIC, "--into", "narrow"
+        log = merging.once(*route, exit_code=1)
+        self.assertEqual(merging.end_sum(self.destination, "narrow"), 0)
+        self.destination.tool("TopicCommand", *re.search(r"kafka-topics.sh (.*--partitions \d+)", log)[1].split())
+        wait_until(lambda: len(self.destination.leaders("narrow")) == PARTITIONS, merging.TIMEOUT, "the partition")
+        merging.once(*route)
+        self.assert_holds(self.destination, "narrow", self.expected_of("us"))
 
 
 class OnKafka44(MirroredThrough, unittest.TestCase):
@@ -196,6 +206,47 @@ class OnKafka44(MirroredThrough, unittest.TestCase):
 
 class OnKafka39(MirroredThrough, unittest.TestCase):
     version, via = "3.9.2", "4.4.0"
+
+
+class Running(unittest.TestCase):
+    def test_instances_that_join_and_stop_cleanly_duplicate_nothing(self):
+        source, destination, topic, group = SOURCES["eu"], DESTINATIONS["3.9.2"], "shared", "mirrorpid-shared"
+        source.create_topic(topic, PARTITIONS)
+        proxy = self.enterContext(Mirrorpid([Source("eu", source.cluster_id)], bootstrap=destination.bootstrap))
+        command = programs.load_command(source.address(), topic, "lz4", 10**8, PARTITIONS, 5, per_second=500)
+        load = Process(command, temporary_directory("load-") / "log")
+        self.addCleanup(load.kill)
+        arguments = merging.arguments(source, proxy.address("eu"), topic, "--group", group, "--session-timeout", "6s")
+        instances = []
+        for _ in range(3):
+            instances.append(merging.start(*arguments))
+            self.addCleanup(instances[-1].kill)
+            wait_until(lambda: "partitions taken over" in instances[-1].log(), merging.TIMEOUT, "an assignment")
+            before = admin.committed(source, group, topic)
+
+            def have_all_advanced(before=before):
+                now = admin.committed(source, group, topic)
+                return all(now.get(index, 0) > before.get(index, 0) for index in range(PARTITIONS))
+
+            wait_until(have_all_advanced, merging.TIMEOUT, "every partition to advance")
+        self.assertEqual(instances[0].terminate(), 0, instances[0].log_tail())
+        for instance in instances[1:]:  # together, and during the rebalance
+            instance.send_signal(signal.SIGTERM)
+        for instance in instances[1:]:
+            self.assertEqual(instance.wait(merging.TIMEOUT), 0, instance.log_tail())
+        self.assertEqual(load.terminate(), 0)
+        merging.once(source, proxy.address("eu"), topic, "--group", group)
+
+        def names(cluster):
+            return {
+                index: [one.name for one in log] for index, (log, _) in merging.read_records(cluster, topic).items()
+            }
+
+        self.assertEqual(names(destination), names(source))
+
+    def test_kills_of_the_tool_and_the_proxy_lose_nothing(self):
+        scenario = merge_kills.KilledMerge(self, SOURCES, DESTINATIONS["4.4.0"], merging.start)
+        print("\ncommitted {}, aborted {}, duplicates {}".format(*scenario.run(20 if collisions.IS_LONG else 4)))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,73 @@
+"""`mirrorpid merge` as tests run it, and the records in a log as Kafka's own tool decodes them."""
+
+import collections
+import re
+
+from tests.end_to_end import admin
+from tests.support import mirrorpid
+from tests.support.process import Process, temporary_directory
+
+TIMEOUT = 300  # seconds
+
+# `name` is the beginning of a value of `kafka_client load`, which differs by seed and index.
+Record = collections.namedtuple("Record", "name timestamp key producer_id producer_epoch codec")
+
+_BATCH = re.compile(r"baseOffset: .* producerId: (\S+) producerEpoch: (\S+) .* isTransactional: (\w+) .*codec: (\w+)")
+_RECORD = re.compile(r"\| offset: \d+ \w+Time: (\S+) .* key: (\S+) payload: (seed-\d+-record-\d+)")
+
+
+def start(*arguments):
+    return Process([mirrorpid.program(), *arguments], temporary_directory("merge-") / "log")
+
+
+def arguments(source, listener, *more):
+    return ["merge", "--from", source.bootstrap[0], "--to", "{}:{}".format(*listener), *more]
+
+
+def once(source, listener, *more, exit_code=0):
+    """Returns the log."""
+    process = start(*arguments(source, listener, "--once", *more))
+    try:
+        if process.wait(TIMEOUT) != exit_code:
+            raise AssertionError(f"exit code {process.exit_code}\n{process.log_tail()}")
+        return process.log()
+    finally:
+        process.kill()
+
+
+def committed_sum(source, group, *topics):
+    return sum(max(offset, 0) for topic in topics for offset in admin.committed(source, group, topic).values())
+
+
+def end_sum(cluster, *topics):
+    return sum(cluster.end_offset(topic, partition) for topic in topics for partition in cluster.leaders(topic))
+
+
+def _decode(lines):
+    """The committed records of one partition in order, and the aborted ones."""
+    records, aborted, open_transactions = [], set(), collections.defaultdict(list)
+    for line in lines:
+        if batch := _BATCH.match(line):
+            producer_id, epoch, is_transactional, codec = int(batch[1]), int(batch[2]), batch[3] == "true", batch[4]
+        elif "endTxnMarker: " in line:
+            ended = open_transactions.pop(producer_id, [])
+            aborted.update(ended if "endTxnMarker: ABORT" in line else ())
+        elif record := _RECORD.match(line):
+            records.append(Record(record[3], int(record[1]), record[2], producer_id, epoch, codec))
+            if is_transactional:
+                open_transactions[producer_id].append(records[-1])
+    if open_transactions:
+        raise AssertionError(f"transactions of {sorted(open_transactions)} are open")
+    return [record for record in records if record not in aborted], aborted
+
+
+def read_records(cluster, topic):
+    """{partition: (committed records in order, set of aborted records)} of a topic with one replica."""
+    files = ",".join(str(path) for partition in cluster.leaders(topic) for path in cluster.segments(topic, partition))
+    lines = {partition: [] for partition in cluster.leaders(topic)}
+    current = []
+    for line in cluster.tool("DumpLogSegments", "--print-data-log", "--files", files).splitlines():
+        if dumping := re.match(r"Dumping .*-(\d+)/\d+\.log", line):
+            current = lines[int(dumping[1])]
+        current.append(line)
+    return {partition: _decode(found) for partition, found in lines.items()}
