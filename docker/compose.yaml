@@ -34,12 +34,22 @@ x-tool: &tool
   restart: unless-stopped
   init: true
 
+x-merge: &merge
+  image: mirrorpid
+  pull_policy: never  # the service `mirrorpid` builds it
+  restart: unless-stopped
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  healthcheck: {disable: true}  # the image's own is for `serve`
+  stop_grace_period: 40s
+
 services:
   eu:
     <<: *kafka
     environment:
       <<: *kafka-environment
-      CLUSTER_ID: MkU3OEVBNTcwNTJENDM2Qg
+      CLUSTER_ID: 4L6g3nShT-eMCtK--X86sw
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://eu:9092
 
   us:
@@ -74,22 +84,15 @@ services:
     environment: {CLUSTER: us, KAFKA_HEAP_OPTS: -Xmx64m}
     depends_on: {us: {condition: service_healthy}}
 
-  # and a mirror tool of the simplest kind. It writes through the listener that mirrorpid has for its source.
-  eu-tool:
-    <<: *tool
-    command: &mirror-tool
-      - bash
-      - -c
-      - >-
-        /opt/kafka/bin/kafka-console-consumer.sh --bootstrap-server $$CLUSTER:9092 --topic orders --group tool |
-        /opt/kafka/bin/kafka-console-producer.sh --bootstrap-server $$LISTENER --topic all-orders
-    environment: {CLUSTER: eu, LISTENER: "mirrorpid:19092", KAFKA_HEAP_OPTS: -Xmx64m}
+  # and `merge` copies them to `all-orders`, through the listener that the proxy has for its source.
+  eu-merge:
+    <<: *merge
+    command: [merge, --from, "eu:9092", --to, "mirrorpid:19092", orders, --into, all-orders]
     depends_on: {eu: {condition: service_healthy}, mirrorpid: {condition: service_healthy}}
 
-  us-tool:
-    <<: *tool
-    command: *mirror-tool
-    environment: {CLUSTER: us, LISTENER: "mirrorpid:19093", KAFKA_HEAP_OPTS: -Xmx64m}
+  us-merge:
+    <<: *merge
+    command: [merge, --from, "us:9092", --to, "mirrorpid:19093", orders, --into, all-orders]
     depends_on: {us: {condition: service_healthy}, mirrorpid: {condition: service_healthy}}
 
   mirrorpid:

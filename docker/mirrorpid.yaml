@@ -5,10 +5,11 @@ destination:
 state:
   replication_factor: 1  # there is one broker
 
-# The proxy: the mirror tool of each cluster connects to that cluster's listener.
+# The proxy: each cluster's `merge` connects to that cluster's listener. The two ids share a region, so the producers of
+# `us` get salts.
 sources:
   - name: eu
-    cluster_id: MkU3OEVBNTcwNTJENDM2Qg  # CLUSTER_ID of the service `eu`
+    cluster_id: 4L6g3nShT-eMCtK--X86sw  # CLUSTER_ID of the service `eu`
     listen: 0.0.0.0:19092
     nodes: {advertise: mirrorpid, first_port: 19100, count: 10}
   - name: us

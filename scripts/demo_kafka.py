@@ -1,4 +1,4 @@
-"""Moves a topic and its consumer group between two real Kafka brokers on loopback. ./demo.sh --kafka runs it."""
+"""Merges two sources, then moves a topic and its group, on real brokers on loopback. ./demo.sh --kafka runs it."""
 
 import contextlib
 import re
@@ -8,24 +8,19 @@ import sys
 import time
 import unittest
 
+from scripts import demo_merge
+from scripts.demo_merge import run_mirrorpid, say
 from tests.end_to_end import kafka, kafka_jars
-from tests.support import kafka_batch, mirrorpid
+from tests.support import kafka_batch
 
 VERSION = "4.4.0"
 TOPIC = "orders"
 GROUP = "billing"
 MESSAGE_TOO_LARGE = 10
-TIMEOUT_SECONDS = 300
-
-
-def say(text: str) -> None:
-    print(text, flush=True)
 
 
 def run(command: str, source: kafka.Cluster, destination: kafka.Cluster, *options: str) -> None:
-    arguments = [command, "--from", source.bootstrap[0], "--to", destination.bootstrap[0], TOPIC, *options]
-    say(f"$ mirrorpid {shlex.join(arguments)}")
-    subprocess.run([mirrorpid.program(), *arguments], stdin=subprocess.DEVNULL, timeout=TIMEOUT_SECONDS, check=True)
+    run_mirrorpid(command, "--from", source.bootstrap[0], "--to", destination.bootstrap[0], TOPIC, *options)
 
 
 def produce(cluster: kafka.Cluster, orders: range, expected_error: int = 0) -> None:
@@ -52,6 +47,7 @@ def consume(cluster: kafka.Cluster, orders: range) -> None:
 
 
 def demonstrate(a: kafka.Cluster, b: kafka.Cluster) -> None:
+    say("\n==== The mirror: a move to another cluster and back")
     say(f"A is {a.bootstrap[0]}, and B is {b.bootstrap[0]}.")
     say("\n== 1. The applications use A")
     a.create_topic(TOPIC)
@@ -79,13 +75,18 @@ def demonstrate(a: kafka.Cluster, b: kafka.Cluster) -> None:
 
 
 def main() -> int:
-    say(f"Starting two Kafka {VERSION} brokers. The first run downloads them with Maven.")
-    a, b = kafka.Cluster(VERSION), kafka.Cluster(VERSION)
+    say(f"Starting three Kafka {VERSION} brokers. The first run downloads them with Maven.")
+    sources = {name: kafka.Cluster(VERSION, cluster_id=one) for name, one in demo_merge.CLUSTER_IDS.items()}
+    destination = kafka.Cluster(VERSION)
+    clusters = [*sources.values(), destination]
     try:
         kafka_jars.get(VERSION)
-        kafka.start_all([a, b])
-        with contextlib.closing(a), contextlib.closing(b):
-            demonstrate(a, b)
+        kafka.start_all(clusters)
+        with contextlib.ExitStack() as stack:
+            for cluster in clusters:
+                stack.callback(cluster.close)
+            demo_merge.demonstrate(sources, destination)
+            demonstrate(sources["eu"], destination)
     except (unittest.SkipTest, RuntimeError, OSError, subprocess.SubprocessError) as error:  # SkipTest: no download
         print(f"demo.sh: {error}", file=sys.stderr)
         return 1
