@@ -1,4 +1,4 @@
-"""Measures `mirrorpid mirror` beside MirrorMaker 2. docs/benchmarks.md describes the loads and the method."""
+"""Measures `mirror` and `merge` beside MirrorMaker 2. docs/benchmarks.md describes the loads and the method."""
 
 import argparse
 import contextlib
@@ -7,7 +7,7 @@ import sys
 import time
 from functools import partial
 
-from tests.bench.mirror import cutover_load, partition_loads, record_loads
+from tests.bench.mirror import cutover_load, merge_load, partition_loads, record_loads
 from tests.bench.mirror.cluster import VERSION, DistantCluster
 from tests.bench.mirror.harness import HEADER, Copy, Harness
 from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
@@ -19,6 +19,7 @@ LOADS = {
     "loopback-16k": partial(record_loads.loopback, partitions=1, batch_records=16, size=1000),
     "loopback-100k": partial(record_loads.loopback, partitions=20, batch_records=100, size=1000),
     "loopback-single": partial(record_loads.loopback, partitions=1, batch_records=1, size=100),
+    "merge": merge_load.merge,
     "distant": record_loads.distant,
     "live": record_loads.live,
     "fairness": record_loads.fairness,

@@ -107,7 +107,7 @@ class MirrorMaker(Mirror):
         return self.total_cpu_seconds() - self._cpu_before
 
     @contextlib.contextmanager
-    def copying(self, route: Route, topics: Topics) -> Iterator[None]:
+    def copying(self, route: Route, topics: Topics, compression: str = "none") -> Iterator[None]:
         config = {
             "connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector",
             "tasks.max": 2,
@@ -127,6 +127,7 @@ class MirrorMaker(Mirror):
             "producer.override.bootstrap.servers": route.destination,
             # The producer allocates a whole batch for each partition, and all of them have to fit its buffer.
             "producer.override.batch.size": min(512 << 10, (64 << 20) // sum(topics.values())),
+            "producer.override.compression.type": compression,
             "producer.override.buffer.memory": 128 << 20,
             "producer.override.max.request.size": 8 << 20,
             "producer.override.enable.idempotence": "true",
