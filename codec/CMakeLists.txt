@@ -5,4 +5,5 @@ target_link_libraries(codec PUBLIC dev Boost::headers PRIVATE PkgConfig::lz4 Pkg
 target_precompile_headers(codec PUBLIC
   <boost/endian/arithmetic.hpp> <boost/system/result.hpp> <algorithm> <array> <optional> <span> <string> <vector>)
 compile_together(codec)
-set_source_files_properties(records.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # its `Bytes` is another type
+# records.cpp has its own `Bytes`, and tests/proxy/steps replaces walker.cpp when it links.
+set_source_files_properties(records.cpp walker.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
