@@ -52,6 +52,7 @@ Cluster::Cluster(Network& network, Options options) : network_(network) {
   build(std::move(options));
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): stopping throws only for a node that does not exist
 Cluster::~Cluster() {
   stop();
 }

@@ -93,9 +93,9 @@ TEST_CASE_METHOD(World, "requests of one kind keep their order, and share a brok
   const auto start = clock.now();
   auto first = produce("a"), second = produce("b"), third = produce("c");
   const auto expected = fault == Fault::delay ? Code::none : Code::no_response;
-  CHECK(error_of(std::move(first)) == Code::none);
-  CHECK(error_of(std::move(second)) == expected);
-  CHECK(error_of(std::move(third)) == expected);
+  CHECK(error_of(std::exchange(first, {})) == Code::none);
+  CHECK(error_of(std::exchange(second, {})) == expected);
+  CHECK(error_of(std::exchange(third, {})) == expected);
   CHECK((clock.now() > start + 1s) == (fault == Fault::delay));
   CHECK(error_of(produce("d")) == Code::none);
   CHECK(values() == appended);
@@ -118,22 +118,22 @@ TEST_CASE_METHOD(World, "a tail fetch ends with records, after its interval, or 
   auto fetching = client->fetch(orders, leader, {0, kafka::FetchMode::tail});
   clock.run_for(kafka::idle_fetch_interval);
   REQUIRE_FALSE(fetching.is_done());
-  CHECK(clock.run(std::move(fetching)).records.empty());
+  CHECK(clock.run(std::exchange(fetching, {})).records.empty());
 
   fetching = client->fetch(orders, leader, {0, kafka::FetchMode::tail});
   clock.run_for(1s);
   const auto start = clock.now();
   SECTION("records") {
     cluster.produce(admin, orders, record());
-    CHECK_FALSE(clock.run(std::move(fetching)).records.empty());
+    CHECK_FALSE(clock.run(std::exchange(fetching, {})).records.empty());
   }
   SECTION("broker") {
     cluster.stop_broker(1);
-    CHECK(error_of(std::move(fetching)) == Code::no_response);
+    CHECK(error_of(std::exchange(fetching, {})) == Code::no_response);
   }
   SECTION("topic") {
     cluster.delete_topic("orders");
-    CHECK(error_of(std::move(fetching)) == Code::unknown_topic_id);
+    CHECK(error_of(std::exchange(fetching, {})) == Code::unknown_topic_id);
   }
   CHECK((clock.now() < start + 10ms));
 }

@@ -129,7 +129,7 @@ TEST_CASE_METHOD(Contract, "a marker has 78 bytes, and is refused if its produce
   const auto partition = create("marked", {{"max.message.bytes", "78"}});
   await(write_markers(partition, {7, 2, 8, 8, 3}));
   CHECK(offset(partition, OffsetSpec::log_end) == 3);
-  CHECK(size(partition) == 3 * 78);
+  CHECK(size(partition) == std::int64_t{3} * 78);
   const auto fetched = await(admin.read(partition, {0}));
   CHECK(fetched.aborted.empty());
   const auto marker = memory::encode_marker({7, 2, 8, false}, first_header(fetched).max_timestamp);

@@ -99,7 +99,10 @@ TEST_CASE("each broker describes a topic with its own defaults") {
       {"segment.ms", "60000"},
       {"unclean.leader.election.enable", "false"}};
   const auto config = test.await(admin.describe_config_at(1, "defaults"));
-  for (const auto& [key, value] : expected) CHECK(key + '=' + config.value(key) == key + '=' + value);
+  for (const auto& [key, value] : expected) {
+    INFO(key);
+    CHECK(config.value(key) == value);
+  }
   CHECK(config.overrides == Names{"segment.ms"});
 
   CHECK(test.await(admin.describe_config_at(3, "defaults")).value("retention.ms") == "-1");
