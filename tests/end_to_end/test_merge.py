@@ -9,8 +9,9 @@ import re
 import signal
 import unittest
 
-from tests.end_to_end import admin, collisions, kafka, merge_kills, merging, programs, shared_clusters
+from tests.end_to_end import admin, collisions, kafka, merge_kills, merging, programs, shared_clusters, source_topics
 from tests.end_to_end.direct_copy import copy_directly
+from tests.end_to_end.mirror_runs import paused
 from tests.support.kafka_batch import TRANSACTIONAL
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Mirrorpid, Source
@@ -143,6 +144,7 @@ class MirroredThrough:
         # A second run resumes from the group, and adds nothing.
         self.assertIn("records=0", merging.once(SOURCES["eu"], self.proxy.address("eu"), TOPIC, "--into", "mirrored"))
         self.assert_holds(self.destination, "mirrored", self.expected_of("eu", "us"))
+        self.assertNotRegex(self.proxy.log(), r"(?m)^\S+ error ")
 
     def test_a_consumer_that_checks_crcs_reads_all_of_it_through_mirrorpid(self):
         counts = {
@@ -243,6 +245,39 @@ class Running(unittest.TestCase):
             }
 
         self.assertEqual(names(destination), names(source))
+        self.assertEqual(set(admin.committed(source, group, topic, "committed_leader_epoch").values()), {0})
+
+    def test_a_stop_with_an_unacknowledged_batch_is_a_failure(self):
+        source, destination, topic = SOURCES["eu"], DESTINATIONS["3.9.2"], "unacknowledged"
+        source.create_topic(topic)
+        source_topics.produce(source, topic, source_topics.records(1))
+        proxy = self.enterContext(Mirrorpid([Source("eu", source.cluster_id)], bootstrap=destination.bootstrap))
+        process = merging.start(*merging.arguments(source, proxy.address("eu"), topic, "--group", topic))
+        self.addCleanup(process.kill)
+        wait_until(lambda: merging.committed_sum(source, topic, topic) == 1, merging.TIMEOUT, "the first record")
+        listener = proxy.node_address("eu", destination.leaders(topic)[0])
+        with paused(proxy.process):
+            source_topics.produce(source, topic, [(None, bytes(20_000))])
+            wait_until(lambda: merging.unread_bytes(listener) > 20_000, merging.TIMEOUT, "the batch to be sent")
+            self.assertEqual(process.terminate(), 1, process.log_tail())
+        self.assertIn("a batch was not acknowledged", process.log())
+
+    def test_partitions_that_are_refused_leave_the_memory_to_the_others(self):
+        source, destination = SOURCES["eu"], DESTINATIONS["3.9.2"]
+        for topic, partitions, min_in_sync in (("starving-refused", 16, 2), ("starving-healthy", 1, 1)):
+            source.create_topic(topic, partitions)
+            destination.create_topic(topic, partitions, {"min.insync.replicas": min_in_sync}, [1] * partitions, 2)
+        destination.stop(2)
+        self.addCleanup(destination.start, 2)
+        command = programs.load_command(source.address(), "starving-refused", "none", 60_000, 16, 6)
+        programs.load([*command, "--set", "batch.num.messages=2000"])
+        proxy = self.enterContext(Mirrorpid([Source("eu", source.cluster_id)], bootstrap=destination.bootstrap))
+        arguments = merging.arguments(source, proxy.address("eu"), "starving-.*", "--memory", "8MiB")
+        process = merging.start(*arguments, "--group", "starving")
+        self.addCleanup(process.kill)
+        wait_until(lambda: "waiting starving-refused" in process.log(), merging.TIMEOUT, "the refusal")
+        source_topics.produce(source, "starving-healthy", source_topics.records(1))
+        wait_until(lambda: merging.end_sum(destination, "starving-healthy") == 1, merging.TIMEOUT, "the healthy topic")
 
     def test_kills_of_the_tool_and_the_proxy_lose_nothing(self):
         scenario = merge_kills.KilledMerge(self, SOURCES, DESTINATIONS["4.4.0"], merging.start)

@@ -2,11 +2,12 @@
 
 import unittest
 
-from tests.end_to_end import kafka
+from tests.end_to_end import kafka, merging
 from tests.end_to_end.mirror_runs import MirrorRunTest, paused
 from tests.end_to_end.replicated_cluster import ReplicatedCluster
 from tests.end_to_end.source_topics import produce, produce_transaction, records
 from tests.end_to_end.versions import IS_LONG
+from tests.support.mirrorpid import Mirrorpid, Source
 
 SURVIVOR, LEADER = 1, 2
 
@@ -65,6 +66,19 @@ class UncleanElection(MirrorRunTest):
 
     def test_a_source_that_regrows_while_the_mirror_is_out_of_its_group_stops_the_partition(self):
         self.check_truncated_source_stops("long-pause", session_expires=True)
+
+    def test_a_merge_that_was_stopped_goes_back_to_the_truncation(self):
+        topic = "merged"
+        self.lossy.create_topic(topic, leaders=[LEADER], replication_factor=2)
+        proxy = self.enterContext(Mirrorpid([Source("lossy", self.lossy.cluster_id)], self.stable.bootstrap))
+        produce(self.lossy, topic, records(50, "replicated"))
+        self.enterContext(self.lossy.without_followers(LEADER))
+        produce(self.lossy, topic, records(50, "unreplicated"))
+        merging.once(self.lossy, proxy.address("lossy"), topic)
+        self.lose_tail(topic)
+        produce(self.lossy, topic, records(60, "regrown"))
+        self.assertIn("truncated", merging.once(self.lossy, proxy.address("lossy"), topic))
+        self.assertEqual(self.stable.end_offset(topic, 0), 160)
 
     def test_an_idle_copy_gets_its_lost_records_again(self):
         topic = "idle"

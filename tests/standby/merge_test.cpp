@@ -36,11 +36,17 @@ struct Merging : Pair {
 
 TEST_CASE("a merge creates its topic like the source's, and resumes without duplicates") {
   Merging pair;
-  pair.create_orders({{"cleanup.policy", "compact"}}, 3, 2);
+  pair.create_orders({{"cleanup.policy", "compact"}, {"min.insync.replicas", "2"}}, 3, 2);
   REQUIRE(pair.merge_once() == 0);
   CHECK(pair.b.partitions("orders") == 3);
   CHECK(pair.b.replicas(orders).size() == 2);
   CHECK(pair.b.topic_config("orders").value("cleanup.policy") == "compact");
+  CHECK(pair.b.topic_config("orders").value("min.insync.replicas") == "2");
+  CHECK_FALSE(pair.has_logged("topic orders at the destination"));
+  if (GENERATE(true, false)) {  // naming the same destination is no new merge
+    pair.forth.config.topics = {"orders"};
+    pair.into = "orders";
+  }
   pair.a.append_aborted(orders, 5);
   pair.fill(pair.a, orders, 10);
   REQUIRE(pair.merge_once() == 0);
@@ -57,6 +63,20 @@ TEST_CASE("several topics go into one, which gets as many partitions as the wide
   REQUIRE(pair.merge_once() == 0);
   CHECK(keys_of(pair.b, {"all", 0}) == keys_of(pair.a, orders));
   CHECK(keys_of(pair.b, {"all", 1}) == keys_of(pair.a, {"invoices", 1}));
+}
+
+TEST_CASE("topics with different cleanup go only into a topic that the operator has created") {
+  Merging pair;
+  pair.create_orders({{"cleanup.policy", "compact"}});
+  pair.a.create_topic("invoices", 1, 1);
+  pair.into = "all";
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("create all with the settings"));
+  CHECK_FALSE(pair.b.has_topic("all"));
+  pair.b.create_topic("all", 2, 1, {{"cleanup.policy", "compact"}, {"message.timestamp.type", "LogAppendTime"}});
+  CHECK(pair.merge_once() == 0);
+  for (const auto* warning : {"removes records that the source keeps", "has LogAppendTime", "has more partitions"})
+    CHECK(pair.has_logged(warning));
 }
 
 TEST_CASE("lost requests, stopped brokers and kills lose no record of a merge, and change no order") {
@@ -121,7 +141,10 @@ TEST_CASE("a commit beyond the source's end stops a merge until the group is res
   pair.create_orders();
   pair.forth.config.group = "merge";
   pair.a.commit("merge", orders, 50);
+  if (GENERATE(true, false)) pair.start_merge();  // another instance has the partition
+  pair.run_for(5s);
   CHECK(pair.merge_once() == 1);
+  pair.mirror.reset();
   CHECK(pair.has_logged("--reset-offsets"));
   pair.a.commit("merge", orders, 4);
   REQUIRE(pair.merge_once() == 0);

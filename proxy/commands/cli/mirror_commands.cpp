@@ -53,7 +53,8 @@ Options merge_options() {
       {"--destination-config", "FILE", "Client properties for the --to listener"},
       {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
-      {"--group", "NAME", "The consumer group at the source (default: named after the destination and --into)"}};
+      {"--group", "NAME",
+       "The consumer group at the source, for one --into only (default: named after the destination and --into)"}};
   std::ranges::copy(copy_options(), std::back_inserter(all));
   all.push_back(log_level_option());
   all.push_back(format_option());

@@ -242,9 +242,11 @@ std::int16_t replication_factor_of(const kafka::TopicMetadata& topic) {
 
 Async<std::vector<ConfigAdjustment>> create_copy(const config::Mirror& config, kafka::Client& destination,
                                                  std::string topic, kafka::TopicMetadata source_metadata,
-                                                 kafka::TopicConfig source, ConfigPolicy policy,
-                                                 kafka::AdminMode mode) {
-  const auto configs = desired_config(source, policy), fallbacks = retention_of(source);
+                                                 kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode,
+                                                 kafka::Configs more) {
+  auto configs = desired_config(source, policy);
+  configs.merge(more);
+  const auto fallbacks = retention_of(source);
   const auto brokers = std::ssize(destination.metadata().brokers);
   const kafka::TopicShape by_default{source_metadata.partitions(), config.replication_factor.value_or(-1)};
   const auto wanted =

@@ -71,10 +71,11 @@ Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, st
 std::int16_t replication_factor_of(const kafka::TopicMetadata& topic);
 
 // Creates the copy of `topic` with the replication factor that `config` gives. By default that is the source's or the
-// destination's default, whichever is higher and possible.
+// destination's default, whichever is higher and possible. `more` adds settings.
 Async<std::vector<ConfigAdjustment>> create_copy(const config::Mirror& config, kafka::Client& destination,
                                                  std::string topic, kafka::TopicMetadata source_metadata,
-                                                 kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode);
+                                                 kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode,
+                                                 kafka::Configs more = {});
 
 // The source's retention, for a destination that refuses to keep records for ever.
 kafka::Configs retention_of(const kafka::TopicConfig& source);

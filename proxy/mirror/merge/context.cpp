@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "config/patterns.hpp"
 #include "proxy/base/shell.hpp"
 #include "proxy/mirror/lifecycle/checkpoint.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
@@ -12,7 +13,9 @@ namespace {
 // Each destination and topic there needs all records, and so has a group of its own.
 std::string merge_group(const config::Mirror& config, const std::string& destination_id, const std::string& into) {
   if (!config.group.empty()) return config.group;
-  return fmt::format("{}merge-{}{}{}", mirror_group_prefix, destination_id, into.empty() ? "" : "-", into);
+  const bool keeps_names =
+      into.empty() || (config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == into);
+  return fmt::format("{}merge-{}{}", mirror_group_prefix, destination_id, keeps_names ? "" : "-" + into);
 }
 
 }  // namespace
@@ -43,11 +46,19 @@ std::optional<std::int64_t> resume_offset(const kafka::GroupOffsets& commits, co
   return found->second.offset;
 }
 
+FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end) {
+  return FatalError(
+      fmt::format("the source's log ends at offset {}, before the position {}, so it has lost records. Stop all "
+                  "instances, and choose where to continue with kafka-consumer-groups.sh --reset-offsets --group={}",
+                  log_end, position, shell_word(group)));
+}
+
 std::string too_few_partitions(const kafka::Client& destination, const std::string& topic, std::int32_t present,
                                std::int32_t needed) {
   return fmt::format(
-      "topic {} has {} partitions at the destination, and needs {} because partition n goes to partition n. Choose "
-      "another topic with --into, or add partitions: {} --alter --topic={} --partitions {}",
+      "topic {} has too few partitions at the destination ({} of {}), because partition n goes to partition n. Choose "
+      "another topic with --into, or add partitions, which moves other producers' keys: {} --alter --topic={} "
+      "--partitions {}",
       topic, present, needed, destination.cluster().tool_command("kafka-topics.sh"), shell_word(topic), needed);
 }
 

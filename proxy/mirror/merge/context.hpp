@@ -37,6 +37,8 @@ mapping::TopicId topic_pair_id(const TopicSettings& settings);
 std::optional<std::int64_t> resume_offset(const kafka::GroupOffsets& commits, const TopicPartition& partition,
                                           const TopicSettings& settings);
 
+FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);
+
 std::string too_few_partitions(const kafka::Client& destination, const std::string& topic, std::int32_t present,
                                std::int32_t needed);
 

@@ -5,6 +5,16 @@
 #include "proxy/mirror/lifecycle/topic_config.hpp"
 
 namespace proxy {
+namespace {
+
+bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& other) {
+  const auto is_lower = [&](const std::string& key) {
+    return retains_less(key, std::to_string(retention_limit(topic, key)), std::to_string(retention_limit(other, key)));
+  };
+  return (!is_compacted(topic) || is_compacted(other)) && !is_lower("retention.ms") && !is_lower("retention.bytes");
+}
+
+}  // namespace
 
 using namespace std::chrono_literals;
 
@@ -82,6 +92,12 @@ Async<> MergedTopics::prepare(const std::string& destination, const std::vector<
   const auto& listed = clusters_.destination.metadata().topics;
   auto target = listed.contains(destination) ? listed.at(destination) : kafka::TopicMetadata();
   if (target.partitions() == 0) {
+    for (std::size_t i = 1; i < sources.size(); ++i)
+      if (!keeps_as_much(configs[0], configs[i]) || !keeps_as_much(configs[i], configs[0]))
+        throw BlockedError(
+            fmt::format("topics {} and {} differ in cleanup.policy or retention, so create {} with the settings that "
+                        "it should have",
+                        sources[0].name, sources[i].name, destination));
     const auto widest = std::ranges::max_element(sources, {}, &SelectedTopic::partitions);
     target = co_await create(destination, widest->name, configs[static_cast<std::size_t>(widest - sources.begin())]);
   }
@@ -95,11 +111,35 @@ Async<> MergedTopics::prepare(const std::string& destination, const std::vector<
              too_few_partitions(clusters_.destination, destination, target.partitions(), sources[i].partitions));
       continue;
     }
-    if (!topic.settings) topic.settings = std::make_shared<TopicSettings>(TopicSettings{sources[i].id, target.id});
+    if (!topic.settings) {
+      co_await warn_of_differences(sources[i], configs[i], destination, target.partitions());
+      topic.settings = std::make_shared<TopicSettings>(TopicSettings{sources[i].id, target.id});
+    }
     topic.settings->is_source_compacted = is_compacted(configs[i]);
     topic.partitions = sources[i].partitions;
     topic.refusal.clear();
   }
+}
+
+Async<> MergedTopics::warn_of_differences(const SelectedTopic& source, const kafka::TopicConfig& config,
+                                          const std::string& destination, std::int32_t partitions) {
+  const auto warn = [&](std::string_view difference) {
+    log::warn(fmt::format("topic {} at the destination {}", destination, difference),
+              {{"mirror", clusters_.config.name}, {"source_topic", source.name}});
+  };
+  std::optional<kafka::TopicConfig> actual;
+  try {
+    actual = co_await clusters_.destination.describe_config(destination);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    warn("may not be described, so its settings are not compared with the source's");
+  }
+  if (actual && !keeps_as_much(*actual, config))
+    warn("removes records that the source keeps: compare their cleanup.policy, retention.ms and retention.bytes");
+  if (actual && actual->value("message.timestamp.type") == "LogAppendTime")
+    warn("has LogAppendTime, which replaces the records' timestamps");
+  if (partitions > source.partitions)
+    warn("has more partitions than the source, so other producers may put the same key into another partition");
 }
 
 // Only a compacted log can end with a hole, so without its configuration a partition would wait there, and lose
@@ -119,8 +159,14 @@ Async<kafka::TopicMetadata> MergedTopics::create(std::string destination, std::s
   auto& client = clusters_.destination;
   const auto original = co_await clusters_.source.topic(model, kafka::Freshness::cached);
   const ConfigPolicy policy{Retention::source};
-  const auto adjustments =
-      co_await create_copy(clusters_.config, client, destination, original, config, policy, kafka::AdminMode::apply);
+  // Unlike a mirror's copy, the topic is live from the start.
+  kafka::Configs durability;
+  const auto replicas = clusters_.config.replication_factor.value_or(replication_factor_of(original));
+  const auto min_in_sync = std::min<std::int64_t>(
+      {number_of(config, "min.insync.replicas", 1), replicas, std::ssize(client.metadata().brokers)});
+  if (min_in_sync > 1) durability["min.insync.replicas"] = std::to_string(min_in_sync);
+  const auto adjustments = co_await create_copy(clusters_.config, client, destination, original, config, policy,
+                                                kafka::AdminMode::apply, durability);
   auto pending = client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
   const auto created = co_await pending;
   for (const auto& adjustment : adjustments)

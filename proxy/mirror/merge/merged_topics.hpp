@@ -30,6 +30,8 @@ class MergedTopics {
   Async<> pass();
   Async<> attempt(std::string destination, std::vector<SelectedTopic> sources);
   Async<> prepare(const std::string& destination, const std::vector<SelectedTopic>& sources);
+  Async<> warn_of_differences(const SelectedTopic& source, const kafka::TopicConfig& config,
+                              const std::string& destination, std::int32_t partitions);
   Async<kafka::TopicConfig> describe_source(std::string topic);
   Async<kafka::TopicMetadata> create(std::string destination, std::string model, kafka::TopicConfig config);
   void refuse(const std::vector<SelectedTopic>& sources, const std::string& reason);

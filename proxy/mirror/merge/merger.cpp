@@ -28,7 +28,7 @@ void Merger::update_slots() {
     const auto settings = topics_.settings(partition.topic);
     if (slot.is_closed || (slot.merger && slot.merger->settings() == settings)) continue;
     retire(slot);
-    if (settings) slot.merger = std::make_unique<PartitionMerger>(clusters_, partition, settings);
+    if (settings) slot.merger = std::make_shared<PartitionMerger>(clusters_, partition, settings);
   }
 }
 
@@ -44,137 +44,114 @@ Async<> Merger::revoke(std::vector<TopicPartition> partitions, std::function<voi
     if (auto node = slots_.extract(partition)) retire(node.mapped());
 }
 
-Async<> Merger::close(std::vector<TopicPartition> partitions) {
-  std::list<Async<>> closing;
+// Returns how many partitions have a batch in doubt. A stop can overtake a revocation, and then both wait.
+Async<std::size_t> Merger::close(std::vector<TopicPartition> partitions) {
+  std::vector<std::shared_ptr<PartitionMerger>> mergers;
+  std::vector<Async<bool>> closing;
   for (const auto& partition : partitions) {
     const auto found = slots_.find(partition);
-    if (found != slots_.end() && !std::exchange(found->second.is_closed, true) && found->second.merger)
-      closing.push_back(found->second.merger->close());
+    if (found == slots_.end()) continue;
+    found->second.is_closed = true;
+    if (found->second.merger) closing.push_back(mergers.emplace_back(found->second.merger)->close());
   }
-  for (auto& one : closing) co_await one;
+  const auto are_clean = co_await gather(std::move(closing));
+  co_return static_cast<std::size_t>(std::ranges::count(are_clean, false));
 }
 
 Async<> Merger::close() {
   topic_task_ = {};
   const auto keys = slots_ | std::views::keys;
-  return close({keys.begin(), keys.end()});
-}
-
-// Null after an error.
-Async<std::shared_ptr<const kafka::GroupOffsets>> Merger::read_commits() {
-  const kafka::Group group{clusters_.group};
-  try {
-    co_return co_await clusters_.source.group_offsets(group);
-  } catch (const kafka::Error& error) {
-    if (!error.is_retriable()) throw;
-    last_error_ = error.what();
-    co_return nullptr;
-  }
+  std::vector<TopicPartition> all(keys.begin(), keys.end());
+  auto closing = close(std::move(all));
+  unacknowledged_ = co_await closing;
 }
 
 Async<bool> Merger::finish(MirrorOutcome) {
   auto uncommitted = status("").partitions;
   std::erase_if(uncommitted, [](const auto& entry) { return entry.second.offsets == 0; });
-  try {
-    for (const auto deadline = clusters_.scheduler.now() + 10s;
-         !uncommitted.empty() && clusters_.scheduler.now() < deadline;) {
-      co_await clusters_.scheduler.sleep(100ms);
-      const auto commits = co_await read_commits();
+  const kafka::Group group{clusters_.group};
+  std::string reason = "the group does not accept them";
+  for (const auto deadline = clusters_.scheduler.now() + 10s;
+       !uncommitted.empty() && clusters_.scheduler.now() < deadline;) {
+    co_await clusters_.scheduler.sleep(100ms);
+    try {
+      const auto commits = co_await clusters_.source.group_offsets(group);
       std::erase_if(uncommitted, [&](const auto& entry) {
-        return commits && commits->contains(entry.first) && commits->at(entry.first).offset >= entry.second.position;
+        return commits->contains(entry.first) && commits->at(entry.first).offset >= entry.second.position;
       });
+    } catch (const kafka::Error& error) {
+      reason = error.what();
     }
-  } catch (const kafka::Error& error) {
-    last_error_ = error.what();
   }
-  if (uncommitted.empty()) co_return true;
-  log::error(fmt::format("the positions of {} partitions are not committed, so the next run may store records twice",
-                         uncommitted.size()),
-             {{"mirror", clusters_.config.name}, {"group", clusters_.group}, {"reason", last_error_}});
-  co_return false;
+  if (!uncommitted.empty())
+    log::error("the last positions are not committed, so the next run may store records twice: " + reason,
+               {{"mirror", clusters_.config.name}, {"partitions", std::to_string(uncommitted.size())}});
+  co_return uncommitted.empty() && unacknowledged_ == 0;
 }
 
 // ---- `--once`
 
 Async<MirrorOutcome> Merger::copy_once() {
   auto& scheduler = clusters_.scheduler;
-  for (const auto deadline = scheduler.now() + stall_max; !topics_.selection() || topics_.pending_count() > 0;) {
-    if (scheduler.now() > deadline) throw FatalError("the topics are not ready: " + topics_.problem());
+  for (advanced_at_ = scheduler.now(); !topics_.selection() || topics_.pending_count() > 0;) {
+    if (scheduler.now() > advanced_at_ + stall_max) throw FatalError("the topics are not ready: " + topics_.problem());
     co_await scheduler.sleep(20ms);
   }
-  const auto selection = *topics_.selection();
-  const auto refused = topics_.refused_count();
-  Targets targets;
-  const bool has_open_transaction = co_await find_targets(targets);
-  const auto failed = co_await await_targets(std::move(targets));
-  if (!selection.unmatched.empty()) throw FatalError(selection.unmatched_message());
-  if (failed + refused > 0) co_return MirrorOutcome::failed;
+  const bool is_complete = topics_.selection()->unmatched.empty() && topics_.refused_count() == 0;
+  std::vector<Async<MirrorOutcome>> waits;
+  for (const auto& [name, topic] : topics_.topics())
+    for (std::int32_t index = 0; topic.settings && index < topic.partitions; ++index)
+      waits.push_back(await_partition({name, index}, topic.settings));
+  const auto outcomes = co_await gather(std::move(waits));
+  if (!is_complete || std::ranges::count(outcomes, MirrorOutcome::failed) > 0)
+    throw FatalError("not everything is copied: the lines above say why");
+  const bool has_open_transaction = std::ranges::count(outcomes, MirrorOutcome::copied_committed) > 0;
   co_return has_open_transaction ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
 }
 
-// Returns whether an open transaction holds records back.
-Async<bool> Merger::find_targets(Targets& targets) {
-  for (const auto& [name, topic] : topics_.topics())
-    for (TopicPartition partition{name, 0}; topic.settings && partition.partition < topic.partitions;
-         ++partition.partition)
-      targets[partition] = {topic.settings, -1};
-  bool has_open_transaction = false;
-  for (const auto deadline = clusters_.scheduler.now() + stall_max;;) {
-    std::map<TopicPartition, Async<CopyTarget>> pending;
-    for (const auto& [partition, target] : targets)
-      if (target.offset < 0) pending[partition] = find_copy_target(clusters_.source, partition, clusters_.config.name);
-    if (pending.empty()) co_return has_open_transaction;
-    for (auto& entry : pending) {
-      try {
-        const auto found = co_await entry.second;
-        targets.at(entry.first).offset = found.offset;
-        has_open_transaction = has_open_transaction || found.has_open_transaction;
-      } catch (const kafka::Error& error) {
-        if (!error.is_retriable() || clusters_.scheduler.now() > deadline) throw;
-      }
+Async<MirrorOutcome> Merger::await_partition(TopicPartition partition, std::shared_ptr<const TopicSettings> settings) {
+  auto& scheduler = clusters_.scheduler;
+  auto failure = fmt::format("nothing was copied for {} minutes", stall_max.count());
+  std::optional<CopyTarget> target;
+  for (std::int64_t reached = -1; scheduler.now() < advanced_at_ + stall_max;) {
+    try {
+      if (topics_.settings(partition.topic) != settings)
+        throw FatalError("a topic was deleted or recreated meanwhile. Repeat the command");
+      if (!target) target = co_await find_copy_target(clusters_.source, partition, clusters_.config.name);
+      const auto position = co_await position_of(partition, *settings);
+      if (position >= target->offset)
+        co_return target->has_open_transaction ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
+      if (position > reached) advanced_at_ = scheduler.now();
+      reached = std::max(reached, position);
+    } catch (const kafka::Error& error) {
+      failure = error.what();
+      if (!error.is_retriable()) break;
+    } catch (const FatalError& error) {
+      failure = error.what();
+      break;
     }
+    const auto pause = is_member() && !slots_.contains(partition) ? 1000ms : 50ms;
+    co_await scheduler.sleep_until(scheduler.next_tick(pause));
   }
+  if (!failure.empty())
+    log::error(to_string(partition) + " is not copied: " + failure, {{"mirror", clusters_.config.name}});
+  co_return MirrorOutcome::failed;
 }
 
-// Returns how many partitions will not reach their targets. Those of other instances count by their commits.
-Async<std::size_t> Merger::await_targets(Targets targets) {
-  auto& scheduler = clusters_.scheduler;
-  std::size_t failed = 0;
-  std::shared_ptr<const kafka::GroupOffsets> commits;
-  for (auto advanced_at = scheduler.now(), next_read = advanced_at; !targets.empty();) {
-    co_await scheduler.sleep(20ms);
-    if (scheduler.now() >= next_read) {
-      commits = co_await read_commits();
-      next_read = scheduler.now() + 1s;
-    }
-    std::erase_if(targets, [&](auto& entry) {
-      const auto& partition = entry.first;
-      auto& target = targets.at(partition);
-      if (topics_.settings(partition.topic) != target.settings) {
-        log::error(to_string(partition) + ": a topic was deleted or recreated meanwhile. Repeat the command",
-                   {{"mirror", clusters_.config.name}});
-        ++failed;
-        return true;
-      }
-      const auto slot = slots_.find(partition);
-      const auto owned =
-          slot != slots_.end() && slot->second.merger ? std::optional(slot->second.merger->status()) : std::nullopt;
-      const auto position = owned     ? owned->position
-                            : commits ? resume_offset(*commits, partition, *target.settings).value_or(-1)
-                                      : -1;
-      if (std::exchange(target.reached, position) < position) advanced_at = scheduler.now();
-      if (owned && !owned->reason.empty()) last_error_ = to_string(partition) + ": " + owned->reason;
-      // A commit beyond the source's end must not pass for a finished copy, and only the owner can tell.
-      const bool is_checked = owned ? owned->state == PartitionStatus::State::copying : is_member();
-      if (is_checked && position >= target.offset) return true;
-      const bool has_failed = owned && (owned->state == PartitionStatus::State::stopped || owned->is_stuck);
-      failed += has_failed ? 1 : 0;
-      return has_failed;
-    });
-    if (scheduler.now() - advanced_at > stall_max)
-      throw FatalError(fmt::format("nothing was copied for {} minutes. {}", stall_max.count(), last_error_));
+// -1: not known yet. Another instance's partition counts by its commit. Throws FatalError if it will not advance.
+Async<std::int64_t> Merger::position_of(const TopicPartition& partition, const TopicSettings& settings) {
+  if (const auto slot = slots_.find(partition); slot != slots_.end()) {
+    const auto status = slot->second.merger ? slot->second.merger->status() : PartitionStatus();
+    if (status.state == PartitionStatus::State::stopped || status.is_stuck) throw FatalError("");  // it has logged why
+    co_return status.state == PartitionStatus::State::copying ? status.position : -1;
   }
-  co_return failed;
+  if (!is_member()) co_return -1;
+  const kafka::Group group{clusters_.group};
+  const auto commits = co_await clusters_.source.group_offsets(group);
+  const auto position = resume_offset(*commits, partition, settings).value_or(-1);
+  const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
+  if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
+  co_return position;
 }
 
 MirrorStatus Merger::status(const std::string& membership_error) const {
@@ -188,7 +165,7 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
         status.refused_topics == topics_.topics().size() ? nothing_to_copy : membership_problem(membership_error);
   status.problem = topics_.problem();
   if (status.problem.empty() && status.refused_topics > 0)
-    status.problem = fmt::format("{} topics cannot be merged: the log has the reasons", status.refused_topics);
+    status.problem = "some topics cannot be merged: the log has the reasons";
   status.total = retired_;
   for (const auto& [partition, slot] : slots_) {
     auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;

@@ -14,34 +14,28 @@ class Merger final : public Instance {
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) override;
   Async<MirrorOutcome> copy_once() override;
   Async<> close() override;
-  // Waits until the group has the final positions.
+  // Waits until the group has the final positions. False: the next run may store records twice.
   Async<bool> finish(MirrorOutcome outcome) override;
   MirrorStatus status(const std::string& membership_error) const override;
 
  private:
   struct Slot {
-    std::unique_ptr<PartitionMerger> merger;  // null while its topic is not ready
+    std::shared_ptr<PartitionMerger> merger;  // null while its topic is not ready
     bool is_closed = false;
   };
-  struct Target {
-    std::shared_ptr<const TopicSettings> settings;
-    std::int64_t offset;
-    std::int64_t reached = -1;
-  };
-  using Targets = std::map<TopicPartition, Target>;
 
   void update_slots();
   void retire(Slot& slot);
-  Async<> close(std::vector<TopicPartition> partitions);
-  Async<bool> find_targets(Targets& targets);
-  Async<std::size_t> await_targets(Targets targets);
-  Async<std::shared_ptr<const kafka::GroupOffsets>> read_commits();
+  Async<std::size_t> close(std::vector<TopicPartition> partitions);
+  Async<MirrorOutcome> await_partition(TopicPartition partition, std::shared_ptr<const TopicSettings> settings);
+  Async<std::int64_t> position_of(const TopicPartition& partition, const TopicSettings& settings);
 
   MergeClusters& clusters_;
   MergedTopics topics_;
   std::map<TopicPartition, Slot> slots_;  // the assigned partitions
   Copied retired_;                        // by the mergers that are gone
-  std::string last_error_;                // of read_commits()
+  std::size_t unacknowledged_ = 0;        // partitions with a batch in doubt, after close()
+  Scheduler::Time advanced_at_;           // when copy_once() last saw progress
   Async<> topic_task_;
 };
 

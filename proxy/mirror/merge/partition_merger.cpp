@@ -20,6 +20,11 @@ bool is_too_large(const kafka::Error& error) {
   return error.code() == Code::message_too_large || error.code() == Code::record_list_too_large;
 }
 
+// Other errors can follow the append, as a timeout or a lost leadership does.
+bool precedes_append(const kafka::Error& error) {
+  return !error.is_retriable() || error.code() == Code::not_enough_replicas || error.code() == Code::corrupt_message;
+}
+
 // What the operator can do about a batch that the destination refuses.
 const char* remedy_for(const kafka::Error& refusal) {
   if (is_too_large(refusal)) return ". Raise max.message.bytes or segment.bytes of the topic there";
@@ -49,17 +54,22 @@ PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& 
 PartitionStatus PartitionMerger::status() const {
   auto status = progress_.status();
   status.copy = topic_pair_id(*link_.settings);
-  status.waiting_for = is_in_flight_ ? Bottleneck::destination : Bottleneck::link;
+  status.leader_epoch = epoch_;
+  if (progress_.failing_for() == 0s) status.waiting_for = is_in_flight_ ? Bottleneck::destination : Bottleneck::link;
   return status;
 }
 
 // The task notes an acknowledgement in the same turn in which the request ends.
-Async<> PartitionMerger::close() {
+Async<bool> PartitionMerger::close() {
   is_closing_ = true;
   const Finally cancel([this] { task_ = {}; });
   for (const auto deadline = scheduler_.now() + 7s; is_in_flight_ && scheduler_.now() < deadline;)
     co_await scheduler_.wait(changed_, deadline);
-  if (is_in_flight_) progress_.warn("a batch has no response yet, so the next run may store it twice", 1);
+  if (may_be_stored_)
+    log::warn(
+        to_string(link_.name) + ": a batch was not acknowledged, so the partition's next owner may store it twice",
+        {{"mirror", link_.context.mirror}});
+  co_return !may_be_stored_;
 }
 
 Async<> PartitionMerger::run() {
@@ -122,9 +132,11 @@ Async<Tail> PartitionMerger::find_position(LogView source) {
     const kafka::Group group{clusters_.group};
     const auto commits = co_await clusters_.source.group_offsets(group);
     position = resume_offset(*commits, link_.name, *link_.settings);
+    if (position) epoch_ = commits->at(link_.name).leader_epoch;
     if (!position && commits->contains(link_.name))
-      progress_.warn("a topic was recreated since the group's commit, so the partition is copied from its beginning",
-                     commits->at(link_.name).offset);
+      progress_.warn(
+          "the group's commit is for another or a recreated topic, so the partition is copied from its start",
+          commits->at(link_.name).offset);
   }
   auto starting = source.log.list_offset(source.leader, OffsetSpec::log_start);
   auto settling = source.log.list_offset(source.leader, OffsetSpec::last_stable);
@@ -135,21 +147,19 @@ Async<Tail> PartitionMerger::find_position(LogView source) {
   if (progress_.status().position < 0) progress_.recovered(position.value_or(tail.source_start), tail);
   progress_.saw_source_end(end);
 
-  if (last_sent_.epoch >= 0 && last_sent_.epoch < source.leader.epoch) {
-    const auto kept = co_await source.log.epoch_end(source.leader, last_sent_.epoch);
+  if (epoch_ >= 0 && epoch_ < source.leader.epoch) {
+    const auto kept = co_await source.log.epoch_end(source.leader, epoch_);
     if (kept.offset >= 0 && kept.offset < progress_.status().position) {
       progress_.rewound(kept.offset);
-      last_sent_ = {kept.epoch, kept.offset};
+      epoch_ = kept.epoch;
     }
   }
   if (progress_.status().position > end) {
     const auto log_end = co_await log_end_offset(source);
     if (progress_.status().position > log_end)
-      throw FatalError(fmt::format(
-          "the source's log ends at offset {}, before the position {}, so it has lost records. Stop all instances, and "
-          "choose where to continue with kafka-consumer-groups.sh --reset-offsets --group {}",
-          log_end, progress_.status().position, clusters_.group));
+      throw beyond_log_end(clusters_.group, progress_.status().position, log_end);
   }
+  if (epoch_ < 0 || progress_.status().position < tail.source_start) epoch_ = source.leader.epoch;
   if (progress_.status().position < tail.source_start) {
     progress_.source_deleted_up_to(tail.source_start);
     progress_.advanced(tail.source_start);
@@ -168,29 +178,29 @@ Async<> PartitionMerger::copy(LogPair logs, Tail tail) {
     const auto leader = co_await source_->leader(Freshness::cached);
     if (leader != logs.source.leader) throw RetriableError("the source's leader changed");
     if (auto slice = reader.next())
-      co_await copy_slice(std::move(*slice));
+      co_await copy_slice(std::move(*slice), leader.epoch);
     else
       co_await scheduler_.wait(changed_, scheduler_.next_tick(kafka::idle_fetch_interval));
   }
 }
 
-Async<> PartitionMerger::copy_slice(LogSlice slice) {
-  EpochMark last_batch = last_sent_;
-  if (!slice.last_batch.empty())
-    last_batch = {codec::load<codec::RecordBatchHeader>(slice.last_batch).partition_leader_epoch, slice.to};
+// `epoch` is the leader's.
+Async<> PartitionMerger::copy_slice(LogSlice slice, std::int32_t epoch) {
+  if (!slice.last_batch.empty()) epoch = codec::load<codec::RecordBatchHeader>(slice.last_batch).partition_leader_epoch;
   MergePlan plan(slice, batch_size_max_);
   for (auto write = plan.next(); write; write = plan.next()) {
     progress_.sending(*write);
     co_await send(*write);
   }
   progress_.advanced(slice.to);
-  last_sent_ = last_batch;
+  epoch_ = epoch;
 }
 
 // Retries with the batch at hand, because the proxy refuses a producer's first batch until it has stored its salt.
+// After a second it gives up the fetched records, whose memory other partitions need.
 Async<> PartitionMerger::send(const Write& write) {
   auto freshness = Freshness::cached;
-  for (Scheduler::Duration backoff = 10ms;; backoff = std::min<Scheduler::Duration>(2 * backoff, 1s)) {
+  for (Scheduler::Duration backoff = 10ms;; backoff *= 2) {
     try {
       co_await produce(write, freshness);
       co_return;
@@ -204,8 +214,8 @@ Async<> PartitionMerger::send(const Write& write) {
       }
       if (!error.is_retriable() || error.code() == Code::corrupt_message)
         throw BlockedError(fmt::format("the batch at offset {}: {}{}", write.from, error.what(), remedy_for(error)));
+      if (progress_.failing_for() > 1s) throw;
       progress_.retrying(error.what());
-      if (progress_.source_end_age() > 2 * kafka::idle_fetch_interval) progress_.lost_source_end();
       freshness = error.code() == Code::not_enough_replicas ? Freshness::cached : Freshness::refreshed;
     }
     co_await scheduler_.sleep_until(scheduler_.next_tick(backoff));
@@ -214,19 +224,31 @@ Async<> PartitionMerger::send(const Write& write) {
 
 Async<> PartitionMerger::produce(const Write& write, Freshness freshness) {
   const auto leader = co_await destination_leader(freshness);
-  const kafka::SendGuard guard = [this] { return !is_closing_ && link_.context.lease().has_value(); };
-  while (!guard()) {
+  const auto may_send = [this] { return !is_closing_ && link_.context.lease().has_value(); };
+  while (!may_send()) {
     progress_.retrying("commits to the group at the source do not succeed");
     co_await scheduler_.sleep_until(scheduler_.next_tick(20ms));
   }
+  const kafka::SendGuard guard = [&] {
+    const bool sends = may_send();
+    may_be_stored_ = may_be_stored_ || sends;
+    return sends;
+  };
+  const bool was_in_doubt = may_be_stored_;
   is_in_flight_ = true;
   const Finally notify([this] {
     is_in_flight_ = false;
     changed_.notify();
   });
-  co_await clusters_.destination.produce(target_, leader, write.batch, guard);
+  try {
+    co_await clusters_.destination.produce(target_, leader, write.batch, guard);
+  } catch (const kafka::Error& error) {
+    if (precedes_append(error)) may_be_stored_ = was_in_doubt;
+    throw;
+  }
+  may_be_stored_ = false;
   progress_.written(write);
-  last_sent_ = {write.source_epoch, write.to};
+  epoch_ = write.source_epoch;
 }
 
 }  // namespace proxy

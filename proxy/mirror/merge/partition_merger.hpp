@@ -17,8 +17,9 @@ class PartitionMerger {
   const std::shared_ptr<const TopicSettings>& settings() const { return link_.settings; }
   PartitionStatus status() const;
 
-  // Sends nothing more, and ends when the batch in flight has its response.
-  Async<> close();
+  // Sends nothing more, and waits a few seconds for the batch in flight. False: the destination may have stored a batch
+  // beyond the position.
+  Async<bool> close();
 
  private:
   Async<> run();
@@ -26,7 +27,7 @@ class PartitionMerger {
   Async<LogPair> find_leaders();
   Async<Tail> find_position(LogView source);
   Async<> copy(LogPair logs, Tail tail);
-  Async<> copy_slice(LogSlice slice);
+  Async<> copy_slice(LogSlice slice, std::int32_t epoch);
   Async<> send(const Write& write);
   Async<> produce(const Write& write, kafka::Freshness freshness);
   Async<kafka::Leader> destination_leader(kafka::Freshness freshness);
@@ -38,10 +39,11 @@ class PartitionMerger {
   std::unique_ptr<PartitionLog> source_, destination_;
   PartitionProgress progress_;
   kafka::Freshness freshness_ = kafka::Freshness::cached;
-  EpochMark last_sent_;
+  std::int32_t epoch_ = -1;                // in which the source had the records before the position
   std::size_t batch_size_max_ = SIZE_MAX;  // lowered when the destination refuses a batch
   bool is_closing_ = false;
   bool is_in_flight_ = false;
+  bool may_be_stored_ = false;  // the current batch was sent, and no response has ruled that out
   Signal changed_;
   Async<> task_;
 };

@@ -36,10 +36,11 @@ struct PartitionStatus : Copied {
   static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped", "seeding"};
 
   State state = State::starting;
-  std::string reason = {};       // why the partition waits or has stopped
-  std::int64_t position = -1;    // the next offset to copy; -1: unknown, or the destination is not a copy
-  mapping::TopicId copy = {};    // the destination topic that `position` refers to
-  std::int64_t source_end = -1;  // the source's high watermark; -1: not known recently
+  std::string reason = {};         // why the partition waits or has stopped
+  std::int64_t position = -1;      // the next offset to copy; -1: unknown, or the destination is not a copy
+  mapping::TopicId copy = {};      // the destination topic that `position` refers to
+  std::int32_t leader_epoch = -1;  // of a merge: the source had the records before `position` in this epoch
+  std::int64_t source_end = -1;    // the source's high watermark; -1: not known recently
   // Milliseconds since 1970: the newest record copied, else the first one to copy, else when lag was first seen.
   std::int64_t reached_timestamp = 0;
   std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched

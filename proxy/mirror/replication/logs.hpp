@@ -21,8 +21,9 @@ class PartitionLog {
 // is always the destination's log end offset.
 struct Checkpoint {
   std::int64_t offset;
-  mapping::TopicId copy;  // the destination topic
-  bool is_copy = true;    // false: the owner found that the logs differ, and the offset is 0
+  mapping::TopicId copy;           // the destination topic
+  bool is_copy = true;             // false: the owner found that the logs differ, and the offset is 0
+  std::int32_t leader_epoch = -1;  // only a merge commits one
 
   bool operator==(const Checkpoint&) const = default;
 };

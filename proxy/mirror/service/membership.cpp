@@ -158,11 +158,9 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
       lease_.give_up();
       calls_.lost();
     }
-    auto last_positions = calls_.revoked(changed);
-    constexpr int patience_ms = 1000;
-    take_commits(patience_ms);
-    commit(std::move(last_positions));
-    take_commits(patience_ms);
+    const auto last_positions = calls_.revoked(changed);
+    const bool may_retry = !is_stopping_ && rd_kafka_assignment_lost(consumer_.get()) == 0;
+    if (!commit_now(last_positions) && !(may_retry && commit_now(last_positions))) calls_.uncommitted();
     for (const auto& partition : changed) owned_.erase(partition);
     error.reset(rd_kafka_incremental_unassign(consumer_.get(), none.get()));
   }
@@ -171,6 +169,19 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
   if (!changed.empty())
     log::info(what == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS ? "partitions taken over" : "partitions handed over",
               {{"mirror", config_.name}, {"partitions", std::to_string(changed.size())}});
+}
+
+// Returns whether the group has accepted the positions within a few seconds.
+bool Membership::commit_now(const Positions& positions) {
+  constexpr int patience_ms = 1000;
+  take_commits(patience_ms);
+  if (committed_at_ != Lease::Duration::zero()) return false;
+  commit(positions);
+  take_commits(patience_ms);
+  const auto is_accepted = [this](const auto& entry) {
+    return !owned_.contains(entry.first) || committed_.contains(entry.first);
+  };
+  return committed_at_ == Lease::Duration::zero() && std::ranges::all_of(positions, is_accepted);
 }
 
 // The answer comes to `commits_`.
@@ -189,6 +200,7 @@ void Membership::commit(Positions positions) {
     auto* one = rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition);
     const auto copy = metadata_of(position);
     one->offset = position.offset;
+    rd_kafka_topic_partition_set_leader_epoch(one, position.leader_epoch);
     one->metadata = strdup(copy.c_str());  // which the list frees
     one->metadata_size = copy.size();
   }

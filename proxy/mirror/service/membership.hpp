@@ -30,8 +30,9 @@ class Membership {
     std::function<void(const Partitions&)> assigned;
     // Returns the positions when no write of these partitions is in flight any more. They are committed a last time.
     std::function<Positions(const Partitions&)> revoked;
-    std::function<void()> lost;            // the membership, until `assigned` is called
-    std::function<Positions()> positions;  // of all that are owned, as far as they are known
+    std::function<void()> lost;                 // the membership, until `assigned` is called
+    std::function<Positions()> positions;       // of all that are owned, as far as they are known
+    std::function<void()> uncommitted = [] {};  // the positions that `revoked` has returned
   };
 
   static constexpr std::chrono::milliseconds commit_interval{500};
@@ -57,6 +58,7 @@ class Membership {
   void leave();
   void subscribe_now();
   void commit(Positions positions);
+  bool commit_now(const Positions& positions);
   void take_commits(int timeout_ms);
   void rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_list_t* partitions);
 

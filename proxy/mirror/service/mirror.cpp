@@ -105,12 +105,18 @@ class Mirror::Runner {
         if (error.code() == kafka::Code::wrong_listener) throw;
         if (mirror_.is_once_ && (is_final || loop_.now() > deadline)) throw;
         if (std::exchange(problem_, error.what()) != error.what())
-          log::warn("retrying: " + problem_, {{"mirror", config_.name}});
+          log::warn("retrying: " + problem_ + merge_hint(error), {{"mirror", config_.name}});
       }
       if (!mirror_.is_once_ && !mirror_.merge_) retired_ = co_await retired_status(config_, destination_);
       const auto pause = retired_ ? 10s : 1s;
       co_await loop_.sleep(pause);
     }
+  }
+
+  const char* merge_hint(const kafka::Error& error) const {
+    if (!mirror_.merge_ || error.code() != kafka::Code::no_response) return "";
+    return source_.metadata().brokers.empty() ? ". --from must be the source cluster itself, and --to the proxy"
+                                              : ". Check that `mirrorpid serve` runs at --to";
   }
 
   // A listener is checked against the source's cluster id, so a merge connects to the source first.
@@ -152,8 +158,8 @@ class Mirror::Runner {
         config_, group, lease_,
         Membership::Calls{[this](const auto& partitions) { post([=, this] { instance_->assign(partitions); }); },
                           [this](const auto& partitions) { return revoke(partitions); },
-                          [this] { post([this] { instance_->lose_membership(); }); },
-                          [this] { return checkpoints(); }});
+                          [this] { post([this] { instance_->lose_membership(); }); }, [this] { return checkpoints(); },
+                          [this] { note_failed_handover(); }});
     if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
       throw FatalError(started.error().reason);
     log::milestone(activity, {{"mirror", config_.name}, {"group", group}});
@@ -197,14 +203,21 @@ class Mirror::Runner {
     }
   }
 
+  // A mirror's next owner continues at the destination's end, and a merge that stops checks its commits itself.
+  void note_failed_handover() const {
+    if (mirror_.merge_ && !is_closed_)
+      log::warn("the last positions were not committed, so the partitions' next owner may store records twice",
+                {{"mirror", config_.name}});
+  }
+
   Membership::Positions checkpoints() const {
     const std::lock_guard lock(mirror_.mutex_);
     Membership::Positions positions;
     for (const auto& [partition, status] : mirror_.status_.partitions)
       if (status.position >= 0 || status.has_diverged())
-        positions.emplace_hint(
-            positions.end(), partition,
-            Checkpoint{std::max<std::int64_t>(status.position, 0), status.copy, !status.has_diverged()});
+        positions.emplace_hint(positions.end(), partition,
+                               Checkpoint{std::max<std::int64_t>(status.position, 0), status.copy,
+                                          !status.has_diverged(), status.leader_epoch});
     return positions;
   }
 
@@ -242,7 +255,10 @@ Result<> Mirror::check(const config::Mirror& config, const config::Cluster& dest
   for (const auto* cluster : {&config.source, &destination}) {
     if (cluster->bootstrap_servers.empty() && cluster->client.empty()) continue;  // `failover` needs no source
     if (const auto access = Access::make(*cluster); !access) return access.error();
-    if (const auto client = make_client(RD_KAFKA_CONSUMER, *cluster); !client)
+    // librdkafka would connect at once, and a proxy would log that as a loop.
+    auto conf = make_conf(*cluster);
+    if (conf) set(*conf, "bootstrap.servers", "");
+    if (const auto client = conf ? make_client(RD_KAFKA_CONSUMER, std::move(*conf)) : conf.error(); !client)
       return failure("{}: {}", cluster->client_key, client.error().reason);
   }
   return {};
