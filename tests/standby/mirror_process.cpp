@@ -69,20 +69,23 @@ class Instance {
   }
 
   Async<> run() {
+    auto outcome = MirrorOutcome::failed;
     try {
       co_await connect();
       start_engine();
       group_ = &world_.groups[{clients_.source.metadata().cluster_id, group_name_}];
       membership_ = take_part();
       if (!is_once_) co_return;
-      const auto outcome = co_await engine_->copy_once();
-      co_await engine_->close();
-      const bool is_finished = co_await engine_->finish(outcome);
-      outcome_ = is_finished ? outcome : MirrorOutcome::failed;
+      outcome = co_await engine_->copy_once();
     } catch (const std::runtime_error& error) {
       world_.note(std::string("mirror failed: ") + error.what());
-      outcome_ = MirrorOutcome::failed;
     }
+    if (engine_) {
+      co_await engine_->close();
+      const bool is_finished = co_await engine_->finish(outcome);
+      if (!is_finished) outcome = MirrorOutcome::failed;
+    }
+    outcome_ = outcome;
     membership_ = {};
     if (group_ != nullptr) group_->members.erase(id_);
     if (group_ != nullptr) publish_members();
