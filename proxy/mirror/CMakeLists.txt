@@ -5,11 +5,20 @@ foreach(folder model replication lifecycle verify sync access instance merge ass
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   add_library(mirror_${folder} ${sources})
   target_link_libraries(mirror_${folder} PUBLIC ${previous})
-  target_precompile_headers(mirror_${folder} REUSE_FROM kafka_client_lib)
+  if(folder MATCHES "^(replication|verify|merge)$")
+    target_precompile_headers(mirror_${folder} REUSE_FROM kafka_client_lib)
+  else()
+    optimise_lightly(mirror_${folder})
+    if(NOT folder STREQUAL "model")
+      target_precompile_headers(mirror_${folder} REUSE_FROM mirror_model)
+    endif()
+  endif()
   compile_together(mirror_${folder})
   set(previous mirror_${folder})
 endforeach()
-optimise_lightly(mirror_lifecycle mirror_sync mirror_access mirror_assessment mirror_preflight mirror_cutover)
+# g++ 14 takes precompiled headers only from its own level of optimisation.
+get_target_property(client_headers kafka_client_lib PRECOMPILE_HEADERS)
+target_precompile_headers(mirror_model PRIVATE ${client_headers})
 
 # The threads and the group membership of a running mirror.
 add_library(mirror_service service/membership.cpp service/mirror.cpp)
