@@ -301,6 +301,26 @@ TEST_CASE("with an authorizer the fence refuses transactions, and its ACLs stay 
   }
 }
 
+TEST_CASE("the fence stays open to a marker that waits for replicas") {
+  Pair pair(secured, secured);
+  pair.create_orders({{"min.insync.replicas", "3"}}, 1, 3);
+  pair.a.add_acl(allow(app, Operation::write, "pay", Acl::Resource::transactional_id));
+  pair.start();
+  REQUIRE(pair.a.add_to_transaction(app, "pay", orders));  // without records, so the log does not show it
+  const auto command = start_command(pair, Verb::prepare, pair.forth);
+  REQUIRE(pair.run_until([&] { return pair.has_logged("step=transactions"); }));
+  const auto follower = pair.a.leader(orders) % 3 + 1;
+  pair.a.stop_broker(follower);
+  pair.run_for(1s);
+  REQUIRE(pair.a.end_transaction("pay", false));
+  pair.run_for(20s);
+  CHECK(pair.a.topic_config("orders").value("max.message.bytes") != "0");
+  pair.a.start_broker(follower);
+  REQUIRE(pair.run_until([&] { return command->outcome().has_value(); }));
+  CHECK(command->outcome().value().exit_code == 0);
+  CHECK(pair.a.hanging_transactions().empty());
+}
+
 TEST_CASE("a topic without ACLs gets none from the fence, which would close it to readers") {
   Pair pair({.has_authorizer = true, .allows_everyone = true});
   for (const auto& acl : kafka::Acls(pair.a.acls()))

@@ -23,6 +23,13 @@ bool involves(const kafka::Transaction& transaction, const Fence::Targets& targe
   return std::ranges::any_of(targets, [&](const Fence::Target& one) { return transaction.topics.contains(one.name); });
 }
 
+// A coordinator retries the markers of such a partition, however long that takes.
+Async<bool> has_enough_replicas(kafka::Client& client, std::string topic) {
+  const auto metadata = co_await client.topic(topic, Freshness::refreshed);
+  const auto config = co_await client.describe_config(topic);
+  co_return unavailable_partitions(metadata, client.metadata().brokers, number_of(config, min_in_sync_key, 1)).empty();
+}
+
 bool has_owner(const Fence::Target& target) {
   return target.original && target.original->has_owner;
 }
@@ -321,6 +328,15 @@ Async<std::vector<std::int64_t>> Fence::require_no_transactions(const Targets& t
   const kafka::TransactionFilter unfinished;
   const auto transactions = co_await client_.transactions(unfinished);
   std::vector<std::string> ids;
+  for (const auto& target : targets) {
+    const auto is_waiting = [&](const auto& one) { return !one.is_ongoing && one.topics.contains(target.name); };
+    if (std::ranges::none_of(transactions, is_waiting)) continue;
+    const bool is_writable = co_await has_enough_replicas(client_, target.name);
+    if (is_writable) continue;
+    ending_since_.clear();
+    throw RetriableError("transaction markers for " + target.name +
+                         " wait for a partition without a leader or enough replicas in sync. Start its brokers");
+  }
   const auto now = client_.scheduler().now();
   auto earlier = std::exchange(ending_since_, {});
   for (const auto& transaction : transactions) {
