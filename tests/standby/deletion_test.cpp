@@ -105,6 +105,22 @@ TEST_CASE("records that were deleted from a copy are not put down to its retenti
   pair.expect(0, Verb::promote, pair.forth);
 }
 
+TEST_CASE("a topic that reverse recreates has no retention from its first moment") {
+  Pair pair;
+  pair.create_orders({{"retention.bytes", "12000"}});
+  pair.start();
+  pair.expect(0, Verb::failover, pair.forth);
+  pair.fill(pair.a, orders, 1);
+  const auto id = pair.a.topic_id("orders");
+  const auto command = start_command(pair, Verb::recopy, pair.back);
+  command->faults->decide = [&](const config::HostPort&, std::string_view api) {
+    const bool is_recreated = !pair.a.has_topic("orders") || pair.a.topic_id("orders") != id;
+    return is_recreated && api == "IncrementalAlterConfigs" ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  REQUIRE(pair.run_until([&] { return pair.a.has_topic("orders") && pair.a.topic_id("orders") != id; }));
+  CHECK(pair.a.topic_config("orders").value("retention.bytes") == "-1");
+}
+
 TEST_CASE("a deletion within the retention is logged and counted") {
   Pair pair;
   pair.create_orders();

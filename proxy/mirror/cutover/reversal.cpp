@@ -337,7 +337,12 @@ class Reversal final : public Operation {
     const auto guard = records().guard(name);
     co_await destination_.delete_topic(name, record.destination_topic_id, guard);
     const kafka::TopicShape shape{topic.topic.partitions, record.replication_factor};
-    co_await apply_config(destination_, name, shape, record.original_configs, kafka::AdminMode::apply);
+    // A mirror would lift the retention only afterwards, and a broker that learns of that late deletes records.
+    auto configs = record.original_configs;
+    if (record.follows_log_start()) configs["retention.ms"] = configs["retention.bytes"] = "-1";
+    auto creating = apply_config(destination_, name, shape, configs, kafka::AdminMode::apply, nullptr,
+                                 retention_of(topic.source.config));
+    co_await creating;
     const auto created = co_await destination_.topic(name, Freshness::refreshed);
     if (created.id == record.destination_topic_id) throw RetriableError("topic " + name + " is not deleted yet");
   }

@@ -49,6 +49,20 @@ Async<std::int64_t> unless_offline(Async<std::int64_t> offset, std::int64_t othe
   }
 }
 
+// A leader that still has the old retention would delete what is written now. One that is down reads the new
+// configuration when it starts.
+Async<kafka::TopicConfig> describe_slowest_leader(kafka::Client& client, std::string topic, kafka::Configs desired) {
+  try {
+    const auto by_leader = co_await client.describe_config_at_leaders(topic);
+    for (const auto& entry : by_leader)
+      if (harmful_setting(config_changes(desired, entry.second), entry.second)) co_return entry.second;
+    co_return kafka::merge_configs(by_leader);
+  } catch (const kafka::Error& error) {
+    if (!error.is_retriable()) throw;
+  }
+  co_return co_await client.describe_config(topic);
+}
+
 }  // namespace
 
 bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration interval) const {
@@ -427,7 +441,7 @@ Async<std::int64_t> MirroredTopic::copied_up_to(std::int32_t partition, std::sha
   }
 }
 
-// Returns when a broker reports the new configuration.
+// Returns when the leaders report the new configuration.
 Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
   auto& client = clusters_.destination;
   auto changes = config_changes(desired(source), destination);
@@ -449,7 +463,7 @@ Async<> MirroredTopic::alter(const kafka::TopicConfig& source, kafka::TopicConfi
     if (clusters_.scheduler.now() > deadline)
       throw RetriableError("the destination does not report the new value of " + changes.begin()->first);
     co_await clusters_.scheduler.sleep_until(clusters_.scheduler.next_tick(100ms) + 100ms);
-    destination = co_await client.describe_config(topic_.destination_name);
+    destination = co_await describe_slowest_leader(client, topic_.destination_name, desired(source));
     changes = config_changes(desired(source), destination);
     std::erase_if(changes, [&](const auto& change) { return !destination.values.contains(change.first); });
   }
