@@ -1,6 +1,6 @@
 #!/bin/bash
 # Every kind of test, with all that it needs installed and built:
-#   ./test.sh          what CI runs; may take 45 minutes on 2 cores
+#   ./test.sh          what CI runs; allow an hour on 2 cores
 #   ./test.sh --quick  one build (with sanitizers), the linters, and the tests that need no Kafka brokers
 #   ./test.sh --all    also what takes longer: all clients, tools and brokers, more kills, installation, the unit tests
 #                      as released, all but real Kafka under the thread sanitizer, and fuzzing

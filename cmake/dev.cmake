@@ -2,7 +2,7 @@
 option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12, g++ 14 or clang 19" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers as -fsanitize takes them, e.g. address,undefined")
 option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
-option(UNITY "Compile the files of a target together, which takes less than half of the time" ON)
+option(UNITY "Compile the files of a target together, which makes a whole build faster" ON)
 
 # Functions and lines, which is what a stack trace needs; variables would take a quarter of the time to compile.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
