@@ -164,6 +164,7 @@ struct Mirror {
   std::optional<std::chrono::milliseconds> log_start_delay = {};         // up to 30 days; unset: as last given, or 0
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Seeding seeding = Seeding::automatic;
+  bool pipelining = true;     // whether partitions that holes hold back may take the faster write path
   bool acls = false;          // whether the ACLs of the selected topics and groups are synced
   bool quotas = false;        // whether client quotas are synced
   bool is_from_file = false;  // false: from a command line, so `name` means nothing

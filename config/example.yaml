@@ -105,6 +105,7 @@ mirrors:
     # log_start_delay: 6h             # that much later, to leave time for a failover; up to 30d
     # replication_factor: 3           # of new copies; without it the source's or the destination's default
     # seeding: auto                   # of compacted topics; or always, never
+    # pipelining: on                  # the faster write path for partitions that holes hold back
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it
     # quotas: true                    # sync client quotas; false without it
 

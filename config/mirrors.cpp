@@ -56,10 +56,10 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   mirror.place = node.place;
   mirror.fingerprint = fingerprint(reader, node, NamedFiles::counted);
   mirror.source.client_key = "mirrors[].source.client";
-  const Section section(
-      reader, node, node.place,
-      {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max", "memory_max",
-       "session_timeout", "follow_log_start", "log_start_delay", "replication_factor", "seeding", "acls", "quotas"});
+  const Section section(reader, node, node.place,
+                        {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
+                         "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
+                         "seeding", "pipelining", "acls", "quotas"});
   const auto name = section.read_required("name", mirror.name, parse_mirror_name);
   if (name && !names.insert(name->value).second)
     reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror");
@@ -83,6 +83,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
   section.read("replication_factor", mirror.replication_factor, parse_replication_factor);
   section.read("seeding", mirror.seeding, parse_seeding);
+  section.read("pipelining", mirror.pipelining, parse_pipelining);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
   return mirror;
@@ -123,6 +124,11 @@ Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
 Parsed<bool> parse_follow_log_start(std::string_view text) {
   if (auto parsed = parse_switch(text); parsed.value) return parsed;
   return {{}, "is not a value of follow_log_start: use on or off"};
+}
+
+Parsed<bool> parse_pipelining(std::string_view text) {
+  if (auto parsed = parse_switch(text); parsed.value) return parsed;
+  return {{}, "is not a value of pipelining: use on or off"};
 }
 
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {

@@ -38,6 +38,20 @@ std::string disk_text(const Estimate& estimate) {
          " of disk per replica";
 }
 
+std::string time_text(const Estimate& estimate) {
+  return estimate.seconds ? duration_text(*estimate.seconds) : "never catches up";
+}
+
+boost::json::array holes_json(const TopicEstimate& estimate) {
+  boost::json::array rows;
+  for (const auto& [partition, rates] : estimate.holes)
+    rows.push_back({{"partition", partition},
+                    {"holes_per_second", std::llround(rates.source)},
+                    {"holes_per_second_max", std::llround(rates.destination)},
+                    {"falls_behind", rates.falls_behind}});
+  return rows;
+}
+
 // Without estimates, their values are null.
 void print_json(const std::vector<SelectedTopic>& topics, const std::optional<verification::Estimates>& estimates,
                 const preflight::Report& report) {
@@ -58,9 +72,10 @@ void print_json(const std::vector<SelectedTopic>& topics, const std::optional<ve
                     {"partitions", topics[i].partitions},
                     {"offsets", if_known(estimate.offsets)},
                     {"markers", if_known(std::llround(estimate.markers))},
-                    {"seconds", if_known(estimate.seconds)},
+                    {"seconds", estimate.seconds ? if_known(*estimate.seconds) : boost::json::value()},
                     {"disk_bytes", if_known(std::llround(estimate.disk_bytes))},
                     {"seeding", if_known(estimate.is_seeded)},
+                    {"holes", holes_json(estimate)},
                     {"warnings", std::move(warnings)},
                     {"problems", std::move(problems)}});
   }
@@ -75,13 +90,18 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
         "{}: {} at the destination, {} partitions, {} offsets to copy, about {:.0f} of them by markers{}{}; {}, {}",
         topics[i].name, action_text(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
         estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : "",
-        estimate.is_seeded ? ", would be seeded" : "", duration_text(estimate.seconds), disk_text(estimate)));
+        estimate.is_seeded ? ", would be seeded" : "", time_text(estimate), disk_text(estimate)));
+    if (estimate.holes.empty()) continue;
+    const auto& [partition, rates] =
+        *std::ranges::max_element(estimate.holes, {}, [](const auto& entry) { return entry.second.source; });
+    print(fmt::format("  partition {} gets the most holes: about {:.0f} a second, and the destination allows {:.0f}",
+                      partition, rates.source, rates.destination));
   }
   std::fflush(stdout);  // keeps the order where both streams go to one file
   if (total.markers > 0) complain(fmt::format("warning: {}", marker_limits));
   print("at the peak about " + disk_text(total));
   print(fmt::format("{} topics, {} offsets, about {:.0f} markers: {}, on brokers as fast as the benchmark's",
-                    topics.size(), total.offsets, total.markers, duration_text(total.seconds)));
+                    topics.size(), total.offsets, total.markers, time_text(total)));
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <deque>
 
 #include "proxy/base/log.hpp"
 #include "proxy/base/signals.hpp"
@@ -14,6 +13,7 @@
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
+#include "proxy/mirror/model/copy_speed.hpp"
 
 namespace proxy {
 namespace {
@@ -21,7 +21,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 struct Progress {
-  std::size_t partitions = 0, stopped = 0, waiting = 0, copying = 0, seeding = 0;
+  std::size_t partitions = 0, stopped = 0, waiting = 0, copying = 0, seeding = 0, falling_behind = 0;
   std::uint64_t records = 0, bytes = 0, offsets = 0, lag = 0;
   std::chrono::milliseconds behind{0};  // of the partition that is furthest behind
   bool is_lag_known = true;             // otherwise `lag` and `behind` are lower bounds
@@ -33,12 +33,17 @@ struct Progress {
     return is_lag_known || lag > 0 ? duration_text(std::chrono::duration<double>(behind).count()) : "?";
   }
 
+  CopySpeed::Sample sample(Clock::time_point at) const {
+    return {at, records, bytes, offsets, is_lag_known ? std::optional(lag) : std::nullopt};
+  }
+
   void add(const PartitionStatus& status, std::chrono::system_clock::time_point now) {
     ++partitions;
     stopped += status.state == PartitionStatus::State::stopped ? 1 : 0;
     waiting += status.state == PartitionStatus::State::waiting ? 1 : 0;
     copying += status.state == PartitionStatus::State::copying ? 1 : 0;
     seeding += status.state == PartitionStatus::State::seeding ? 1 : 0;
+    falling_behind += status.holes && status.holes->falls_behind ? 1 : 0;
     offsets += status.offsets;
     records += status.records;
     bytes += status.bytes;
@@ -46,36 +51,6 @@ struct Progress {
     is_lag_known = is_lag_known && status.lag().has_value();
     behind = std::max(behind, status.behind(now));
   }
-};
-
-// The speed of the last seconds, from totals that only grow.
-class Speed {
- public:
-  explicit Speed(std::chrono::seconds over) : over_(over) {}
-
-  void add(const Progress& progress, Clock::time_point at) {
-    points_.push_back({at, progress.records, progress.bytes, progress.offsets});
-    while (points_.size() > 2 && at - points_.front().at > over_) points_.pop_front();
-  }
-  double records() const { return of(&Point::records); }
-  double offsets() const { return of(&Point::offsets); }
-  double bytes() const { return of(&Point::bytes); }
-
- private:
-  struct Point {
-    Clock::time_point at;
-    std::uint64_t records, bytes, offsets;
-  };
-  double of(std::uint64_t Point::* total) const {
-    if (points_.size() < 2) return 0;
-    const auto& first = points_.front();
-    const auto& last = points_.back();
-    if (last.*total < first.*total) return 0;  // partitions were handed over
-    return static_cast<double>(last.*total - first.*total) / std::chrono::duration<double>(last.at - first.at).count();
-  }
-
-  std::chrono::seconds over_;
-  std::deque<Point> points_;
 };
 
 // On a terminal a line a topic, renewed each second; else a line of the log each ten seconds.
@@ -109,7 +84,7 @@ class Display {
       draw(topics, status.trouble(), limit, at);
       return;
     }
-    speeds_.try_emplace("", interval).first->second.add(all, at);
+    speeds_.try_emplace("", interval).first->second.add(all.sample(at));
     if (at < next_line_) return;
     next_line_ = at + interval;
     const auto& speed = speeds_.at("");
@@ -132,10 +107,16 @@ class Display {
   static constexpr std::chrono::seconds interval{10};
   static constexpr double mib = 1 << 20;
 
-  static std::string left(const Progress& progress, const Speed& speed) {
-    if (progress.copying + progress.seeding < progress.partitions || !progress.is_lag_known) return "?";
-    if (progress.lag == 0) return "now";
-    return speed.offsets() < 1 ? "?" : duration_text(static_cast<double>(progress.lag) / speed.offsets());
+  static std::string left(const Progress& progress, const CopySpeed& speed) {
+    if (progress.copying + progress.seeding < progress.partitions) return "?";
+    switch (const auto outlook = speed.outlook(); outlook.kind) {
+      case CopySpeed::Outlook::Kind::caught_up: return "now";
+      case CopySpeed::Outlook::Kind::shrinking:
+        return progress.falling_behind > 0 ? "growing" : duration_text(outlook.seconds_left);
+      case CopySpeed::Outlook::Kind::growing: return "growing";
+      case CopySpeed::Outlook::Kind::unknown: break;
+    }
+    return "?";
   }
 
   // Those that are furthest behind, as many as there is room for.
@@ -159,7 +140,7 @@ class Display {
     auto lines = row("topic", "parts", "lag", "behind", "records/s", "MiB/s", "left");
     for (const auto& [topic, progress] : sorted) {
       auto& speed = speeds_.try_emplace(topic, over).first->second;
-      speed.add(progress, at);
+      speed.add(progress.sample(at));
       if (static_cast<std::size_t>(std::ranges::count(lines, '\n')) > rows) continue;
       lines +=
           row(log::printable(topic), count_text(progress.partitions, 5), progress.lag_text(9), progress.behind_text(),
@@ -177,7 +158,7 @@ class Display {
   std::string name_;
   bool is_retired_ = false;
   const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
-  std::map<std::string, Speed> speeds_;
+  std::map<std::string, CopySpeed> speeds_;
   Clock::time_point next_line_ = Clock::now() + interval;
 };
 

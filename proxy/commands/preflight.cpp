@@ -9,6 +9,23 @@ namespace proxy {
 
 using preflight::Severity;
 
+namespace {
+
+// Only a warning, because the destination's rate is a prediction. It names the partition that is worst off.
+void report_excess_holes(const std::string& topic, const std::map<std::int32_t, HoleRates>& holes,
+                         preflight::Report& report) {
+  const auto behind = std::ranges::count_if(holes, [](const auto& entry) { return entry.second.falls_behind; });
+  if (behind == 0) return;
+  const auto& [partition, rates] = *std::ranges::max_element(
+      holes, {}, [](const auto& entry) { return entry.second.source - entry.second.destination; });
+  const auto others = behind > 1 ? fmt::format(" (and {} more)", behind - 1) : "";
+  report.add(Severity::warning,
+             fmt::format("in partition {}{}, {}. {}", partition, others, describe_excess(rates), fewer_holes_remedy),
+             topic);
+}
+
+}  // namespace
+
 preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
                                       kafka::Client& destination) {
   auto report = loop.run(preflight::check_mirror(mirror, source, destination));
@@ -28,6 +45,7 @@ std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const conf
     auto estimates = loop.run(verification::estimate_topics(mirror, source, destination, topics));
     for (std::size_t i = 0; i < topics.size(); ++i) {
       for (const auto& warning : estimates.topics[i].warnings) report.add(Severity::warning, warning, topics[i].name);
+      report_excess_holes(topics[i].name, estimates.topics[i].holes, report);
       if (estimates.topics[i].markers > 0 && !report.may_write_markers)
         report.add(Severity::problem, "it has offset gaps, and the ACL for markers is missing", topics[i].name);
     }

@@ -151,12 +151,19 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
   boost::json::array topics;
   for (const auto* topic : listed_topics(result)) {
     boost::json::array partitions;
-    for (const auto& one : topic->partitions)
+    for (const auto& one : topic->partitions) {
+      const auto holes = one.hole_rates(result.timestamp);
+      const auto rate = [&](double HoleRates::* side) {
+        return holes ? boost::json::value(std::llround(*holes.*side)) : boost::json::value();
+      };
       partitions.push_back({{"partition", partitions.size()},
                             {"source_end", or_null(one.source_end)},
                             {"destination_end", or_null(one.destination_end)},
                             {"lag_offsets", or_null(one.lag())},
-                            {"behind_seconds", seconds(one.behind_ms)}});
+                            {"behind_seconds", seconds(one.behind_ms)},
+                            {"holes_per_second", rate(&HoleRates::source)},
+                            {"holes_per_second_max", rate(&HoleRates::destination)}});
+    }
     const TopicLag lag(*topic, result.timestamp);
     topics.push_back({{"topic", topic->topic.name},
                       {"destination_topic", topic->topic.destination_name},

@@ -134,6 +134,7 @@ constexpr MirrorRow mirror_counters[] = {
     {"records", "Records copied.", &Copied::records},
     {"bytes", "Bytes of record batches copied.", &Copied::bytes},
     {"markers", "Offsets filled because consumers see no record there at the source.", &Copied::markers},
+    {"pipelined_markers", "Those of the markers that were pipelined.", &Copied::pipelined},
     {"expired_offsets", "Offsets that the source had deleted before they were copied.", &Copied::expired},
     {"deleted_within_retention_offsets", "Offsets deleted from copies, after the source, before retention would have.",
      &Copied::deleted},

@@ -11,6 +11,7 @@ import time
 import unittest
 
 from tests.end_to_end import compacted_topics, copying, kafka, programs, secured
+from tests.end_to_end.hole_load import HoleLoad
 from tests.end_to_end.relays import RelayedCluster
 from tests.end_to_end.replication_cases.clusters import ALL_OPERATIONS
 from tests.end_to_end.versions import IS_LONG
@@ -24,6 +25,7 @@ TIMEOUT = 180
 TOPICS = {"plain": ("none", {}), "packed": ("zstd", {}), "committed": ("lz4", {"transactional_id": "faults", "abort_every": 3}),
           "keyed": ("gzip", {})}
 COMPACTED = {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": 0.01, "segment.ms": 1000, "segment.bytes": 1 << 20}
+HOLES = "holes"  # a topic that is copied on the pipelined path
 PARTITIONS = 4  # more than brokers, so that the markers of some partitions share requests
 # Already compacted topics, by the number of the event before which each comes into the selection.
 SEEDED = {number: f"seeded-{number:03}" for number in range(0, EVENTS, 2 if IS_LONG else 5)}
@@ -44,6 +46,7 @@ class Faults(unittest.TestCase):
         cls.addClassCleanup(cls.destination.close)
         for topic in TOPICS:
             cls.source.create_topic(topic, PARTITIONS, COMPACTED if topic == "keyed" else None)
+        cls.source.create_topic(HOLES)
 
     def setUp(self):
         self.random = random.Random(SEED)
@@ -51,7 +54,7 @@ class Faults(unittest.TestCase):
 
     def start_instance(self):
         options = ["--session-timeout", f"{SESSION}s", "--log-level", "debug", "--seeding", "always"]
-        instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, "seeded-.*", *options)
+        instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, HOLES, "seeded-.*", *options)
         self.addCleanup(instance.kill)
         self.instances.append(instance)
 
@@ -185,9 +188,13 @@ class Faults(unittest.TestCase):
         ]
         for load in loads:
             self.addCleanup(load.kill)
+        holes = HoleLoad(self.source, self.destination, HOLES)
+        holes.start()
+        self.addCleanup(holes.stop)
         for _ in range(2):
             self.start_instance()
         wait_until(lambda: self.destination.metadata("plain")["error_code"] == 0, TIMEOUT, "the first topic")
+        wait_until(lambda: any("pipelining holes" in one.log() for one in self.instances), TIMEOUT, "pipelining")
         events = [
             self.kill_an_instance,
             self.pause_an_instance,
@@ -207,6 +214,7 @@ class Faults(unittest.TestCase):
             print(f"{time.strftime('%H:%M:%S')} {event.__name__}", flush=True)
             event()
             time.sleep(self.random.uniform(0.5, 2))
+        holes.stop()
         for load in loads:
             load.terminate()
             load.wait(TIMEOUT)
@@ -214,7 +222,7 @@ class Faults(unittest.TestCase):
         def is_copied():
             return all(
                 self.destination.end_offset(topic, partition) == self.source.end_offset(topic, partition)
-                for topic in (*TOPICS, *SEEDED.values())
+                for topic in (*TOPICS, HOLES, *SEEDED.values())
                 for partition in self.source.leaders(topic)
             )
 
@@ -230,10 +238,10 @@ class Faults(unittest.TestCase):
             self.assertNotIn(" error stopped ", log)
         for topic in SEEDED.values():
             compacted_topics.assert_seeded(self, self.source, self.destination, topic)
-        code, out = copying.run("verify", self.source, self.destination, *TOPICS, *SEEDED.values())
+        code, out = copying.run("verify", self.source, self.destination, *TOPICS, HOLES, *SEEDED.values())
         print(out)
         self.assertEqual(code, 0, out)
-        topics = [topic for topic in TOPICS if topic != "keyed"]
+        topics = [topic for topic in (*TOPICS, HOLES) if topic != "keyed"]
         here = copying.read(self.source, "read_committed", *topics)
         self.assertEqual(copying.read(self.destination, "read_uncommitted", *topics), here)
 

@@ -23,6 +23,8 @@ class Handler {
   std::int64_t log_size(const TopicPartition& partition) const;
   kafka::Produced produce(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const;
   Nothing write_markers(const TopicPartition& partition, kafka::Markers markers) const;
+  Nothing write_pipelined(const TopicPartition& partition, kafka::Leader leader, const std::vector<Bytes>& batches,
+                          kafka::Markers markers) const;
   Nothing delete_records(const TopicPartition& partition, std::int64_t before) const;
 
   // ---- admin_requests.cpp
@@ -64,6 +66,10 @@ class Handler {
   kafka::ScramUsers describe_scram_users() const;
 
  private:
+  enum class MinIsr { ignored, required };
+
+  kafka::Produced append(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch,
+                         MinIsr min_isr) const;
   enum class Role { leader, replica };
 
   // By the ACLs that this broker has seen.

@@ -71,6 +71,11 @@ std::int64_t Handler::log_size(const TopicPartition& partition) const {
 }
 
 kafka::Produced Handler::produce(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const {
+  return append(partition, leader, batch, MinIsr::required);
+}
+
+kafka::Produced Handler::append(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch,
+                                MinIsr min_isr) const {
   if (batch.size() >= sizeof(Header) && codec::load<Header>(batch).is_transactional())
     refuse(code::transactional_id_authorization_failed);  // the request names no transactional id
   // Produce has topic ids since the release that brought TwoPhaseCommit.
@@ -78,7 +83,7 @@ kafka::Produced Handler::produce(const TopicPartition& partition, kafka::Leader 
   require(Permission::write, Resource::topic, partition.topic);
   if (partition.topic == offsets_topic || partition.topic == transactions_topic) refuse(Code::invalid_topic);
   const auto at = hosted(partition, Role::leader);
-  if (!cluster_.has_min_isr(at)) refuse(Code::not_enough_replicas);
+  if (min_isr == MinIsr::required && !cluster_.has_min_isr(at)) refuse(Code::not_enough_replicas);
   const auto appended =
       at.partition->log.append(batch, cluster_.settings(*at.topic, node_), cluster_.clock.timestamp());
   check(appended.error);
@@ -98,6 +103,16 @@ kafka::Nothing Handler::write_markers(const TopicPartition& partition, kafka::Ma
         at, {markers.producer_id, markers.producer_epoch, markers.coordinator_epoch + i * markers.step, false});
   check(error);
   return {};
+}
+
+kafka::Nothing Handler::write_pipelined(const TopicPartition& partition, kafka::Leader leader,
+                                        const std::vector<Bytes>& batches, kafka::Markers markers) const {
+  try {
+    for (const auto& batch : batches) append(partition, leader, batch, MinIsr::ignored);
+  } catch (const kafka::Error&) {
+    throw kafka::Error(Code::no_response, std::string(kafka::connection_closed));
+  }
+  return write_markers(partition, markers);
 }
 
 kafka::Nothing Handler::delete_records(const TopicPartition& partition, std::int64_t before) const {

@@ -129,6 +129,14 @@ class MemoryBroker final : public kafka::Broker {
   Async<Nothing> write_markers(const TopicPartition& partition, kafka::Markers markers, SendGuard guard) override {
     return write("WriteTxnMarkers", std::move(guard), &Handler::write_markers, partition, markers);
   }
+  Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, kafka::PipelinedWrite pipelined,
+                                 SendGuard guard) override {
+    std::vector<Bytes> batches;
+    batches.reserve(pipelined.batches.size());
+    for (const auto& batch : pipelined.batches) batches.emplace_back(batch.begin(), batch.end());
+    return write("WriteTxnMarkers", std::move(guard), &Handler::write_pipelined, partition, leader, std::move(batches),
+                 pipelined.markers);
+  }
   Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override {
     return write("DeleteRecords", std::move(guard), &Handler::delete_records, partition, before);
   }

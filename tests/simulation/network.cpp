@@ -23,20 +23,39 @@ struct Request {
   Duration wait = {};
   std::optional<std::int64_t> marker_producer_id = {};
   std::int32_t node = -1;  // set for markers
+  // Set for pipelined batches: the request behind them on their connection, which has the only response.
+  std::shared_ptr<const Request> behind = {};
 };
 
 std::exception_ptr error(std::int64_t code) {
   return std::make_exception_ptr(kafka::broker_error(static_cast<kafka::Code>(code)));
 }
 
+void serve(World& world, Partition& partition, const Request& request, const Response& response);
+
+// A broker closes the connection if it refuses a batch with acks=0.
+void serve_pipelined(World& world, const Request& request, const Response& response) {
+  try {
+    request.serve(world, world.destination);
+  } catch (const kafka::Error&) {
+    world.count("pipelined batch refused");
+    return world.after(world.random(1, 10) * 1ms, [response] { response.fail(error(no_response)); });
+  }
+  const auto pause = world.happens(world.faults.stalled_markers, "stalled markers") ? world.random(1, 100) : 0;
+  world.after(pause * 1ms,
+              [&world, markers = request.behind, response] { serve(world, world.destination, *markers, response); });
+}
+
 void serve(World& world, Partition& partition, const Request& request, const Response& response) {
+  if (request.behind) return serve_pipelined(world, request, response);
   auto delay = world.random(1, 10) * 1ms;
   if (world.happens(world.faults.throttled, "throttled response")) delay *= 150;
   try {
     if (&partition == &world.source && world.now < world.source_missing_until) refuse(unknown_topic);
     const auto respond = [response, value = request.serve(world, partition)] { response.set(value); };
     if (!request.guard) return world.after(delay, respond);
-    const auto lag = world.happens(world.faults.slow_replication, "slow replication") ? 240ms : 2ms;
+    const auto lag =
+        world.happens(world.faults.slow_replication, "slow replication") ? 240ms : world.faults.replication_lag;
     world.after(lag, [=, &world, &partition, leader = partition.leader, end = partition.log.end] {
       if (partition.leader != leader) return response.fail(error(not_leader));
       partition.replicate(end);
@@ -88,8 +107,20 @@ kafka::Produced append(World& world, const Landing& landing) {
   return world.destination.append(std::move(batch), world.timestamp());
 }
 
+kafka::Produced serve_produce(World& world, Leader leader, const Landing& landing) {
+  const auto& batch = landing.batch;
+  route_write(world.destination, leader);
+  if (batch.encoded.size() > world.options.batch_size_max) refuse(message_too_large);
+  if (world.settings->is_destination_compacted && !std::ranges::all_of(batch.records, &Record::has_key)) {
+    world.count("keyless records refused");
+    refuse(invalid_record);
+  }
+  return append(world, landing);
+}
+
 // KafkaApis.handleWriteTxnMarkersRequest: each marker is appended on its own, and the last one's error is returned.
-void serve_markers(World& world, const kafka::Markers& markers, Offset from, int state_losses) {
+void serve_markers(World& world, const kafka::Markers& markers, Offset from, int state_losses,
+                   std::optional<std::int32_t> pipelined_in = {}) {
   std::int64_t first = 0, last = markers.count;
   if (world.happens(world.faults.partial_markers, "partly written markers"))
     (markers.count % 2 == 0 ? first : last) = world.random(0, markers.count - 1);
@@ -97,7 +128,7 @@ void serve_markers(World& world, const kafka::Markers& markers, Offset from, int
     const Batch marker{Batch::Type::abort, markers.producer_id, markers.producer_epoch, -1,
                        markers.coordinator_epoch + i * markers.step};
     try {
-      append(world, {marker, from + i, from, state_losses});
+      append(world, {marker, from + i, from, state_losses, pipelined_in});
     } catch (const kafka::Error&) {
       if (i + 1 == markers.count) throw;
     }
@@ -166,14 +197,8 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
     const auto last = World::origin(batch->records.back());
     const auto from = last ? *last + 1 - batch->to : std::max(position(), sent_to_);
     sent_to_ = from + batch->to;
-    const auto write = [leader, batch, from, losses = state_losses_](World& world, Partition& partition) {
-      route_write(partition, leader);
-      if (batch->encoded.size() > world.options.batch_size_max) refuse(message_too_large);
-      if (world.settings->is_destination_compacted && !std::ranges::all_of(batch->records, &Record::has_key)) {
-        world.count("keyless records refused");
-        refuse(invalid_record);
-      }
-      return append(world, {*batch, from, from, losses});
+    const auto write = [leader, batch, from, losses = state_losses_](World& world, Partition&) {
+      return serve_produce(world, leader, {*batch, from, from, losses});
     };
     auto pending = call<kafka::Produced>({"Produce", write, std::move(guard)});
     const auto produced = co_await pending;
@@ -189,6 +214,34 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
       return std::any();
     };
     return call<void>({"WriteTxnMarkers", write, std::move(guard), {}, markers.producer_id, leader.node});
+  }
+
+  Async<> write_pipelined(Leader leader, kafka::PipelinedWrite write, kafka::SendGuard guard) override {
+    const auto batches = std::make_shared<std::vector<Batch>>();
+    std::ranges::transform(write.batches, std::back_inserter(*batches), &Batch::decode);
+    const auto end_of = [](const Batch& batch) { return *World::origin(batch.records.back()) + 1; };
+    const auto end = end_of(batches->back());
+    const auto append_batches = [=, losses = state_losses_](World& world, Partition&) {
+      for (const auto& batch : *batches) {
+        const auto from = end_of(batch) - batch.to;
+        serve_produce(world, leader, {batch, from, from, losses, leader.epoch});
+      }
+      return std::any();
+    };
+    const auto append_markers = [=, markers = write.markers, losses = state_losses_](World& world,
+                                                                                     Partition& partition) {
+      route_write(partition, leader);
+      serve_markers(world, markers, end, losses, leader.epoch);
+      return std::any();
+    };
+    Request request{"pipelined Produce", append_batches, guard};
+    request.behind = std::make_shared<const Request>(Request{"WriteTxnMarkers", append_markers, guard});
+    world_.count("pipelined write");
+    if (world_.happens(world_.faults.regained_in_flight, "leadership regained in flight"))
+      world_.after(world_.random(0, 12) * 1ms, [&world = world_] { world.regain_leadership(world.random(0, 2)); });
+    auto pending = call<void>(std::move(request));
+    co_await pending;
+    instance_.acknowledged_to = std::max(instance_.acknowledged_to, end);
   }
 
   Async<> delete_records(Leader leader, Offset before) override {
@@ -240,7 +293,7 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
       world_.after(world_.random(0, 20) * 1ms, [&world = world_] { world.kill(0s); });
     if (request.marker_producer_id && world_.marker_requests != nullptr) return share(request);
     Duration delay = request.wait + world_.random(1, 10) * 1ms;
-    if (request.guard) {
+    if (request.guard && !request.behind) {
       last_write_arrives_ = std::max(last_write_arrives_, world_.now + delay);
       delay = last_write_arrives_ - world_.now;
     }

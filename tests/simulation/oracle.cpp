@@ -56,6 +56,8 @@ void Oracle::check_write(const Landing& landing) {
     fail("a write took the seed end before the rolling phase");
   if (is_placed || is_damaged_) return;
   if (has_unchecked_write_) return damage("limit: lost producer state");
+  if (landing.pipelined_in && landing.pipelined_in != world_.destination.leader.epoch)
+    return damage("limit: leadership regained");
   if (batch.is_marker()) {
     const auto known = log.producers.find(batch.producer_id);
     if (known != log.producers.end() && known->second.epoch == batch.producer_epoch &&

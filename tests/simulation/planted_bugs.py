@@ -35,6 +35,12 @@ REPLICATOR_BUGS = [
         "header.producer_id = id.producer_id();",
         "static std::int64_t turn = 0; header.producer_id = id.producer_id() ^ (++turn % 256) << 32;",
     ),
+    Bug(
+        "a batch behind unconfirmed markers",
+        "replication/destination_writer.cpp",
+        "if (actual == end) co_return;",
+        "co_return;",
+    ),
     Bug("a dropped epoch", "replication/recovery.cpp", "if (mark.epoch < 0)", "mark.epoch = -1; if (mark.epoch < 0)"),
 ]
 STANDBY_BUGS = [

@@ -110,6 +110,7 @@ constexpr Event benign_events[] = {
     {"leader change", [](World& world) { elect(world, FormerLeader::follows); }},
     {"stale follower", [](World& world) { elect(world, FormerLeader::stale_follower); }},
     {"deposed leader", [](World& world) { elect(world, FormerLeader::deposed); }},
+    {"leadership regained", [](World& world) { world.regain_leadership(world.random(0, 4)); }},
     {"new replica", [](World& world) { either(world).rebuild_follower(); }},
     {"source retention",
      [](World& world) { world.source.delete_before(some_offset(world, world.source.log), world.timestamp()); }},
@@ -144,8 +145,9 @@ void draw_request_faults(World& world) {
   auto& faults = world.faults;
   for (auto* rare : {&faults.error, &faults.lost_response, &faults.throttled})
     if (world.random(0, 2) == 0) *rare = static_cast<int>(world.random(1, 5));
-  for (auto* frequent : {&faults.late_request, &faults.slow_replication, &faults.stale_metadata, &faults.empty_response,
-                         &faults.partial_response, &faults.slow_remote_read, &faults.partial_markers})
+  for (auto* frequent :
+       {&faults.late_request, &faults.slow_replication, &faults.stale_metadata, &faults.empty_response,
+        &faults.partial_response, &faults.slow_remote_read, &faults.partial_markers, &faults.stalled_markers})
     if (world.random(0, 1) == 0) *frequent = static_cast<int>(world.random(5, 50));
 }
 
@@ -201,6 +203,18 @@ void run_together(std::list<World>& worlds, Duration duration, int fault_percent
   }
 }
 
+// Each error ends pipelining for seconds, so these runs have fewer.
+void load_with_holes(World& world, Duration duration) {
+  auto& faults = world.faults;
+  for (auto* percent : {&faults.error, &faults.lost_response, &faults.throttled}) *percent /= 5;
+  for (auto* percent : {&faults.late_request, &faults.partial_markers}) *percent /= 20;
+  faults.partial_response = 0;
+  faults.slow_replication /= 10;
+  faults.replication_lag = world.random(10, 40) * 1ms;
+  if (world.random(0, 2) == 0) faults.regained_in_flight = static_cast<int>(world.random(1, 10));
+  world.commit_steadily(world.random(25, 50) * 1ms, duration);
+}
+
 // Returns the time by which all events have happened.
 Duration schedule_events(World& world) {
   const auto& options = world.options;
@@ -211,7 +225,10 @@ Duration schedule_events(World& world) {
   draw_request_faults(world);
 
   if (options.is_seeded) prepare_seeding(world);
-  const auto duration_ms = world.random(1000, options.is_seeded ? 8000 : 16'000);
+  const bool has_many_holes = options.seed % 4 == 1;
+  const auto duration_ms =
+      world.random(has_many_holes ? 5000 : 1000, options.is_seeded || has_many_holes ? 8000 : 16'000);
+  if (has_many_holes) load_with_holes(world, duration_ms * 1ms);
   const auto schedule = [&](Event event, std::int64_t times) {
     for (; times > 0; --times)
       world.after(world.random(0, duration_ms) * 1ms, [&world, event] {
@@ -225,7 +242,7 @@ Duration schedule_events(World& world) {
   schedule(load, world.random(3, 20));
   schedule(options.is_compacted ? Event{"compaction", compact} : Event{"tiering", offload}, world.random(0, 12));
   for (const auto& event : benign_events)
-    if (world.random(0, 2) == 0) schedule(event, world.random(1, 4));
+    if (world.random(0, has_many_holes ? 8 : 2) == 0) schedule(event, world.random(1, 4));
   if (world.random(0, 1) == 0)
     for (const auto& event : destructive_events)
       if (world.random(0, 3) == 0) schedule(event, 1);
@@ -252,9 +269,10 @@ Outcome run_random(std::uint64_t seed, bool prints_trace) {
   }
   run_together(worlds, duration, static_cast<int>(worlds.front().random(1, 15)));
   for (auto& world : worlds) end_faults(world);
-  run_together(worlds, 10s);  // every late request has arrived, and every pause has ended
-  if (std::ranges::any_of(worlds, [](World& world) { return !world.oracle.verdict().empty(); }))
-    run_together(worlds, 20s);
+  run_together(worlds, 10s);               // every late request has arrived, and every pause has ended
+  for (int round = 0; round < 4; ++round)  // a backlog of holes takes long
+    if (std::ranges::any_of(worlds, [](World& world) { return !world.oracle.verdict().empty(); }))
+      run_together(worlds, 20s);
 
   Outcome outcome{};
   for (auto& world : worlds) {
@@ -278,7 +296,8 @@ std::vector<std::string> fault_names() {
                                  "subscribers",      "padding"};
   names.insert(names.end(), {"seeding ended", "phase seen late", "kill while seeding", "keyless records refused",
                              "shared markers lost", "shared markers late", "shared response lost",
-                             "shared markers duplicated", "partitions missing from a response"});
+                             "shared markers duplicated", "partitions missing from a response", "pipelined write",
+                             "pipelined batch refused", "stalled markers", "limit: leadership regained"});
   for (const auto& event : benign_events) names.emplace_back(event.name);
   for (const auto& event : destructive_events) names.emplace_back(event.name);
   return names;

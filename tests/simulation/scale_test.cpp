@@ -65,6 +65,9 @@ class LightLog final : public proxy::SourceLog, public proxy::DestinationLog {
     end_ += markers.count;
     co_await respond(end_);
   }
+  Async<> write_pipelined(Leader, kafka::PipelinedWrite, kafka::SendGuard) override {
+    throw std::logic_error("unexpected request");
+  }
   Async<> delete_records(Leader, Offset) override { throw std::logic_error("unexpected request"); }
   Async<proxy::Subscribers> subscribers() override { throw std::logic_error("unexpected request"); }
 

@@ -33,6 +33,7 @@ World::World(const Options& chosen)
       destination(2, 0),
       instances{{{*this, "A"}, {*this, "B"}}},
       random_(chosen.seed) {
+  for (auto& instance : instances) instance.context.may_pipeline = options.may_pipeline;
   sync_topic();
   after(0s, [this] { tick(); });
 }
@@ -94,6 +95,16 @@ void World::produce(Partition& partition, std::string_view keys, Batch batch) {
   partition.append(std::move(batch), timestamp());
 }
 
+void World::commit_steadily(Duration interval, Duration duration) {
+  constexpr std::int64_t producer_id = 3;
+  if (duration <= 0s) return;
+  produce(source, std::string_view("abcdefg").substr(static_cast<std::size_t>(random(4, 6))),
+          {Batch::Type::transactional, producer_id});
+  source.append({Batch::Type::commit, producer_id}, timestamp());
+  source.replicate();
+  after(interval, [=, this] { commit_steadily(interval, duration - interval); });
+}
+
 std::optional<Offset> World::origin(const Record& record) {
   if (!record.has_key()) return std::nullopt;
   return std::stoll(record.content.substr(record.content.rfind('@') + 1));
@@ -118,6 +129,12 @@ void World::truncate_destination(Offset to) {
   if (settings->seed_phase == SeedPhase::cleaning && destination.log.end <= rolled_at) miss_roll();
   ++oracle.state_losses;
   oracle.has_destination_lost_records = true;
+}
+
+void World::regain_leadership(Offset lost) {
+  destination.replicate(std::max(destination.follower.end, destination.log.end - lost));
+  destination.elect();
+  destination.elect(Partition::FormerLeader::follows, 1);
 }
 
 void World::recreate_source() {

@@ -36,6 +36,7 @@ struct Options {
   std::size_t batch_size_max = 1 << 20;
   proxy::Subscribers subscribers = proxy::Subscribers::none;
   bool is_seeded = false;
+  bool may_pipeline = true;
   bool prints_trace = false;
   std::uint64_t partition = 0;  // for the trace
 };
@@ -44,7 +45,8 @@ struct Options {
 struct RequestFaults {
   int error = 0, lost_response = 0, late_request = 0, throttled = 0, slow_replication = 0, stale_metadata = 0;
   int empty_response = 0, partial_response = 0, slow_remote_read = 0, partial_markers = 0;
-  int kill_while_seeding = 0, stale_phase = 0;
+  int kill_while_seeding = 0, stale_phase = 0, stalled_markers = 0, regained_in_flight = 0;
+  Duration replication_lag = 2ms;
   std::map<std::string, int> refused = {};  // error codes by request name, such as "destination Produce"
 };
 
@@ -52,8 +54,9 @@ struct RequestFaults {
 struct Landing {
   const Batch& batch;
   Offset meant_for;
-  Offset request_from;  // what the request's first batch or marker is meant for
-  int state_losses;     // Oracle::state_losses when the sender last read the producers' state
+  Offset request_from;                            // what the request's first batch or marker is meant for
+  int state_losses;                               // Oracle::state_losses when the sender last read the producers' state
+  std::optional<std::int32_t> pipelined_in = {};  // the leader epoch that the sender of a pipelined write knew
 };
 
 // One partition's part of a WriteTxnMarkers request.
@@ -138,6 +141,8 @@ class World {
 
   // Appends a batch with one record per key; an upper-case key is the tombstone of the lower-case one.
   void produce(Partition& partition, std::string_view keys, Batch batch = {});
+  // Commits a transaction of one batch at the source in each interval, for the duration.
+  void commit_steadily(Duration interval, Duration duration);
   // The source offset that produce() wrote into a record's header.
   static std::optional<Offset> origin(const Record& record);
   void compact(Partition& partition, Log& replica, Offset to = INT64_MAX);
@@ -145,6 +150,8 @@ class World {
   void plan_seeding();
   void truncate_source(Offset to);
   void truncate_destination(Offset to);
+  // The destination's leader loses up to so many unreplicated offsets, and is elected again.
+  void regain_leadership(Offset lost);
   void recreate_source();
   void recreate_destination();
   void write_foreign(std::string_view keys, std::int64_t producer_id = -1);

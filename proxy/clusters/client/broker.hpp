@@ -40,6 +40,9 @@ class Broker {
   virtual Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                                   BatchKind kind, SendGuard guard) = 0;
   virtual Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) = 0;
+  // Not ordered with any other write.
+  virtual Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
+                                         SendGuard guard) = 0;
   virtual Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) = 0;
 
   // ---- Topics

@@ -71,6 +71,7 @@ class Client {
                           SendGuard guard, BatchKind kind = BatchKind::records);
   // The response has the result of only one of the markers: check the log end offset afterwards.
   Async<> write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard);
+  Async<> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write, SendGuard guard);
   Async<> delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard);
 
   // ---- Logs: with retries, at the current leader

@@ -63,6 +63,12 @@ Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Ma
   }
 }
 
+Async<> Client::write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write, SendGuard guard) {
+  return cluster_.request<void>(leader.node, {"WriteTxnMarkers", "Alter", partition.topic}, [&](Broker& to) {
+    return to.write_pipelined(partition, leader, std::move(write), std::move(guard));
+  });
+}
+
 Async<> Client::delete_records(const TopicPartition& partition, Leader leader, std::int64_t before, SendGuard guard) {
   // Brokers take -1 for the high watermark, so an unknown offset would delete everything.
   if (before < 0) throw std::invalid_argument("DeleteRecords with a negative offset");

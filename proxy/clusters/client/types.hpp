@@ -139,6 +139,15 @@ struct Markers {
   std::int32_t count;
 };
 
+// Batches with acks=0, and markers behind them on the same connection. A broker that refuses a batch closes the
+// connection and appends nothing further. The only response is that of the markers.
+struct PipelinedWrite {
+  std::vector<std::span<const std::byte>> batches = {};
+  Markers markers = {};
+};
+// This many can wait for one broker's replicas without delaying the next.
+inline constexpr std::size_t pipelined_writes_max = 8;
+
 // ---- Topics and groups
 
 using Configs = std::map<std::string, std::string>;

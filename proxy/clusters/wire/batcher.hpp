@@ -27,6 +27,9 @@ class Batcher {
     return result;
   }
 
+  // Whether an item that is submitted now shares its request with others.
+  bool has_queue() const { return !queue_.empty(); }
+
  private:
   struct Entry {
     Key key;
@@ -63,7 +66,9 @@ class Batcher {
       const BrokerConnection::WriteBody write = [&items](codec::Writer& body, codec::Version version) {
         Api::write(body, version, items);
       };
-      const auto response = co_await channel_.send(Api::call, write);
+      std::vector<Channel::Request> before;
+      if constexpr (requires { Api::requests_before(items); }) before = Api::requests_before(items);
+      const auto response = co_await channel_.send(Api::call, write, before);
       complete(entries, Api::read(response->fields, items));
     } catch (const std::exception&) {
       fail(entries);

@@ -164,13 +164,24 @@ bool Channel::offers(const Call& call) const {
   return connection_->broker->version_of(call).has_value();
 }
 
-Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection::WriteBody& write_body) {
-  auto request = connection_->broker->encode(call, write_body);
-  connection_->check(request);
+Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection::WriteBody& write_body,
+                                       std::span<const Request> before) {
+  std::vector<std::byte> frames;
+  const auto encode = [&](const Call& api, const BrokerConnection::WriteBody& write) {
+    auto request = connection_->broker->encode(api, write);
+    connection_->check(request);
+    if (frames.empty())
+      frames = std::move(request->frame);
+    else
+      frames.insert(frames.end(), request->frame.begin(), request->frame.end());
+    return request->sent;
+  };
+  for (const auto& request : before) encode(*request.call, request.write_body);
+  const auto sent = encode(call, write_body);
   const Promise<Response> response;
-  connection_->in_flight.push_back({request->sent, response});
+  connection_->in_flight.push_back({sent, response});
   connection_->is_writing = true;
-  connection_->spawn(connection_->write(std::move(request->frame)));
+  connection_->spawn(connection_->write(std::move(frames)));
   return response.get(endpoint_.loop);
 }
 

@@ -19,6 +19,10 @@ struct Endpoint {
 class Channel {
  public:
   using Response = std::shared_ptr<BrokerConnection::Response>;
+  struct Request {
+    const Call* call;
+    BrokerConnection::WriteBody write_body;
+  };
 
   Channel(Endpoint endpoint, ClientOptions options);
   Channel(const Channel&) = delete;
@@ -27,8 +31,10 @@ class Channel {
 
   // Waits until a request can be written at once, and returns the negotiated version.
   Async<codec::Version> ready(const Call& call);
-  // Encodes the request before it returns. Must follow ready() without a suspension in between.
-  Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body);
+  // Encodes the request before it returns. Must follow ready() without a suspension in between. The requests in
+  // `before` go ahead of it, and must be ones that get no response.
+  Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body,
+                       std::span<const Request> before = {});
 
   // Whether the broker has one of the call's versions. Must follow ready() in the same way.
   bool offers(const Call& call) const;

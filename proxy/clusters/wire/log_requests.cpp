@@ -1,4 +1,4 @@
-// The requests that go to a partition's leader.
+// The requests that read a partition at its leader.
 #include "codec/admin_messages.hpp"
 #include "codec/client_messages.hpp"
 #include "codec/messages.hpp"
@@ -13,7 +13,6 @@ using codec::Writer;
 
 constexpr std::int32_t consumer_replica_id = -1;
 constexpr std::int32_t debugging_replica_id = -2;  // to which the latest offset is the log end
-constexpr std::int32_t replication_timeout_ms = 5000;
 
 struct OffsetQuery {
   std::int32_t leader_epoch;
@@ -108,111 +107,13 @@ struct DescribeLogDirs : Api<Lane::admin, TopicPartition, Nothing, std::int64_t>
   }
 };
 
-struct ProduceItem {
-  mapping::TopicId topic_id;
-  std::span<const std::byte> batch;
-  SendGuard guard;
-};
-
-struct Produce : Api<Lane::produce, TopicPartition, ProduceItem, Produced> {
-  // From version 13 on, the topic id keeps a batch out of a recreated topic.
-  static constexpr Call call{"Produce", {7, 13}, &codec::produce::response};
-  static constexpr std::size_t in_flight_max = 4;
-  static std::size_t capacity(Version) { return 4 << 20; }
-  static std::size_t weight(const Item& item) { return item.batch.size(); }
-
-  static void write(Writer& body, Version version, const Items& items) {
-    constexpr std::int16_t acks_all = -1;
-    constexpr std::size_t overhead = 40;
-    auto size = body.data().size() + overhead;
-    for (const auto& [partition, item] : items) size += item.batch.size() + partition.topic.size() + overhead;
-    body.data().reserve(size);
-    body.null_string().integer(acks_all).integer(replication_timeout_ms);
-    const auto write_topic = [&](std::string_view name, const Item& item) {
-      version >= 13 ? body.raw(item.topic_id.bytes) : body.string(name);
-    };
-    write_topics(body, items, [&](const Item& item) { body.bytes(item.batch).no_tags(); }, write_topic);
-    body.no_tags();
-  }
-  static Results read(const MessageValue& response, const Items& items) {
-    std::map<mapping::TopicId, std::string_view> names;
-    for (const auto& [partition, item] : items) names[item.topic_id] = partition.topic;
-    Results results;
-    for (const auto& topic : response["Responses"].elements) {
-      const std::string name(topic["Name"].bytes.empty() ? names[topic_id_of(topic)] : topic["Name"].text());
-      for (const auto& fields : topic["PartitionResponses"].elements)
-        results.emplace(TopicPartition{name, int32_of(fields["Index"])},
-                        result(fields, {fields["BaseOffset"].number, fields["LogAppendTimeMs"].number}));
-    }
-    return results;
-  }
-};
-
-struct ProducePadding : Produce {
-  static constexpr Lane lane = Lane::padding;
-};
-
-struct MarkersItem {
-  Markers markers;
-  SendGuard guard;
-};
-
-struct WriteTxnMarkers : Api<Lane::markers, TopicPartition, MarkersItem, Nothing> {
-  static constexpr Call call{"WriteTxnMarkers", {1, 1}, &codec::write_txn_markers::response};
-  static std::size_t weight(const Item& item) { return static_cast<std::size_t>(item.markers.count); }
-
-  static void write(Writer& body, Version, const Items& items) {
-    constexpr std::int8_t aborted = 0;
-    std::size_t count = 0;
-    for (const auto& [partition, item] : items) count += weight(item);
-    body.array(count);
-    for (const auto& [partition, item] : items) {
-      const auto& markers = item.markers;
-      for (std::int32_t i = 0; i < markers.count; ++i) {
-        body.integer(markers.producer_id).integer(markers.producer_epoch).integer(aborted);
-        body.array(1).string(partition.topic).array(1).integer(partition.partition).no_tags();
-        body.integer(markers.coordinator_epoch + i * markers.step).no_tags();
-      }
-    }
-    body.no_tags();
-  }
-  static Results read(const MessageValue& response, const Items&) {
-    Results results;
-    for (const auto& marker : response["Markers"].elements)
-      read_topics(marker["Topics"], [&](const TopicPartition& partition, const MessageValue& fields) {
-        if (auto& slot = results[partition]; code_of(fields) != Code::none) slot = result(fields);
-      });
-    return results;
-  }
-};
-
-struct Deletion {
-  std::int64_t before;
-  SendGuard guard;
-};
-
-struct DeleteRecords : Api<Lane::deletes, TopicPartition, Deletion, Nothing> {
-  static constexpr Call call{"DeleteRecords", {1, 2}, &codec::delete_records::response};
-
-  static void write(Writer& body, Version, const Items& items) {
-    write_topics(body, items, [&](const Item& item) { body.integer(item.before).no_tags(); });
-    body.integer(replication_timeout_ms).no_tags();
-  }
-  static Results read(const MessageValue& response, const Items&) {
-    Results results;
-    read_topics(response["Topics"], [&](TopicPartition partition, const MessageValue& fields) {
-      results.emplace(std::move(partition), result(fields));
-    });
-    return results;
-  }
-};
-
 }  // namespace
 
 void WireBroker::add_log_apis(std::vector<const Call*>& apis, Use use) {
   apis.insert(apis.end(), {&fetch_call, &ListOffsets::call, &OffsetForLeaderEpoch::call});
-  if (use == Use::write)
-    apis.insert(apis.end(), {&DescribeProducers::call, &Produce::call, &WriteTxnMarkers::call, &DeleteRecords::call});
+  if (use != Use::write) return;
+  apis.push_back(&DescribeProducers::call);
+  add_write_apis(apis);
 }
 
 Async<std::int64_t> WireBroker::list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) {
@@ -238,21 +139,6 @@ Async<std::vector<ProducerState>> WireBroker::describe_producers(const TopicPart
 
 Async<std::int64_t> WireBroker::log_size(const TopicPartition& partition) {
   return submit<DescribeLogDirs>(partition, {});
-}
-
-Async<Produced> WireBroker::produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
-                                    BatchKind kind, SendGuard guard) {
-  ProduceItem item{leader.topic_id, batch, std::move(guard)};
-  return kind == BatchKind::padding ? submit<ProducePadding>(partition, std::move(item))
-                                    : submit<Produce>(partition, std::move(item));
-}
-
-Async<Nothing> WireBroker::write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) {
-  return submit<WriteTxnMarkers>(partition, {markers, std::move(guard)});
-}
-
-Async<Nothing> WireBroker::delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) {
-  return submit<DeleteRecords>(partition, {before, std::move(guard)});
 }
 
 }  // namespace proxy::kafka

@@ -31,6 +31,8 @@ class WireBroker final : public Broker {
   Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                           BatchKind kind, SendGuard guard) override;
   Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) override;
+  Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
+                                 SendGuard guard) override;
   Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override;
   Async<TopicConfig> describe_config(const std::string& topic) override;
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
@@ -63,24 +65,31 @@ class WireBroker final : public Broker {
   static constexpr std::chrono::seconds read_timeout{10};
 
   static void add_log_apis(std::vector<const Call*>& apis, Use use);
+  static void add_write_apis(std::vector<const Call*>& apis);
   static void add_admin_apis(std::vector<const Call*>& apis, Use use);
   static void add_group_apis(std::vector<const Call*>& apis);
 
-  Channel& channel(Lane lane) {
-    auto& slot = channels_[lane];
+  Channel& channel(Lane lane, std::size_t index = 0) {
+    auto& slot = channels_[{lane, index}];
     if (slot) return *slot;
     auto options = access_.options(timeout_of(lane));
-    if (lane == Lane::groups || lane == Lane::admin || lane == Lane::deletes) options.user_timeout = transit_max;
+    if (lane == Lane::groups || lane == Lane::admin || lane == Lane::deletes || lane == Lane::pipelined)
+      options.user_timeout = transit_max;
     slot = std::make_unique<Channel>(endpoint_, std::move(options));
     return *slot;
+  }
+
+  template <typename Api>
+  Batcher<Api>& batcher(std::size_t queue, std::size_t connection = 0) {
+    auto& slot = batchers_[{typeid(Api), queue}];
+    if (!slot) slot = std::make_shared<Batcher<Api>>(channel(Api::lane, connection));
+    return *static_cast<Batcher<Api>*>(slot.get());
   }
 
   // Items share a request only within a `queue`, for APIs with a field that applies to the whole request.
   template <typename Api>
   Async<typename Api::Value> submit(typename Api::Key key, typename Api::Item item, int queue = 0) {
-    auto& slot = batchers_[{typeid(Api), queue}];
-    if (!slot) slot = std::make_shared<Batcher<Api>>(channel(Api::lane));
-    return static_cast<Batcher<Api>*>(slot.get())->submit(std::move(key), std::move(item));
+    return batcher<Api>(static_cast<std::size_t>(queue)).submit(std::move(key), std::move(item));
   }
 
   Async<Fetched> submit_fetch(FetchItem item) {
@@ -97,6 +106,7 @@ class WireBroker final : public Broker {
       case Lane::admin:
       case Lane::produce:
       case Lane::padding:
+      case Lane::pipelined:
       case Lane::markers: return std::chrono::seconds(30);
       default: return read_timeout;
     }
@@ -105,9 +115,10 @@ class WireBroker final : public Broker {
   Endpoint endpoint_;
   const Access& access_;
   FetchBudget& budget_;
-  std::map<Lane, std::unique_ptr<Channel>> channels_;
-  std::map<std::pair<std::type_index, int>, std::shared_ptr<void>> batchers_;
+  std::map<std::pair<Lane, std::size_t>, std::unique_ptr<Channel>> channels_;
+  std::map<std::pair<std::type_index, std::size_t>, std::shared_ptr<void>> batchers_;
   std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
+  std::size_t pipelined_turn_ = 0;  // the connection of the last pipelined write
   FetchSession session_;
 };
 

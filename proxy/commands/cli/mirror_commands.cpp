@@ -68,7 +68,9 @@ Options mirror_options() {
           {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
           {"--seeding", "auto|always|never",
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
-           "transaction markers (default: auto)"}};
+           "transaction markers (default: auto)"},
+          {"--pipelining", "on|off",
+           "Do not wait for replicas between the writes of a partition that would fall behind (default: on)"}};
 }
 
 Options cutover_options(const Options& own) {
@@ -104,6 +106,7 @@ int run_mirror(const Arguments& arguments) {
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
+  arguments.read("--pipelining", command.mirror.pipelining, config::parse_pipelining);
   return mirror(std::move(command));
 }
 

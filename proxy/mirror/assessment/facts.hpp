@@ -43,6 +43,11 @@ struct PartitionFacts {
   bool lacks_beginning = false;                  // reverse: the former source, of the promoted topic's records
   std::optional<DivergedRange> diverged = {};    // reverse: what only the former source has
 
+  // As the running mirror has measured them. Its reports are at most a few seconds apart while the source grows.
+  std::optional<HoleRates> hole_rates(std::int64_t now) const {
+    constexpr std::int64_t age_max_ms = 60'000;
+    return now - report.timestamp < age_max_ms ? report.holes : std::nullopt;
+  }
   std::optional<std::int64_t> lag() const {
     if (!source_end || !destination_end) return std::nullopt;
     return std::max<std::int64_t>(*source_end - *destination_end, 0);

@@ -67,6 +67,7 @@ constexpr std::array table{
     Row{Kind::not_running,           "not_running",        {none,      stop,   none,    none,     none}},
     Row{Kind::idle,                  "not_running",        {none,      warn,   none,    none,     none}},
     Row{Kind::lagging,               "lagging",            {none,      stop,   none,    none,     none}},
+    Row{Kind::falling_behind,        "falling_behind",     {none,      stop,   warn,    none,     none}},
     Row{Kind::blocked,               "blocked",            {none,      stop,   none,    none,     none}},
     Row{Kind::stopped,               "blocked",            {none,      stop,   none,    warn,     none}},
     Row{Kind::long_transaction,      "open_transaction",   {none,      stop,   none,    none,     none}},

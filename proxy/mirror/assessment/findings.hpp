@@ -59,6 +59,7 @@ enum class Kind {
   not_running,
   idle,
   lagging,
+  falling_behind,
   blocked,
   stopped,
   long_transaction,

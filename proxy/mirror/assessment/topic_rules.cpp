@@ -254,10 +254,13 @@ class TopicRules {
       findings_.add(Kind::open_transaction, name, "records in and after an open transaction are copied when it ends");
 
     const bool is_behind = partition.progress == Progress::behind;
+    const auto holes = partition.hole_rates(facts_.timestamp);
     if (!topic_.may_be_running && (is_behind || partition.progress == Progress::in_transaction))
       add(Kind::not_running, "records are not copied, and no mirror is running for the topic", start_mirror);
     else if (is_behind && !report.problem.empty())
       findings_.add(Kind::blocked, name, report.problem);
+    else if (topic_.may_be_running && facts_.uses_source() && holes && holes->falls_behind && partition.lag() != 0)
+      findings_.add(Kind::falling_behind, name, describe_excess(*holes), fewer_holes_remedy);
     else if (is_behind)
       add(Kind::lagging, "the copy did not catch up within 10 s",
           "Wait for the mirror. Its log and status page show what limits it.");

@@ -44,6 +44,9 @@ class KafkaDestination final : public KafkaLog<DestinationLog> {
   Async<> write_markers(kafka::Leader at, kafka::Markers markers, kafka::SendGuard guard) override {
     return client_.write_markers(partition_, at, markers, std::move(guard));
   }
+  Async<> write_pipelined(kafka::Leader at, kafka::PipelinedWrite write, kafka::SendGuard guard) override {
+    return client_.write_pipelined(partition_, at, std::move(write), std::move(guard));
+  }
   Async<> delete_records(kafka::Leader at, std::int64_t before) override {
     return client_.delete_records(partition_, at, before, clusters_.records.guard(partition_.topic));
   }
@@ -93,7 +96,7 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
       comparisons_(scheduler, mirror.memory_max),
       context_{scheduler,    mirror.name,      region_of(source.metadata().cluster_id),
                comparisons_, std::move(lease), [this] { return scheduler.random(); },
-               write_log},
+               write_log,    mirror.pipelining},
       subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {}
 
 PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {

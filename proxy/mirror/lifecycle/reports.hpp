@@ -11,6 +11,7 @@ struct LastKnown {
   std::vector<std::string> older_instances = {};  // members of the mirror's group that ignore topic records
   std::int64_t reached_timestamp = 0;             // as in PartitionStatus
   std::string problem = {};                       // why the partition was blocked or stopped
+  std::optional<HoleRates> holes = {};
 
   // The problem without the advice for a mirror whose source is alive.
   std::string finding() const;

@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "proxy/clusters/client/types.hpp"
+#include "proxy/mirror/model/hole_rates.hpp"
 
 namespace proxy {
 
@@ -16,14 +17,16 @@ struct Copied {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   std::uint64_t markers = 0;
-  std::uint64_t expired = 0;  // offsets that the source deleted before they were copied
-  std::uint64_t deleted = 0;  // offsets deleted from the copy within their retention, because the source did that
-  std::uint64_t offsets = 0;  // by which the position advanced: records, markers and padding
+  std::uint64_t pipelined = 0;  // of the markers
+  std::uint64_t expired = 0;    // offsets that the source deleted before they were copied
+  std::uint64_t deleted = 0;    // offsets deleted from the copy within their retention, because the source did that
+  std::uint64_t offsets = 0;    // by which the position advanced: records, markers and padding
 
   Copied& operator+=(const Copied& other) {
     records += other.records;
     bytes += other.bytes;
     markers += other.markers;
+    pipelined += other.pipelined;
     expired += other.expired;
     deleted += other.deleted;
     offsets += other.offsets;
@@ -46,6 +49,7 @@ struct PartitionStatus : Copied {
   std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched
   Bottleneck waiting_for = Bottleneck::none;
   bool is_stuck = false;  // it waits for a change that will not come soon
+  std::optional<HoleRates> holes = {};
 
   bool has_diverged() const { return state == State::stopped && position < 0; }
   std::optional<std::int64_t> lag() const {

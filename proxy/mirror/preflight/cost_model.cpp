@@ -8,6 +8,7 @@ namespace {
 // Costs that a dry run cannot measure without writing, rounded from the benchmark in docs/benchmarks.md.
 constexpr double startup_seconds = 0.5, startup_round_trips = 25, seconds_per_new_partition = 0.005;
 constexpr double seconds_per_request = 0.001, seeding_phases_seconds = 3;
+constexpr double replication_seconds = 0.002, pipelined_run_seconds = 0.002;
 constexpr double bytes_per_second = 100e6, markers_per_second = 25'000, marker_runs_per_second = 6000;
 constexpr double padding_per_second = 10e6, seeded_holes_per_second = 2e6;
 
@@ -43,6 +44,19 @@ double broker_seconds(const PartitionWork& work) {
          work.marker_runs / marker_runs_per_second + work.padding / padding_per_second;
 }
 
+// A write that waits for the replicas. Followers are taken to be as far from the leader as the mirror is.
+double write_seconds(const PartitionWork& work, const CopyConditions& conditions) {
+  const auto request = conditions.destination_round_trip + seconds_per_request;
+  return work.has_followers ? request + conditions.destination_round_trip + replication_seconds : request;
+}
+
+// The most runs of markers that one partition fills in a second. HolePace pipelines only where that is needed.
+double runs_per_second(const PartitionWork& work, const CopyConditions& conditions) {
+  const auto replicated = 1 / (2 * write_seconds(work, conditions));
+  if (!conditions.may_pipeline || work.new_runs_per_second <= replicated * pipelining_load) return replicated;
+  return std::max(replicated, 1 / (conditions.destination_round_trip + pipelined_run_seconds));
+}
+
 // The round trips that a partition waits for in sequence, and that other partitions share.
 double waiting_seconds(const PartitionWork& work, const CopyConditions& conditions) {
   // A run waits for the batch before it and for its markers. After several markers the log end is checked as well.
@@ -50,8 +64,12 @@ double waiting_seconds(const PartitionWork& work, const CopyConditions& conditio
   const auto pipelined = written_batches(work) - work.marker_runs + seed_bytes(work) / merged_batch;
   const auto writes = 2 * work.marker_runs + long_runs + pipelined / batches_in_flight;
   const auto fetches = (work.bytes + work.skipped_bytes) / fetch_size_max;
-  return std::max(writes * (conditions.destination_round_trip + seconds_per_request),
-                  fetches * conditions.source_round_trip);
+  const auto spare_runs = runs_per_second(work, conditions) - work.new_runs_per_second;
+  const auto writing =
+      work.new_runs_per_second > 0 && spare_runs > 0
+          ? work.marker_runs / spare_runs + pipelined / batches_in_flight * write_seconds(work, conditions)
+          : writes * write_seconds(work, conditions);
+  return std::max(writing, fetches * conditions.source_round_trip);
 }
 
 double fetch_seconds(double bytes, const CopyConditions& conditions) {
@@ -61,6 +79,20 @@ double fetch_seconds(double bytes, const CopyConditions& conditions) {
 }
 
 }  // namespace
+
+std::vector<HoleRates> hole_rates(std::span<const PartitionWork> partitions, const CopyConditions& conditions) {
+  double total = 0;
+  for (const auto& work : partitions) total += work.new_runs_per_second;
+  std::vector<HoleRates> all;
+  all.reserve(partitions.size());
+  for (const auto& work : partitions) {
+    auto allowed = runs_per_second(work, conditions);
+    if (work.new_runs_per_second > 0)
+      allowed = std::min(allowed, marker_runs_per_second * work.new_runs_per_second / total);
+    all.push_back({work.new_runs_per_second, allowed, work.new_runs_per_second > allowed});
+  }
+  return all;
+}
 
 double copy_seconds(std::span<const PartitionWork> partitions, const CopyConditions& conditions) {
   auto startup =

@@ -1,5 +1,8 @@
 #pragma once
 #include <span>
+#include <vector>
+
+#include "proxy/mirror/model/hole_rates.hpp"
 
 // Predicts the time and disk space of a copy from the work that remains. Times are in seconds and sizes in bytes.
 namespace proxy::verification {
@@ -15,7 +18,9 @@ struct PartitionWork {
   double seeded_runs = 0;
   double padding = 0;  // offsets below the source's log start
   bool is_compressed = false;
-  bool is_new = false;  // the destination lacks the partition
+  bool is_new = false;             // the destination lacks the partition
+  bool has_followers = false;      // at the destination
+  double new_runs_per_second = 0;  // of markers, in what producers are writing now
 };
 
 struct CopyConditions {
@@ -25,9 +30,12 @@ struct CopyConditions {
   double rate_max = 0;   // 0: unlimited
   double memory_max = 64 << 20;
   double cleaner_backoff = 15;  // at the destination
+  bool may_pipeline = true;
 };
 
-// The time that one instance takes from its start until all of these partitions are copied.
+// For each partition, the rates of holes while one instance copies all of them.
+std::vector<HoleRates> hole_rates(std::span<const PartitionWork> partitions, const CopyConditions& conditions);
+// The time that one instance takes from its start until all of these partitions are copied, if none falls behind.
 double copy_seconds(std::span<const PartitionWork> partitions, const CopyConditions& conditions);
 // The most that the copy adds to the log segments, counting one replica of each partition.
 double peak_disk_bytes(std::span<const PartitionWork> partitions);

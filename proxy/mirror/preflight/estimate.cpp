@@ -1,5 +1,8 @@
 #include "proxy/mirror/preflight/estimate.hpp"
 
+#include <list>
+
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/preflight/sampling.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
@@ -7,6 +10,7 @@
 namespace proxy::verification {
 namespace {
 
+using namespace std::chrono_literals;
 using kafka::OffsetSpec;
 using Warnings = std::vector<std::string>;
 
@@ -15,6 +19,8 @@ struct PartitionPlan {
   std::int64_t log_start = 0;
   std::int64_t copy_start = 0, copied = 0;  // the bounds of the destination's log
   PartitionWork work = {};
+  std::int64_t source_end = 0;  // the high watermark at `measured_at`
+  Scheduler::Time measured_at = {};
 };
 
 struct TopicPlan {
@@ -52,14 +58,46 @@ struct Planner {
     const auto copy = clusters.at_destination(plan.range.partition);
     const bool is_new = partition >= topic.destination_partitions;
     plan.log_start = co_await clusters.source.offset(plan.range.partition, OffsetSpec::log_start);
+    auto source_end = clusters.source.offset(plan.range.partition, OffsetSpec::high_watermark);
     const auto end = co_await clusters.source.offset(plan.range.partition, OffsetSpec::last_stable);
+    plan.source_end = co_await source_end;
+    plan.measured_at = clusters.scheduler.now();
     if (!is_new) plan.copied = co_await clusters.destination.offset(copy, OffsetSpec::high_watermark);
     if (plan.copied > 0) plan.copy_start = co_await clusters.destination.offset(copy, OffsetSpec::log_start);
     plan.range.from = std::max(plan.log_start, plan.copied);
     plan.range.to = std::max(plan.range.from, end);
     plan.work = co_await sample(plan.range, parent.warnings);
     plan.work.is_new = is_new;
+    plan.work.has_followers = replicas_of(topic) > 1;
     co_return plan;
+  }
+
+  std::int64_t replicas_of(const SelectedTopic& topic) const {
+    const auto& destination = clusters.destination.metadata();
+    if (const auto copy = destination.topics.find(topic.destination_name);
+        copy != destination.topics.end() && copy->second.partitions() > 0)
+      return replication_factor_of(copy->second);
+    return std::min<std::int64_t>(clusters.config.replication_factor.value_or(INT16_MAX),
+                                  std::ssize(destination.brokers));
+  }
+
+  // Watches a partition that is being written to. The rate is the high watermark's, because the last stable offset
+  // jumps when a long transaction ends.
+  Async<> measure_new_holes(PartitionPlan& plan, Warnings& warnings) {
+    std::int64_t end = 0;
+    for (const auto duration : {250ms, 3000ms}) {
+      co_await clusters.scheduler.sleep_until(plan.measured_at + duration);
+      end = co_await clusters.source.offset(plan.range.partition, OffsetSpec::high_watermark);
+      if (end <= plan.source_end) co_return;
+    }
+    const auto seconds = std::chrono::duration<double>(clusters.scheduler.now() - plan.measured_at).count();
+    auto added = plan.range;
+    added.from = plan.range.to;
+    added.to = co_await clusters.source.offset(plan.range.partition, OffsetSpec::last_stable);
+    if (added.to <= added.from) co_return;
+    const auto work = co_await sample(added, warnings);
+    plan.work.new_runs_per_second = work.marker_runs / static_cast<double>(added.to - added.from) *
+                                    static_cast<double>(end - plan.source_end) / seconds;
   }
 
   // Only the holes after a partition's seed end remain markers.
@@ -126,7 +164,8 @@ Async<double> cleaner_backoff(kafka::Client& destination, double otherwise) {
 // Must run after sampling, whose requests would delay the timed ones.
 Async<CopyConditions> measure_conditions(MirrorClusters& clusters, const std::vector<PartitionPlan>& partitions) {
   CopyConditions conditions{.rate_max = static_cast<double>(clusters.config.rate_max),
-                            .memory_max = static_cast<double>(clusters.config.memory_max)};
+                            .memory_max = static_cast<double>(clusters.config.memory_max),
+                            .may_pipeline = clusters.config.pipelining};
   if (partitions.empty()) co_return conditions;
   const auto largest = std::ranges::max(partitions, {}, [](const auto& one) { return one.work.bytes; });
   const auto copy = clusters.at_destination(largest.range.partition);
@@ -140,15 +179,20 @@ Async<CopyConditions> measure_conditions(MirrorClusters& clusters, const std::ve
   co_return conditions;
 }
 
+std::vector<PartitionWork> work_of(const std::vector<PartitionPlan>& partitions) {
+  std::vector<PartitionWork> work;
+  std::ranges::transform(partitions, std::back_inserter(work), &PartitionPlan::work);
+  return work;
+}
+
 Estimate summarize(const std::vector<PartitionPlan>& partitions, const CopyConditions& conditions) {
   Estimate estimate;
-  std::vector<PartitionWork> work;
   for (const auto& partition : partitions) {
     estimate.offsets += partition.range.to - partition.range.from;
     estimate.markers += partition.work.markers;
     estimate.log_start = std::max(estimate.log_start, partition.log_start);
-    work.push_back(partition.work);
   }
+  const auto work = work_of(partitions);
   estimate.seconds = copy_seconds(work, conditions);
   estimate.disk_bytes = peak_disk_bytes(work);
   return estimate;
@@ -165,15 +209,25 @@ Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& so
   JobPool<TopicPlan> jobs(clusters.scheduler, topics.size(),
                           [&](std::size_t i) { return planner.plan_topic(topics[i]); });
   std::vector<TopicPlan> plans(topics.size());
+  for (std::size_t i = 0; i < topics.size(); ++i) plans[i] = co_await jobs.result(i);
+  std::list<Async<>> watching;
+  for (auto& plan : plans)
+    for (auto& partition : plan.partitions) watching.push_back(planner.measure_new_holes(partition, plan.warnings));
+  for (auto& one : watching) co_await one;
   std::vector<PartitionPlan> all;
-  for (std::size_t i = 0; i < topics.size(); ++i) {
-    plans[i] = co_await jobs.result(i);
-    all.insert(all.end(), plans[i].partitions.begin(), plans[i].partitions.end());
-  }
+  for (const auto& plan : plans) all.insert(all.end(), plan.partitions.begin(), plan.partitions.end());
   const auto conditions = co_await measure_conditions(clusters, all);
   Estimates estimates{{}, summarize(all, conditions)};
-  for (const auto& plan : plans)
-    estimates.topics.push_back({summarize(plan.partitions, conditions), plan.is_seeded, plan.warnings});
+  const auto rates = hole_rates(work_of(all), conditions);
+  auto holes = rates.begin();
+  for (const auto& plan : plans) {
+    TopicEstimate topic{summarize(plan.partitions, conditions), plan.is_seeded, plan.warnings};
+    for (std::int32_t index = 0; index < std::ssize(plan.partitions); ++index, ++holes) {
+      if (holes->source > 0) topic.holes[index] = *holes;
+      if (holes->falls_behind) topic.seconds = estimates.total.seconds = std::nullopt;
+    }
+    estimates.topics.push_back(std::move(topic));
+  }
   co_return estimates;
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/model/hole_rates.hpp"
 #include "proxy/mirror/model/selection.hpp"
 
 namespace proxy::verification {
@@ -6,15 +7,16 @@ namespace proxy::verification {
 // What remains to be copied of one or more topics, and what that costs.
 struct Estimate {
   std::int64_t offsets = 0;
-  double markers = 0;          // extrapolated from samples
-  std::int64_t log_start = 0;  // the highest at the source
-  double seconds = 0;          // if nothing else is copied
-  double disk_bytes = 0;       // at the peak, per replica
+  double markers = 0;                 // extrapolated from samples
+  std::int64_t log_start = 0;         // the highest at the source
+  std::optional<double> seconds = 0;  // if nothing else is copied; empty: it never catches up
+  double disk_bytes = 0;              // at the peak, per replica
 };
 
 struct TopicEstimate : Estimate {
   bool is_seeded = false;
   std::vector<std::string> warnings;
+  std::map<std::int32_t, HoleRates> holes = {};  // of the partitions in which producers are making some
 };
 
 struct Estimates {

@@ -94,6 +94,7 @@ struct ReplicationContext {
   std::function<std::optional<std::uint64_t>()> lease;
   std::function<std::uint32_t()> random;
   std::function<void(log::Level, std::string_view, log::Fields)> log;
+  bool may_pipeline = true;  // see DestinationWriter
   // Limits the padding records in flight, and with that their memory and their share of the brokers.
   mutable Semaphore padding{scheduler, 2'000'000};
 };

@@ -11,6 +11,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t batches_in_flight_max = 5;  // as many as a broker remembers per producer
+constexpr std::size_t held_batches_max = 16, held_bytes_max = 1 << 20;
+// Pipelined batches get no response. So one batch in this time goes the other way, which shows whether the topic
+// replaces timestamps. It also bounds the age of what a pipelined write knows about the leader.
+constexpr auto acknowledgement_interval = 1s;
 
 void sign(std::span<std::byte> batch, OwnId& id) {
   const auto original = codec::load<codec::RecordBatchHeader>(batch);
@@ -23,14 +27,19 @@ void sign(std::span<std::byte> batch, OwnId& id) {
   codec::store(batch, header);
 }
 
+RetriableError unexpected_end(std::int64_t end, std::int64_t expected) {
+  return RetriableError(fmt::format("the destination's log ends at offset {}, not at {}", end, expected));
+}
+
 }  // namespace
 
 DestinationWriter::DestinationWriter(const PartitionLink& link, LogView destination, OwnId& id, std::int64_t end,
                                      std::uint64_t era, Signal& changed, std::function<void(const Write&)> on_written)
     : link_(link),
+      scheduler_(link.context.scheduler),
       destination_(destination),
       id_(id),
-      end_(end),
+      sent_end_(end),
       era_(era),
       changed_(changed),
       on_written_(std::move(on_written)) {}
@@ -41,54 +50,123 @@ bool DestinationWriter::may_send() {
   return era_.has_value();
 }
 
-Async<> DestinationWriter::send(Write write) {
+// The first batch and the first marker since the recovery decide the race with another owner, so they go alone.
+bool DestinationWriter::may_pipeline() {
+  return id_.is_compared() && id_.has_written_markers() &&
+         scheduler_.now() < acknowledged_at_ + acknowledgement_interval && link_.settings->write_block.empty() &&
+         may_send();
+}
+
+bool DestinationWriter::has_room_to_hold(const Write& batch) const {
+  auto size = batch.batch.size();
+  for (const auto& held : held_) size += held.batch.size();
+  return held_.size() < held_batches_max && size <= held_bytes_max;
+}
+
+WriteTotals DestinationWriter::totals() const {
+  auto totals = totals_;
+  if (!is_idle()) totals.busy += scheduler_.now() - busy_since_;
+  return totals;
+}
+
+Async<> DestinationWriter::send(Write write, Path path) {
+  if (path == Path::pipelined && write.kind == Write::Kind::records && has_room_to_hold(write)) {
+    held_.push_back(std::move(write));
+    co_return;
+  }
+  if (path == Path::pipelined && write.kind == Write::Kind::markers && is_holding()) {
+    co_await wait_until_appended();
+    if (may_pipeline()) {
+      write.is_pipelined = true;
+      start(std::move(write), std::exchange(held_, {}));
+      co_return;
+    }
+  }
+  if (is_holding()) co_await send_held();
+  co_await send_replicated(std::move(write));
+}
+
+Async<> DestinationWriter::send_held() {
+  auto batches = std::exchange(held_, {});
+  for (auto& batch : batches) co_await send_replicated(std::move(batch));
+}
+
+Async<> DestinationWriter::send_replicated(Write write) {
   const bool is_markers = write.kind == Write::Kind::markers;
   const std::size_t room = is_markers || is_writing_markers() || !id_.is_compared() ? 0 : batches_in_flight_max - 1;
   co_await wait_for_room(room);
-  if (is_idle() && written_at_ + 1s < link_.context.scheduler.now()) {
+  if (is_idle() && written_at_ + 1s < scheduler_.now()) {
     id_.may_be_forgotten();
     co_await check_log_end();
   }
   if (!link_.settings->write_block.empty()) throw BlockedError(link_.settings->write_block);
   if (!may_send()) throw RetriableError("no commit to the mirror's group succeeded for half of the session timeout");
-  end_ = write.to;
-  in_flight_.push_back({std::move(write)});
+  start(std::move(write));
+}
+
+void DestinationWriter::start(Write write, std::vector<Write> batches) {
+  if (is_idle()) busy_since_ = scheduler_.now();
+  sent_end_ = write.to;
+  in_flight_.push_back({std::move(write), std::move(batches)});
   auto& sent = in_flight_.back();
-  sent.response = is_markers ? write_markers(sent.write) : produce(sent.write);
+  if (sent.write.is_pipelined)
+    sent.response = write_pipelined(sent);
+  else
+    sent.response = sent.write.kind == Write::Kind::markers ? write_markers(sent.write) : produce(sent.write);
 }
 
 // A failed write stays at the front, so that no later one is reported as written.
 void DestinationWriter::poll() {
   while (!is_idle() && in_flight_.front().response.is_done()) {
     in_flight_.front().response.result();
-    written_at_ = link_.context.scheduler.now();
-    on_written_(in_flight_.front().write);
+    written_at_ = scheduler_.now();
+    totals_.busy += written_at_ - std::exchange(busy_since_, written_at_);
+    report(in_flight_.front());
     in_flight_.pop_front();
   }
 }
 
+void DestinationWriter::report(const InFlight& sent) {
+  const auto report_one = [this](const Write& write) {
+    totals_.offsets += write.to - write.from;
+    ++(write.kind == Write::Kind::markers ? totals_.holes : totals_.batches);
+    on_written_(write);
+  };
+  std::ranges::for_each(sent.batches, report_one);
+  report_one(sent.write);
+  if (sent.write.is_pipelined) ++totals_.pipelined_holes;
+}
+
 Async<> DestinationWriter::wait_for_room(std::size_t in_flight_max) {
-  for (poll(); in_flight_.size() > in_flight_max; poll()) co_await link_.context.scheduler.wait(changed_);
+  for (poll(); in_flight_.size() > in_flight_max; poll()) co_await scheduler_.wait(changed_);
+}
+
+Async<> DestinationWriter::wait_until_appended() {
+  for (poll(); !is_idle() && (!in_flight_.back().is_appended || in_flight_.size() >= kafka::pipelined_writes_max);
+       poll())
+    co_await scheduler_.wait(changed_);
 }
 
 Async<> DestinationWriter::flush() {
-  return wait_for_room(0);
+  co_await send_held();
+  co_await wait_for_room(0);
 }
 
 Async<> DestinationWriter::check_log_end() {
   const auto end = co_await log_end_offset(destination_);
-  if (end != end_) throw RetriableError(fmt::format("the destination's log ends at offset {}, not at {}", end, end_));
+  if (end != sent_end_) throw unexpected_end(end, sent_end_);
 }
 
 Async<> DestinationWriter::close() {
   era_.reset();
+  held_.clear();
   for (const auto& sent : in_flight_)
-    while (!sent.response.is_done()) co_await link_.context.scheduler.wait(changed_);
+    while (!sent.response.is_done()) co_await scheduler_.wait(changed_);
   bool is_consecutive = true;
   for (auto& sent : std::exchange(in_flight_, {})) {
     try {
       sent.response.result();
-      if (is_consecutive) on_written_(sent.write);
+      if (is_consecutive) report(sent);
     } catch (const DivergedError&) {
       throw;
     } catch (const std::exception&) {
@@ -118,6 +196,7 @@ Async<> DestinationWriter::produce(const Write& write) {
   }
   if (produced.base_offset == write.from && produced.log_append_time == -1) {
     id_.was_compared();
+    acknowledged_at_ = scheduler_.now();
     co_return;
   }
   era_.reset();
@@ -138,7 +217,7 @@ Async<> DestinationWriter::write_markers(const Write& write) {
   const auto epoch = id_.epoch();
   const auto markers = id_.take_markers(write.from, count, link_.context.random());
   if (!markers) {
-    co_await link_.context.scheduler.sleep(2s);  // lets earlier attempts arrive before their epochs are reused
+    co_await scheduler_.sleep(2s);  // lets earlier attempts arrive before their epochs are reused
     throw RetriableError(fmt::format("markers at offset {} failed repeatedly", write.from));
   }
   auto pending = link_.destination->write_markers(destination_.leader, *markers, [this] { return may_send(); });
@@ -147,6 +226,46 @@ Async<> DestinationWriter::write_markers(const Write& write) {
   // That saves a third of a transaction's round trips. The first marker after a recovery may race with another owner.
   if (count > 1 || !write.precedes_records || epoch != id_.epoch()) co_await check_log_end();
   id_.markers_written(write.to);
+}
+
+// The markers' response arrives when they are replicated, and with them the batches.
+Async<> DestinationWriter::write_pipelined(InFlight& sent) {
+  const Finally notify([this] { changed_.notify(); });
+  kafka::PipelinedWrite request;
+  for (const auto& batch : sent.batches) {
+    sign(batch.batch, id_);
+    request.batches.emplace_back(batch.batch);
+  }
+  request.markers = id_.take_later_markers(static_cast<std::int32_t>(sent.write.to - sent.write.from));
+  const kafka::SendGuard guard = [this, deadline = acknowledged_at_ + 2 * acknowledgement_interval] {
+    return may_send() && scheduler_.now() < deadline;
+  };
+  auto response = link_.destination->write_pipelined(destination_.leader, std::move(request), guard);
+  std::exception_ptr error;
+  try {
+    co_await confirm_append(sent.write.to, response);
+    id_.markers_written(sent.write.to);
+    sent.is_appended = true;
+    changed_.notify();
+  } catch (const std::exception&) {
+    error = std::current_exception();
+  }
+  co_await response;  // also after an error, so that the recovery does not race with the request
+  if (error) std::rethrow_exception(error);
+}
+
+// The request for the log end offset has another connection, and can overtake the write. Each miss costs a round trip,
+// so the wait before the first request adapts to the broker.
+Async<> DestinationWriter::confirm_append(std::int64_t end, const Async<>& response) {
+  constexpr Scheduler::Duration step = 25us, append_time_max = 2ms;
+  for (int misses = 0;; ++misses) {
+    co_await scheduler_.sleep(misses == 0 ? append_time_ : std::min(misses - 1, 50) * 1ms);
+    const bool had_response = response.is_done();
+    const auto actual = co_await log_end_offset(destination_);
+    if (misses == 0) append_time_ = std::clamp(append_time_ + (actual == end ? -step : 3 * step), {}, append_time_max);
+    if (actual == end) co_return;
+    if (actual > end || had_response) throw unexpected_end(actual, end);
+  }
 }
 
 }  // namespace proxy

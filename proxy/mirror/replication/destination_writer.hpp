@@ -1,6 +1,7 @@
 #pragma once
 #include <list>
 
+#include "proxy/mirror/replication/hole_pace.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/replication/write_plan.hpp"
 
@@ -10,23 +11,36 @@ namespace proxy {
 // that every write lands at the source's offset.
 //
 // The first batch is sent alone: if it were refused, a broker that does not know the id would accept the second one in
-// its place. Markers are sent alone too, because they would take the offsets of a refused batch.
+// its place. Markers are sent alone too, because they would take the offsets of a refused batch. So each hole waits
+// for the replicas twice.
+//
+// A pipelined write waits for them not at all. Its batches have acks=0, so a refusal closes the connection and drops
+// the markers behind them. Nothing protects a batch behind refused markers, so the next write waits until the leader's
+// log end offset shows that they are appended. The risk is a leader that loses the end of its log and leads again
+// before the next request arrives: writes carry no leader epoch, and markers have no sequence.
 class DestinationWriter {
  public:
   static constexpr std::int64_t markers_max = 10'000;  // in one write
 
+  enum class Path { replicated, pipelined };
+
   // Writes during the lease's `era`. Notifies `changed` when a response arrives, and calls `on_written` in offset
-  // order.
+  // order for the writes that are replicated.
   DestinationWriter(const PartitionLink& link, LogView destination, OwnId& id, std::int64_t end, std::uint64_t era,
                     Signal& changed, std::function<void(const Write&)> on_written);
 
   // The offset of the next write.
-  std::int64_t end() const { return end_; }
+  std::int64_t end() const { return held_.empty() ? sent_end_ : held_.back().to; }
   bool is_idle() const { return in_flight_.empty(); }
+  bool is_holding() const { return !held_.empty(); }
   bool is_writing_markers() const { return !is_idle() && in_flight_.back().write.kind == Write::Kind::markers; }
+  WriteTotals totals() const;
 
-  // Waits until the protocol allows the write, and sends it.
-  Async<> send(Write write);
+  // Waits until the protocol allows the write, and sends it. On the pipelined path, batches are held back for the
+  // markers that follow them.
+  Async<> send(Write write, Path path = Path::replicated);
+  // Sends the batches that are held back. Call it before waiting for the source.
+  Async<> send_held();
   // Handles the responses that have arrived, and throws the first error.
   void poll();
   Async<> flush();
@@ -38,22 +52,39 @@ class DestinationWriter {
  private:
   struct InFlight {
     Write write;
+    std::vector<Write> batches = {};  // pipelined before `write`
+    bool is_appended = false;         // at the leader; only pipelined writes find that out
     Async<> response = {};
   };
 
   bool may_send();
+  bool may_pipeline();
+  bool has_room_to_hold(const Write& batch) const;
   Async<> wait_for_room(std::size_t in_flight_max);
+  Async<> wait_until_appended();
+  Async<> send_replicated(Write write);
+  void start(Write write, std::vector<Write> batches = {});
+  void report(const InFlight& sent);
+
   Async<> produce(const Write& write);
   Async<> write_markers(const Write& write);
+  Async<> write_pipelined(InFlight& sent);
+  Async<> confirm_append(std::int64_t end, const Async<>& response);
 
   const PartitionLink& link_;
+  Scheduler& scheduler_;
   LogView destination_;
   OwnId& id_;
-  std::int64_t end_;
+  std::int64_t sent_end_;
   std::optional<std::uint64_t> era_;  // empty once sending has ended
   Signal& changed_;
   std::function<void(const Write&)> on_written_;
   Scheduler::Time written_at_ = Scheduler::Time::min();
+  Scheduler::Time acknowledged_at_ = Scheduler::Time::min();  // a batch, with its offset and timestamp type
+  Scheduler::Time busy_since_;
+  Scheduler::Duration append_time_{};  // how long after a pipelined write the leader has appended it, most of the time
+  WriteTotals totals_;
+  std::vector<Write> held_;
   std::list<InFlight> in_flight_;
 };
 

@@ -48,6 +48,7 @@ class DestinationLog : public PartitionLog {
     return produce(leader, batch, std::move(guard));
   }
   virtual Async<> write_markers(kafka::Leader leader, kafka::Markers markers, kafka::SendGuard guard) = 0;
+  virtual Async<> write_pipelined(kafka::Leader leader, kafka::PipelinedWrite write, kafka::SendGuard guard) = 0;
   virtual Async<> delete_records(kafka::Leader leader, std::int64_t before) = 0;
   virtual Async<Subscribers> subscribers() = 0;
   // Reads the topic record. False: the topic has been promoted, or is no copy for another reason.

@@ -60,9 +60,13 @@ std::optional<Markers> OwnId::take_markers(std::int64_t at, std::int32_t count, 
     epoch_ += raised;
     sequence_ = 0;
   }
+  return take_raised_markers(raised, count);
+}
+
+Markers OwnId::take_raised_markers(std::int32_t raised, std::int32_t count) {
   const auto first = coordinator_epoch_ + step - raised;
   coordinator_epoch_ = first + step * (count - 1);
-  return Markers{producer_id(), epoch(), first, step, count};
+  return {producer_id(), epoch(), first, step, count};
 }
 
 void OwnId::markers_written(std::int64_t log_end) {

@@ -51,6 +51,9 @@ class OwnId {
   // For the next `count` offsets from `at` on. Nothing: too many takeovers at one hole; time must pass before another
   // try. `random` chooses j.
   std::optional<Markers> take_markers(std::int64_t at, std::int32_t count, std::uint32_t random);
+  // The same once markers have been written since the takeover.
+  Markers take_later_markers(std::int32_t count) { return take_raised_markers(0, count); }
+  bool has_written_markers() const { return has_written_markers_; }
   // They were written, and the log ends at `log_end`.
   void markers_written(std::int64_t log_end);
 
@@ -58,6 +61,7 @@ class OwnId {
   static constexpr std::int64_t bit = std::int64_t{1} << 61;
   static constexpr std::int32_t coordinator_epoch_limit = INT32_MAX - (1 << 20);
 
+  Markers take_raised_markers(std::int32_t raised, std::int32_t count);
   void next_turn_if_used_up(std::int64_t log_end);
 
   mapping::Region region_;

@@ -93,14 +93,27 @@ PartitionReplicator::State PartitionReplicator::handle(const std::exception_ptr&
   } catch (const BlockedError& blocked) {
     progress_.blocked(blocked.what());
     return State::blocked;
-  } catch (const DivergedError& diverged) {
-    progress_.diverged(diverged.what());
+  } catch (const DivergedError& divergence) {
+    diverged(divergence);
   } catch (const FatalError& fatal) {
     progress_.stopped(fatal.what());
   } catch (const std::exception& unexpected) {  // one partition must not end the others
     progress_.stopped(std::string("internal error: ") + unexpected.what());
   }
   return State::stopped;
+}
+
+// A broker needs two elections to lose its leadership and regain it.
+bool PartitionReplicator::may_have_misplaced() const {
+  return last_pipelined_ && destination_epoch_ >= last_pipelined_->destination_epoch + 2 &&
+         scheduler_.now() < last_pipelined_->time + 10min;
+}
+
+void PartitionReplicator::diverged(const DivergedError& error) {
+  constexpr auto suspicion =
+      "the destination's leader changed twice during pipelining, which can misplace a write (`pipelining: off` "
+      "prevents that), and ";
+  progress_.diverged(std::string(may_have_misplaced() ? suspicion : "") + error.what());
 }
 
 // Partitions that failed together retry together, and so share their requests.
@@ -114,6 +127,7 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   // A deposed leader's short log would pass for lost records. The time limit is for a cluster restored from a backup.
   if (logs_ && logs.destination.leader.epoch < logs_->destination.leader.epoch && progress_.failing_for() < 30s)
     throw RetriableError("the destination's metadata names a former leader");
+  destination_epoch_ = logs.destination.leader.epoch;
   std::optional<Checkpoint> checkpoint = Checkpoint{status().position, status().copy};
   if (status().position < 0) checkpoint = co_await load_checkpoint(link_);
   co_await check_truncation(logs.source, last_sent_);
@@ -121,7 +135,8 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   // A failover changes the record and then fences the producer id, so one of the two stops this replicator.
   const bool is_mirrored = co_await link_.destination->is_still_mirrored();
   if (!is_mirrored) throw RetriableError("the topic is no longer mirrored");
-  tail_ = co_await compare_tails(link_, logs, end.offset, checkpoint);
+  const auto uncompacted = may_have_misplaced() ? last_pipelined_->offsets : OffsetRange();
+  tail_ = co_await compare_tails(link_, logs, end.offset, checkpoint, uncompacted);
   if (tail_.ends_with_padding) {
     co_await link_.destination->delete_records(logs.destination.leader, end.offset);
     // An adopted copy has no initial offset that tells padding from lost records.
@@ -152,8 +167,10 @@ Async<PartitionReplicator::State> PartitionReplicator::await_lease() {
 Async<PartitionReplicator::State> PartitionReplicator::copy() {
   if (writer_->end() >= write_limit()) co_return State::awaiting_seed_phase;
   std::optional<SourceReader> reader;
-  reader.emplace(*logs_, writer_->end(), tail_, changed_,
-                 [this](const kafka::Fetched& response) { progress_.fetched(response); });
+  reader.emplace(*logs_, writer_->end(), tail_, changed_, [this](const kafka::Fetched& response) {
+    progress_.fetched(response);
+    measure_pace();
+  });
   for (auto idle_check = scheduler_.next_tick(idle_check_interval);;) {
     writer_->poll();
     std::optional<LogSlice> slice;
@@ -163,7 +180,8 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
       if (error.code() != Code::offset_out_of_range) throw;
       co_return State::skipping_deleted;
     } catch (const FatalError&) {
-      if (writer_->is_idle()) throw;  // otherwise it is thrown again after the records before it are written
+      if (writer_->is_idle() && !writer_->is_holding())
+        throw;  // otherwise it is thrown again after the records before it are written
     }
     if (slice) {
       const auto resume_at = co_await write_slice(std::move(*slice));
@@ -172,13 +190,29 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
       co_await fill_with_markers(*writer_, *resume_at);
       co_return State::copying;
     }
-    if (scheduler_.now() < idle_check) {
+    if (writer_->is_holding()) {
+      co_await writer_->send_held();
+    } else if (scheduler_.now() < idle_check) {
       co_await scheduler_.wait(changed_, idle_check);
     } else {
       idle_check = scheduler_.next_tick(idle_check_interval);
       if (writer_->is_idle()) co_await check_idle_logs();
     }
   }
+}
+
+// A batch that is misplaced into a gap that compaction left would pass for a record that was removed since.
+DestinationWriter::Path PartitionReplicator::choose_path(const WritePlan& plan, const Write& write) {
+  if (!link_.context.may_pipeline || !pace_.needs_pipelining(status().source_stable - write.from) ||
+      plan.has_compaction_gaps() || write_limit() != INT64_MAX)
+    return DestinationWriter::Path::replicated;
+  if (!last_pipelined_)
+    link_.context.log(log::Level::info, "pipelining holes, because the partition would fall behind",
+                      {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
+  const bool continues = last_pipelined_ && last_pipelined_->offsets.to == write.from;
+  last_pipelined_ = {
+      {continues ? last_pipelined_->offsets.from : write.from, write.to}, destination_epoch_, scheduler_.now()};
+  return DestinationWriter::Path::pipelined;
 }
 
 // Ends early at the write limit or at a hole that takes several requests, and then returns the offset to resume at.
@@ -195,7 +229,8 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
     if (write->kind == Write::Kind::markers && write->to - write->from > DestinationWriter::markers_max)
       co_return write->to;
     try {
-      co_await writer_->send(std::move(*write));
+      const auto path = choose_path(plan, *write);
+      co_await writer_->send(std::move(*write), path);
     } catch (const std::exception&) {
       last_sent_ = previous;  // send() throws only before it sends
       throw;
@@ -279,10 +314,18 @@ Async<> PartitionReplicator::close_writer() {
   if (!writer_) co_return;
   try {
     co_await writer_->close();
-  } catch (const DivergedError& diverged) {
-    progress_.diverged(diverged.what());
+  } catch (const DivergedError& divergence) {
+    diverged(divergence);
   }
   writer_.reset();
+  pace_ = {};
+  progress_.measured(std::nullopt);
+}
+
+void PartitionReplicator::measure_pace() {
+  if (!writer_) return;
+  pace_.observe(scheduler_.now(), status().source_end, writer_->totals());
+  progress_.measured(pace_.rates());
 }
 
 // Keeps the lag current while no fetch does: when the partition is blocked, throttled, padding or stopped.
@@ -303,7 +346,10 @@ Async<> PartitionReplicator::watch_source_end() {
       }
       // A Fetch response that arrived meanwhile may be newer.
       const auto elapsed = scheduler_.now() - requested_at;
-      if (end && progress_.source_end_age() >= elapsed) progress_.saw_source_end(*end);
+      if (end && progress_.source_end_age() >= elapsed) {
+        progress_.saw_source_end(*end);
+        measure_pace();
+      }
     }
     co_await scheduler_.sleep_until(scheduler_.next_tick(interval));
   }

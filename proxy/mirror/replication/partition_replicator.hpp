@@ -42,6 +42,13 @@ class PartitionReplicator {
     stopped
   };
 
+  // Consecutive writes that were offered the pipelined path.
+  struct Pipelined {
+    OffsetRange offsets;
+    std::int32_t destination_epoch;
+    Scheduler::Time time;  // of the last one
+  };
+
   Async<> run();
   Async<State> run(State state);
   Async<State> recover_position();
@@ -53,10 +60,14 @@ class PartitionReplicator {
   State handle(const std::exception_ptr& error);
 
   std::int64_t write_limit() const { return link_.settings->write_limit(link_.name.partition); }
+  DestinationWriter::Path choose_path(const WritePlan& plan, const Write& write);
+  bool may_have_misplaced() const;
   Async<std::optional<std::int64_t>> write_slice(LogSlice slice);
   Async<> check_idle_logs();
   Async<> close_writer();
   Async<> watch_source_end();
+  void measure_pace();
+  void diverged(const DivergedError& error);
 
   PartitionLink link_;
   Scheduler& scheduler_;
@@ -68,11 +79,14 @@ class PartitionReplicator {
   kafka::Freshness metadata_ = kafka::Freshness::cached;
   EpochMark last_sent_;  // detects a truncation of the source below anything that may reach the destination
   int refusals_ = 0;     // of the next batch as invalid
+  std::int32_t destination_epoch_ = -1;
+  std::optional<Pipelined> last_pipelined_;
 
   // Set by each recovery.
   std::optional<LogPair> logs_;
   Tail tail_;
   std::optional<DestinationWriter> writer_;
+  HolePace pace_;  // starts anew, so that a batch that was refused without a response gets one
 
   Async<> task_, watcher_;
 };

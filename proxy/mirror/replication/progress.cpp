@@ -68,6 +68,7 @@ void PartitionProgress::written(const Write& write) {
   if (write.kind == Write::Kind::padding) return;  // counts once it is deleted
   if (write.kind == Write::Kind::markers) {
     status_.markers += count;
+    if (write.is_pipelined) status_.pipelined += count;
   } else {
     const auto header = codec::load<codec::RecordBatchHeader>(write.batch);
     status_.records += static_cast<std::uint64_t>(header.record_count - write.null_records);
@@ -77,6 +78,14 @@ void PartitionProgress::written(const Write& write) {
     status_.reached_timestamp = std::max(status_.reached_timestamp, timestamp);
   }
   advanced(write.to);
+}
+
+void PartitionProgress::measured(const std::optional<HoleRates>& rates) {
+  status_.holes = rates;
+  const auto now = link_.context.scheduler.now();
+  if (!rates || !rates->falls_behind || now < next_pace_warning_) return;
+  next_pace_warning_ = now + 10min;
+  warn(describe_excess(*rates) + ". " + fewer_holes_remedy, status_.lag().value_or(0));
 }
 
 void PartitionProgress::advanced(std::int64_t position) {

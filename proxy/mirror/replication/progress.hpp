@@ -20,6 +20,7 @@ class PartitionProgress {
   void fetched(const kafka::Fetched& response);
   void sending(const Write& write);
   void written(const Write& write);
+  void measured(const std::optional<HoleRates>& rates);
   void advanced(std::int64_t position);
   // The source has lost its records from `position` on, and a merge continues there.
   void rewound(std::int64_t position);
@@ -48,6 +49,7 @@ class PartitionProgress {
   bool has_record_timestamp_ = false;  // whether `reached_timestamp` is a record's
   std::int64_t expired_to_ = 0;        // deleted offsets before this one are counted
   bool is_padding_next_ = false;
+  Scheduler::Time next_pace_warning_ = Scheduler::Time::min();
   // When the copy last had every tombstone that concerns it. Empty once the risk of a missed one is reported.
   std::optional<std::int64_t> tombstones_complete_at_;
 };

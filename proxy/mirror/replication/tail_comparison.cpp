@@ -34,8 +34,9 @@ DivergedError restamped(std::int64_t offset) {
 
 class TailComparison {
  public:
-  TailComparison(const PartitionLink& link, LogPair logs, std::int64_t end, std::optional<Checkpoint> checkpoint)
-      : link_(link), logs_(logs), end_(end), checkpoint_(checkpoint) {}
+  TailComparison(const PartitionLink& link, LogPair logs, std::int64_t end, std::optional<Checkpoint> checkpoint,
+                 OffsetRange uncompacted)
+      : link_(link), logs_(logs), end_(end), checkpoint_(checkpoint), uncompacted_(uncompacted) {}
 
   Async<Tail> run() {
     auto stable = link_.source->list_offset(logs_.source.leader, OffsetSpec::last_stable);
@@ -193,7 +194,7 @@ class TailComparison {
       has_same_record_ = is_last_record_same_ = true;
       if (!is_own(producer_id)) foreign_record_.reset();
       forget_inherited_record();
-    } else if (copied.kind == marker && logs_.source.is_compacted) {
+    } else if (copied.kind == marker && logs_.source.is_compacted && !uncompacted_.contains(original.from)) {
       if (original.record.has_key) skipped_keys_[original.record.key] = original.record;
     } else {
       if (!is_own(producer_id)) throw foreign_write(original.from, producer_id);
@@ -236,6 +237,7 @@ class TailComparison {
   LogPair logs_;
   std::int64_t end_;
   std::optional<Checkpoint> checkpoint_;
+  OffsetRange uncompacted_;
   std::int64_t copy_start_ = 0;
 
   Tail tail_;
@@ -249,8 +251,8 @@ class TailComparison {
 }  // namespace
 
 Async<Tail> compare_tails(const PartitionLink& link, LogPair logs, std::int64_t end,
-                          std::optional<Checkpoint> checkpoint) {
-  TailComparison comparison(link, logs, end, checkpoint);
+                          std::optional<Checkpoint> checkpoint, OffsetRange uncompacted) {
+  TailComparison comparison(link, logs, end, checkpoint, uncompacted);
   co_return co_await comparison.run();
 }
 

@@ -9,6 +9,12 @@ struct LogPair {
   LogView destination;
 };
 
+struct OffsetRange {
+  std::int64_t from = 0, to = 0;
+
+  bool contains(std::int64_t offset) const { return from <= offset && offset < to; }
+};
+
 // What the comparison learned about the end of the copy.
 struct Tail {
   std::int64_t source_start = 0;
@@ -23,8 +29,8 @@ struct Tail {
 //
 // It compares everything after the checkpoint, and goes further back until a record is the same on both sides. If
 // compaction or retention left nothing to compare, the mirror's producer id counts as evidence, unless the checkpoint
-// says that the logs were found to differ.
+// says that the logs were found to differ. In `uncompacted`, compaction does not explain a marker in place of a record.
 Async<Tail> compare_tails(const PartitionLink& link, LogPair logs, std::int64_t end,
-                          std::optional<Checkpoint> checkpoint);
+                          std::optional<Checkpoint> checkpoint, OffsetRange uncompacted = {});
 
 }  // namespace proxy

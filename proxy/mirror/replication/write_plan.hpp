@@ -17,6 +17,7 @@ struct Write {
   std::shared_ptr<const void> owner = {};  // keeps `batch` alive
   std::int64_t null_records = 0;           // that seeding has put between the records
   bool precedes_records = false;           // the next write is a batch, and is ready
+  bool is_pipelined = false;               // set by the writer, for markers
 };
 
 // Turns a slice of the source into consecutive writes, one at a time, so that memory stays at the slice's size.

@@ -7,7 +7,7 @@ import sys
 import time
 from functools import partial
 
-from tests.bench.mirror import cutover_load, merge_load, partition_loads, record_loads
+from tests.bench.mirror import cutover_load, hole_loads, merge_load, partition_loads, record_loads
 from tests.bench.mirror.cluster import VERSION, DistantCluster
 from tests.bench.mirror.harness import HEADER, Copy, Harness
 from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
@@ -26,6 +26,8 @@ LOADS = {
     "log-start": record_loads.log_start,
     "compacted": record_loads.compacted,
     "transactions": record_loads.transactions,
+    "holes-1": partial(hole_loads.shared_partitions, producers=30, partitions=1),
+    "holes-12": partial(hole_loads.shared_partitions, producers=100, partitions=12),
     "partitions-500": partial(partition_loads.scaling, partitions=500),
     "cluster": partition_loads.whole_cluster,
     "promote": cutover_load.promote,

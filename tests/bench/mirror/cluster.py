@@ -1,4 +1,4 @@
-"""A single broker with a direct listener and a delayed one, and bulk operations on its topics."""
+"""Brokers with a direct listener and a delayed one, and bulk operations on the topics of a single broker."""
 
 import contextlib
 import dataclasses
@@ -27,16 +27,21 @@ class Route:
 
 
 class DistantCluster(kafka.Cluster):
-    def __init__(self, round_trip: float) -> None:
-        super().__init__(VERSION)
-        relay_port, self._listener_port = ports.free_ports(), ports.free_ports()
-        self.relay = Relay(relay_port, self._listener_port, round_trip)
-        self.relay_address = f"127.0.0.1:{relay_port}"
+    """Its followers fetch through the delayed listeners too."""
+
+    def __init__(self, round_trip: float, nodes: int = 1) -> None:
+        super().__init__(VERSION, nodes)
+        self._relayed_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
+        self.relays = {node: Relay(*pair, round_trip) for node, pair in self._relayed_ports.items()}
+        self.relay_address = f"127.0.0.1:{self._relayed_ports[1][0]}"
 
     def _properties(self, node: int) -> dict[str, object]:
         properties = super()._properties(node)
-        properties["listeners"] += f",RELAYED://127.0.0.1:{self._listener_port}"
-        properties["advertised.listeners"] += f",RELAYED://{self.relay_address}"
+        relay_port, listener_port = self._relayed_ports[node]
+        properties["listeners"] += f",RELAYED://127.0.0.1:{listener_port}"
+        properties["advertised.listeners"] += f",RELAYED://127.0.0.1:{relay_port}"
+        if len(self.nodes) > 1:
+            properties |= {"inter.broker.listener.name": "RELAYED", "default.replication.factor": len(self.nodes)}
         properties["listener.security.protocol.map"] += ",RELAYED:PLAINTEXT"
         for name in ("log.segment.bytes", "log.index.size.max.bytes", "log.cleaner.dedupe.buffer.size"):
             del properties[name]  # Kafka's defaults

@@ -116,7 +116,7 @@ class MirrorMaker(Mirror):
             "target.cluster.alias": "dst",
             "source.cluster.bootstrap.servers": route.source,
             "target.cluster.bootstrap.servers": route.destination,
-            "replication.factor": 1,
+            "replication.factor": -1,  # the destination's default
             "offset-syncs.topic.replication.factor": 1,
             "offset-syncs.topic.location": "target",
             "sync.topic.acls.enabled": "false",

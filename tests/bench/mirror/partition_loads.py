@@ -34,9 +34,9 @@ def _restart(bench: Harness, load: str, mirror: Mirror, topics: Topics, target: 
 
 def _idle(bench: Harness, load: str, mirror: Mirror, seconds: int, target: str) -> None:
     time.sleep(bench.scaled(3))  # lets the commits that follow a copy pass
-    cpu, carried = mirror.cpu_seconds(), bench.source.relay.bytes_carried()
+    cpu, carried = mirror.cpu_seconds(), bench.source.relays[1].bytes_carried()
     time.sleep(seconds)
-    cpu, carried = mirror.cpu_seconds() - cpu, bench.source.relay.bytes_carried() - carried
+    cpu, carried = mirror.cpu_seconds() - cpu, bench.source.relays[1].bytes_carried() - carried
     if mirror.has_exited():
         raise RuntimeError("exited while idle")
     result = f"{100 * cpu / seconds:.1f} % of a core, {carried / seconds / 1000:.1f} KB/s"

@@ -125,6 +125,27 @@ TEST_CASE_METHOD(Contract, "a producer's sequence must continue, and its last fi
   CHECK(std::tuple(producer_id, epoch, sequence, coordinator_epoch) == std::tuple(id, 4, 2, -1));
 }
 
+TEST_CASE_METHOD(Contract, "pipelined markers follow their batches, and are dropped behind a refused one") {
+  const auto partition = create("pipelined", {{"max.message.bytes", "1000"}});
+  const auto write = [&](const std::vector<Bytes>& batches, std::int32_t coordinator_epoch) {
+    const kafka::PipelinedWrite request{{batches.begin(), batches.end()}, {7, 0, coordinator_epoch, 8, 2}};
+    return error_of(admin.write_pipelined(partition, leader(partition), request, nullptr));
+  };
+  CHECK(write({batch(2, {7, 0, 0}), batch(1, {7, 0, 2})}, 8) == Code::none);
+  CHECK(offsets(partition) == Offsets{0, 1, 2});
+  CHECK(offset(partition, OffsetSpec::high_watermark) == 5);
+
+  for (const auto& refused : {batch(1, {7, 0, 9}), corrupted(batch(1, {7, 0, 3})), batch_at(now(), 2000)}) {
+    CHECK(write({refused, batch(1, {7, 0, 3})}, 24) == Code::no_response);
+    CHECK(offset(partition, OffsetSpec::log_end) == 5);
+  }
+  // Refused markers do not undo their batch, and a duplicate does not close the connection.
+  CHECK(write({batch(1, {7, 0, 3})}, 0) == code::coordinator_fenced);
+  CHECK(write({batch(1, {7, 0, 3})}, 24) == Code::none);
+  CHECK(offsets(partition) == Offsets{0, 1, 2, 5});
+  CHECK(offset(partition, OffsetSpec::log_end) == 8);
+}
+
 TEST_CASE_METHOD(Contract, "a marker has 78 bytes, and is refused if its producer or coordinator epoch is lower") {
   const auto partition = create("marked", {{"max.message.bytes", "78"}});
   await(write_markers(partition, {7, 2, 8, 8, 3}));

@@ -1,0 +1,182 @@
+// The requests that change a partition's log.
+#include "codec/admin_messages.hpp"
+#include "codec/client_messages.hpp"
+#include "codec/messages.hpp"
+#include "proxy/clusters/wire/wire_broker.hpp"
+
+namespace proxy::kafka {
+namespace {
+
+using codec::MessageValue;
+using codec::Version;
+using codec::Writer;
+
+constexpr std::int32_t replication_timeout_ms = 5000;
+constexpr std::int16_t acks_all = -1, acks_none = 0;
+
+struct ProduceItem {
+  mapping::TopicId topic_id;
+  std::span<const std::byte> batch;
+  SendGuard guard;
+};
+
+struct Produce : Api<Lane::produce, TopicPartition, ProduceItem, Produced> {
+  // From version 13 on, the topic id keeps a batch out of a recreated topic.
+  static constexpr Call call{"Produce", {7, 13}, &codec::produce::response};
+  static constexpr std::size_t in_flight_max = 4;
+  static std::size_t capacity(Version) { return 4 << 20; }
+  static std::size_t weight(const Item& item) { return item.batch.size(); }
+
+  static void write(Writer& body, Version version, const Items& items, std::int16_t acks = acks_all) {
+    constexpr std::size_t overhead = 40;
+    auto size = body.data().size() + overhead;
+    for (const auto& [partition, item] : items) size += item.batch.size() + partition.topic.size() + overhead;
+    body.data().reserve(size);
+    body.null_string().integer(acks).integer(replication_timeout_ms);
+    const auto write_topic = [&](std::string_view name, const Item& item) {
+      version >= 13 ? body.raw(item.topic_id.bytes) : body.string(name);
+    };
+    write_topics(body, items, [&](const Item& item) { body.bytes(item.batch).no_tags(); }, write_topic);
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    std::map<mapping::TopicId, std::string_view> names;
+    for (const auto& [partition, item] : items) names[item.topic_id] = partition.topic;
+    Results results;
+    for (const auto& topic : response["Responses"].elements) {
+      const std::string name(topic["Name"].bytes.empty() ? names[topic_id_of(topic)] : topic["Name"].text());
+      for (const auto& fields : topic["PartitionResponses"].elements)
+        results.emplace(TopicPartition{name, int32_of(fields["Index"])},
+                        result(fields, {fields["BaseOffset"].number, fields["LogAppendTimeMs"].number}));
+    }
+    return results;
+  }
+};
+
+struct ProducePadding : Produce {
+  static constexpr Lane lane = Lane::padding;
+};
+
+struct MarkersItem {
+  Markers markers;
+  SendGuard guard;
+};
+
+template <Lane on_lane, typename Item>
+struct MarkersApi : Api<on_lane, TopicPartition, Item, Nothing> {
+  using Base = Api<on_lane, TopicPartition, Item, Nothing>;
+  using Items = typename Base::Items;
+  using Results = typename Base::Results;
+
+  static constexpr Call call{"WriteTxnMarkers", {1, 1}, &codec::write_txn_markers::response};
+  static std::size_t weight(const Item& item) { return static_cast<std::size_t>(item.markers.count); }
+
+  static void write(Writer& body, Version, const Items& items) {
+    constexpr std::int8_t aborted = 0;
+    std::size_t count = 0;
+    for (const auto& [partition, item] : items) count += weight(item);
+    body.array(count);
+    for (const auto& [partition, item] : items) {
+      const auto& markers = item.markers;
+      for (std::int32_t i = 0; i < markers.count; ++i) {
+        body.integer(markers.producer_id).integer(markers.producer_epoch).integer(aborted);
+        body.array(1).string(partition.topic).array(1).integer(partition.partition).no_tags();
+        body.integer(markers.coordinator_epoch + i * markers.step).no_tags();
+      }
+    }
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& marker : response["Markers"].elements)
+      read_topics(marker["Topics"], [&](const TopicPartition& partition, const MessageValue& fields) {
+        if (auto& slot = results[partition]; code_of(fields) != Code::none) slot = Base::result(fields);
+      });
+    return results;
+  }
+};
+
+using WriteTxnMarkers = MarkersApi<Lane::markers, MarkersItem>;
+
+struct PipelinedItem : PipelinedWrite {
+  mapping::TopicId topic_id;
+  SendGuard guard;
+};
+
+struct Pipelined : MarkersApi<Lane::pipelined, PipelinedItem> {
+  // As much as a Produce request and a WriteTxnMarkers request take.
+  static std::size_t weight(const Item& item) {
+    auto units = MarkersApi::weight(item);
+    for (const auto& batch : item.batches) units += batch.size() * capacity(0) / Produce::capacity(0);
+    return units;
+  }
+
+  // A Produce request takes one batch per partition.
+  static std::vector<Channel::Request> requests_before(const Items& items) {
+    std::vector<Produce::Items> rounds;
+    for (const auto& [partition, item] : items) {
+      rounds.resize(std::max(rounds.size(), item.batches.size()));
+      for (std::size_t i = 0; i < item.batches.size(); ++i)
+        rounds[i].emplace(partition, ProduceItem{item.topic_id, item.batches[i], nullptr});
+    }
+    std::vector<Channel::Request> requests;
+    requests.reserve(rounds.size());
+    for (auto& round : rounds)
+      requests.push_back({&Produce::call, [batches = std::move(round)](Writer& body, Version version) {
+                            Produce::write(body, version, batches, acks_none);
+                          }});
+    return requests;
+  }
+};
+
+struct Deletion {
+  std::int64_t before;
+  SendGuard guard;
+};
+
+struct DeleteRecords : Api<Lane::deletes, TopicPartition, Deletion, Nothing> {
+  static constexpr Call call{"DeleteRecords", {1, 2}, &codec::delete_records::response};
+
+  static void write(Writer& body, Version, const Items& items) {
+    write_topics(body, items, [&](const Item& item) { body.integer(item.before).no_tags(); });
+    body.integer(replication_timeout_ms).no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    read_topics(response["Topics"], [&](TopicPartition partition, const MessageValue& fields) {
+      results.emplace(std::move(partition), result(fields));
+    });
+    return results;
+  }
+};
+
+}  // namespace
+
+void WireBroker::add_write_apis(std::vector<const Call*>& apis) {
+  apis.insert(apis.end(), {&Produce::call, &WriteTxnMarkers::call, &DeleteRecords::call});
+}
+
+Async<Produced> WireBroker::produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
+                                    BatchKind kind, SendGuard guard) {
+  ProduceItem item{leader.topic_id, batch, std::move(guard)};
+  return kind == BatchKind::padding ? submit<ProducePadding>(partition, std::move(item))
+                                    : submit<Produce>(partition, std::move(item));
+}
+
+Async<Nothing> WireBroker::write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) {
+  return submit<WriteTxnMarkers>(partition, {markers, std::move(guard)});
+}
+
+// A broker reads a connection's next request only when the markers are replicated, so the connections take turns.
+Async<Nothing> WireBroker::write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
+                                           SendGuard guard) {
+  auto& turn = pipelined_turn_;
+  if (!batcher<Pipelined>(turn, turn).has_queue()) turn = (turn + 1) % pipelined_writes_max;
+  return batcher<Pipelined>(turn, turn).submit(partition, {std::move(write), leader.topic_id, std::move(guard)});
+}
+
+Async<Nothing> WireBroker::delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) {
+  return submit<DeleteRecords>(partition, {before, std::move(guard)});
+}
+
+}  // namespace proxy::kafka
