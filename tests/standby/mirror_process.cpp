@@ -2,6 +2,7 @@
 // proxy/mirror/service/.
 #include "proxy/mirror/instance/engine.hpp"
 #include "proxy/mirror/lifecycle/checkpoint.hpp"
+#include "proxy/mirror/lifecycle/copy_target.hpp"
 #include "proxy/mirror/merge/merger.hpp"
 #include "tests/standby/world.hpp"
 
@@ -39,13 +40,13 @@ class Instance {
 
  private:
   Async<> connect() {
-    for (;;) {
+    for (const auto deadline = world_.clock.now() + proxy::stall_max;;) {
       try {
         co_await clients_.destination.connect(kafka::Use::write);
         co_await clients_.source.connect(kafka::Use::read);
         co_return;
       } catch (const kafka::Error& error) {
-        if (is_once_ && !error.is_retriable()) throw;
+        if (is_once_ && (!error.is_retriable() || world_.clock.now() > deadline)) throw;
       }
       co_await world_.clock.sleep(1s);
     }

@@ -239,6 +239,22 @@ TEST_CASE("after the source has returned empty, failover and reverse fill it aga
   CHECK(pair.a.read(orders).size() == 10);
 }
 
+TEST_CASE("reverse gives up if it loses both clusters before it fills a topic, and a mirror continues") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  pair.rebuild(pair.a, "a2");
+  pair.expect(0, Verb::failover, pair.forth);
+  const auto command = start_command(pair, Verb::reverse, pair.back);
+  command->faults->decide = [&](const config::HostPort&, std::string_view) {
+    return pair.has_logged("copying the topics again") ? memory::Fault::unreachable : memory::Fault::none;
+  };
+  REQUIRE(pair.run_until([&] { return command->outcome().has_value(); }));
+  CHECK(command->outcome()->exit_code == 1);
+  pair.mirror = start_mirror(pair, pair.back);
+  CHECK(pair.has_copy(pair.b, pair.a));
+}
+
 TEST_CASE("a standby that is wiped under a running mirror is filled again") {
   Pair pair(secured, secured);
   pair.create_orders();

@@ -8,6 +8,7 @@
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/mirror/instance/bottleneck.hpp"
 #include "proxy/mirror/instance/engine.hpp"
+#include "proxy/mirror/lifecycle/copy_target.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/merge/merger.hpp"
 #include "proxy/mirror/service/membership.hpp"
@@ -94,7 +95,7 @@ class Mirror::Runner {
 
   // A service keeps trying, because brokers come back and get upgraded.
   Async<> connect() {
-    for (const auto deadline = loop_.now() + 10min;;) {
+    for (const auto deadline = loop_.now() + stall_max;;) {
       try {
         co_await connect_once();
         problem_.clear();
