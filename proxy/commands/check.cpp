@@ -120,7 +120,9 @@ preflight::Report connect_mirror(const config::Config& config, const config::Mir
     // A service waits for topics to be created.
     if (!report.selection.unmatched.empty()) report.add(Severity::warning, report.selection.unmatched_message());
     nodes.insert(destination.metadata().brokers.begin(), destination.metadata().brokers.end());
-    if (!report.may_write_markers) estimate_copy(loop, mirror, source, destination, report, Severity::warning);
+    if (!report.may_write_markers)
+      estimate_copy(loop, mirror, source, destination, report, Severity::warning,
+                    verification::Extent::existing_records);
     return {std::move(report.findings)};
   } catch (const std::runtime_error& error) {
     return {{{Severity::failure, error.what()}}};

@@ -46,8 +46,8 @@ boost::json::array holes_json(const TopicEstimate& estimate) {
   boost::json::array rows;
   for (const auto& [partition, rates] : estimate.holes)
     rows.push_back({{"partition", partition},
-                    {"holes_per_second", std::llround(rates.source)},
-                    {"holes_per_second_max", std::llround(rates.destination)},
+                    {"holes_per_second", rounded_rate(rates.source)},
+                    {"holes_per_second_max", rounded_rate(rates.destination)},
                     {"falls_behind", rates.falls_behind}});
   return rows;
 }
@@ -94,8 +94,9 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
     if (estimate.holes.empty()) continue;
     const auto& [partition, rates] =
         *std::ranges::max_element(estimate.holes, {}, [](const auto& entry) { return entry.second.source; });
-    print(fmt::format("  partition {} gets the most holes: about {:.0f} a second, and the destination allows {:.0f}",
-                      partition, rates.source, rates.destination));
+    print(
+        fmt::format("  transactions leave up to {:g} holes a second (partition {}), and the mirror can fill about {:g}",
+                    rounded_rate(rates.source), partition, rounded_rate(rates.destination)));
   }
   std::fflush(stdout);  // keeps the order where both streams go to one file
   if (total.markers > 0) complain(fmt::format("warning: {}", marker_limits));
@@ -115,7 +116,9 @@ int dry_run(const MirrorCommand& command) {
         destination(loop, command.destination, "destination");
     report = run_preflight(loop, command.mirror, source, destination);
     if (!report.selection.unmatched.empty()) report.add(Severity::failure, report.selection.unmatched_message());
-    estimates = estimate_copy(loop, command.mirror, source, destination, report, Severity::failure);
+    const auto extent =
+        command.is_once ? verification::Extent::existing_records : verification::Extent::new_records_too;
+    estimates = estimate_copy(loop, command.mirror, source, destination, report, Severity::failure, extent);
   } catch (const std::runtime_error& error) {
     report.add(Severity::failure, error.what());
   }

@@ -43,7 +43,7 @@ struct Progress {
     waiting += status.state == PartitionStatus::State::waiting ? 1 : 0;
     copying += status.state == PartitionStatus::State::copying ? 1 : 0;
     seeding += status.state == PartitionStatus::State::seeding ? 1 : 0;
-    falling_behind += status.holes && status.holes->falls_behind ? 1 : 0;
+    falling_behind += status.falls_behind() ? 1 : 0;
     offsets += status.offsets;
     records += status.records;
     bytes += status.bytes;
@@ -81,7 +81,7 @@ class Display {
     }
     const std::string limit = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
     if (is_terminal_) {
-      draw(topics, status.trouble(), limit, at);
+      draw(topics, status.trouble(), limit + excess_text(status), at);
       return;
     }
     speeds_.try_emplace("", interval).first->second.add(all.sample(at));
@@ -117,6 +117,14 @@ class Display {
       case CopySpeed::Outlook::Kind::unknown: break;
     }
     return "?";
+  }
+
+  static std::string excess_text(const MirrorStatus& status) {
+    for (const auto& [partition, one] : status.partitions)
+      if (one.holes && one.holes->falls_behind && status.bottleneck != Bottleneck::none)
+        return fmt::format(". In {}, {}. {}", log::printable(to_string(partition)), describe_excess(*one.holes),
+                           excess_remedy(*one.holes));
+    return "";
   }
 
   // Those that are furthest behind, as many as there is room for.

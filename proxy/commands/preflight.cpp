@@ -20,7 +20,7 @@ void report_excess_holes(const std::string& topic, const std::map<std::int32_t, 
       holes, {}, [](const auto& entry) { return entry.second.source - entry.second.destination; });
   const auto others = behind > 1 ? fmt::format(" (and {} more)", behind - 1) : "";
   report.add(Severity::warning,
-             fmt::format("in partition {}{}, {}. {}", partition, others, describe_excess(rates), fewer_holes_remedy),
+             fmt::format("in partition {}{}, {}. {}", partition, others, describe_excess(rates), excess_remedy(rates)),
              topic);
 }
 
@@ -38,11 +38,12 @@ preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mir
 
 std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const config::Mirror& mirror,
                                                      kafka::Client& source, kafka::Client& destination,
-                                                     preflight::MirrorReport& report, Severity on_error) {
+                                                     preflight::MirrorReport& report, Severity on_error,
+                                                     verification::Extent extent) {
   if (report.has(Severity::failure)) return std::nullopt;
   const auto& topics = report.selection.topics;
   try {
-    auto estimates = loop.run(verification::estimate_topics(mirror, source, destination, topics));
+    auto estimates = loop.run(verification::estimate_topics(mirror, source, destination, topics, extent));
     for (std::size_t i = 0; i < topics.size(); ++i) {
       for (const auto& warning : estimates.topics[i].warnings) report.add(Severity::warning, warning, topics[i].name);
       report_excess_holes(topics[i].name, estimates.topics[i].holes, report);

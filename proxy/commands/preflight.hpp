@@ -14,7 +14,8 @@ preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mir
 // report has a failure, or if the estimate fails, which is reported as `on_error`.
 std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const config::Mirror& mirror,
                                                      kafka::Client& source, kafka::Client& destination,
-                                                     preflight::MirrorReport& report, preflight::Severity on_error);
+                                                     preflight::MirrorReport& report, preflight::Severity on_error,
+                                                     verification::Extent extent);
 
 // Writes to standard error, the most severe first. `subject` begins each message.
 void print_findings(const preflight::Report& report, const std::string& subject = {});

@@ -154,7 +154,7 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
     for (const auto& one : topic->partitions) {
       const auto holes = one.hole_rates(result.timestamp);
       const auto rate = [&](double HoleRates::* side) {
-        return holes ? boost::json::value(std::llround(*holes.*side)) : boost::json::value();
+        return holes ? boost::json::value(*holes.*side) : boost::json::value();
       };
       partitions.push_back({{"partition", partitions.size()},
                             {"source_end", or_null(one.source_end)},

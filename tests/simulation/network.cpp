@@ -115,7 +115,9 @@ kafka::Produced serve_produce(World& world, Leader leader, const Landing& landin
     world.count("keyless records refused");
     refuse(invalid_record);
   }
-  return append(world, landing);
+  auto produced = append(world, landing);
+  produced.is_throttled = world.options.has_quota;
+  return produced;
 }
 
 // KafkaApis.handleWriteTxnMarkersRequest: each marker is appended on its own, and the last one's error is returned.

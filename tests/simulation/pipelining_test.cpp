@@ -39,6 +39,8 @@ TEST_CASE("pipelining keeps up with a source that the replicated path falls behi
   world.run_for(15s);
   world.check_copied(world.source.log.end);
   CHECK_FALSE(world.status().holes);
+  CHECK(world.has_logged("turn `pipelining` on") == !may_pipeline);
+  CHECK(world.has_logged("no longer falls behind") == !may_pipeline);
 }
 
 TEST_CASE("a source that outruns pipelining too is reported with both rates") {
@@ -61,6 +63,37 @@ TEST_CASE("a partition that would catch up anyway is not pipelined") {
   world.check_copied(world.source.log.end);
   CHECK(world.status().markers > 800);
   CHECK(world.counts["pipelined write"] == 0);
+}
+
+TEST_CASE("a backlog of holes is not pipelined, nor reported, for the sake of new records that have none") {
+  Scenario world;
+  world.commits_fail_until = world.now + 3s;
+  world.commit_steadily(far_too_fast, 3s);
+  world.run_for(3s);
+  for (int i = 0; i < 400; ++i) {
+    world.load(20);
+    world.run_for(100ms);
+  }
+  world.check_copied(world.source.log.end);
+  CHECK(world.counts["pipelined write"] == 0);
+  CHECK_FALSE(world.has_logged("never catches up"));
+}
+
+TEST_CASE("a destination that fills one or two holes a second is measured too") {
+  Scenario world({.may_pipeline = false});
+  world.faults.replication_lag = 400ms;
+  world.commit_steadily(400ms, 40s);
+  world.run_for(39s);
+  CHECK(world.has_logged("about 2.5 holes a second, and the mirror can fill about 1.2"));
+}
+
+TEST_CASE("a partition that a quota holds back is not pipelined") {
+  Scenario world({.has_quota = true});
+  world.commit_steadily(too_fast, 20s);
+  world.run_for(19s);
+  CHECK(world.status().lag() > 150);
+  CHECK(world.counts["pipelined write"] == 0);
+  CHECK_FALSE(world.has_logged("never catches up"));
 }
 
 TEST_CASE("pipelining ends when the source slows down") {
@@ -124,22 +157,26 @@ TEST_CASE("a refused pipelined batch is sent again with a response, and its erro
   world.check_copied(world.source.log.end);
 }
 
-TEST_CASE("the time left follows from how fast the lag shrinks") {
+TEST_CASE("the time left follows from how fast the lag shrinks, and a growing lag has none") {
   using Kind = proxy::CopySpeed::Outlook::Kind;
-  const auto outlook = [](std::optional<std::uint64_t> first_lag, std::optional<std::uint64_t> last_lag) {
+  // The copy takes 100 offsets a second, and learns of the source's end every other second.
+  const auto outlooks = [](std::uint64_t backlog, std::uint64_t arriving) {
     proxy::CopySpeed speed(5s);
-    speed.add({.at = Time(1h), .offsets = 0, .lag = first_lag});
-    speed.add({.at = Time(1h + 2s), .offsets = 200, .lag = last_lag});
-    return speed.outlook();
+    std::vector<proxy::CopySpeed::Outlook> all;
+    for (std::uint64_t second = 0; second <= 40; ++second) {
+      const auto lag = backlog + second / 2 * 2 * arriving - 100 * second;
+      speed.add({.at = Time(1h + second * 1s), .offsets = 100 * second, .lag = lag});
+      all.push_back(speed.outlook());
+    }
+    return all;
   };
-  CHECK(outlook(1020, 1000).kind == Kind::shrinking);
-  CHECK(outlook(1020, 1000).seconds_left == 100);
-  CHECK(outlook(1000, 1001).kind == Kind::growing);
-  CHECK(outlook(1000, 1000).kind == Kind::unknown);
-  CHECK(outlook({}, 1000).kind == Kind::unknown);
-  CHECK(outlook(1000, {}).kind == Kind::unknown);
-  CHECK(outlook(20, 30).kind == Kind::caught_up);
-  CHECK(outlook(0, 0).kind == Kind::caught_up);
+  CHECK(outlooks(10'000, 0).at(4).seconds_left == 96);
+  CHECK(outlooks(10'000, 80).back().kind == Kind::shrinking);
+  CHECK(std::abs(outlooks(10'000, 80).back().seconds_left - 460) < 1);
+  CHECK(outlooks(10'000, 120).back().kind == Kind::growing);
+  CHECK(outlooks(100, 100).back().kind == Kind::caught_up);
+  for (const std::uint64_t arriving : {100U, 101U, 120U, 300U})
+    for (const auto& outlook : outlooks(10'000, arriving)) CHECK(outlook.kind != Kind::shrinking);
 }
 
 }  // namespace simulation

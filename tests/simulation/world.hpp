@@ -37,6 +37,7 @@ struct Options {
   proxy::Subscribers subscribers = proxy::Subscribers::none;
   bool is_seeded = false;
   bool may_pipeline = true;
+  bool has_quota = false;  // every Produce response is throttled
   bool prints_trace = false;
   std::uint64_t partition = 0;  // for the trace
 };

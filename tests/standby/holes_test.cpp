@@ -30,7 +30,8 @@ struct BusyPair : Pair {
       const auto refresh = client->refresh_metadata();
       REQUIRE(run_until([&] { return refresh.is_done(); }));
     }
-    auto task = proxy::verification::estimate_topics(forth.config, clients.source, clients.destination, topics);
+    auto task = proxy::verification::estimate_topics(forth.config, clients.source, clients.destination, topics,
+                                                     proxy::verification::Extent::new_records_too);
     REQUIRE(run_until([&] { return task.is_done(); }));
     return task.result();
   }
@@ -44,10 +45,11 @@ TEST_CASE("status says when the mirror never catches up, and committing less oft
   auto load = pair.commit_every(10ms);
   pair.run_for(15s);
   const auto text = pair.expect_status({"falling_behind"});
-  CHECK_THAT(text, mentions("orders-0: the source makes about 100 holes a second"));
+  CHECK_THAT(text, mentions("orders-0: the source's transactions leave about 100 holes a second"));
   CHECK_THAT(text, mentions("commit.interval.ms"));
 
   load = pair.commit_every(200ms);
+  pair.expect_status({"lagging"});
   pair.run_for(2min);
   pair.expect_status({});
 }

@@ -121,6 +121,7 @@ struct Produced {
   std::int64_t base_offset = -1;
   // Set if the topic uses LogAppendTime, and also if the broker took the batch for a duplicate.
   std::int64_t log_append_time = -1;
+  bool is_throttled = false;  // by a quota
 };
 
 struct ProducerState {

@@ -51,6 +51,8 @@ struct EpochQuery {
 
 struct OffsetForLeaderEpoch : Api<Lane::offsets, TopicPartition, EpochQuery, EpochEnd> {
   static constexpr Call call{"OffsetForLeaderEpoch", {3, 4}, &codec::offset_for_leader_epoch::response};
+  // A pipelined partition waits for this, and must not wait for another partition's request first.
+  static constexpr std::size_t in_flight_max = pipelined_writes_max;
 
   static void write(Writer& body, Version, const Items& items) {
     body.integer(consumer_replica_id);

@@ -47,7 +47,8 @@ struct Produce : Api<Lane::produce, TopicPartition, ProduceItem, Produced> {
       const std::string name(topic["Name"].bytes.empty() ? names[topic_id_of(topic)] : topic["Name"].text());
       for (const auto& fields : topic["PartitionResponses"].elements)
         results.emplace(TopicPartition{name, int32_of(fields["Index"])},
-                        result(fields, {fields["BaseOffset"].number, fields["LogAppendTimeMs"].number}));
+                        result(fields, {fields["BaseOffset"].number, fields["LogAppendTimeMs"].number,
+                                        throttle_time_of(response) > 0}));
     }
     return results;
   }

@@ -70,7 +70,8 @@ Options mirror_options() {
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
            "transaction markers (default: auto)"},
           {"--pipelining", "on|off",
-           "Do not wait for replicas between the writes of a partition that would fall behind (default: on)"}};
+           "Write faster where many transactional producers would make a partition fall behind; in a rare case that "
+           "stops the partition (default: on)"}};
 }
 
 Options cutover_options(const Options& own) {

@@ -69,11 +69,26 @@ class Survey {
     if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse)
       checks.push_back(attempt("ACLs and quotas", check_access(cohorts)));
     for (auto& check : checks) co_await check;
+    if (purpose_ == Purpose::status) co_await attempt("progress reports", renew_reports());
     count_instances();
     co_await attempt("groups and transactions", check_applications());
   }
 
  private:
+  // The reason why a partition is behind may have changed while the survey waited for it.
+  Async<> renew_reports() {
+    std::map<TopicPartition, PartitionFacts*> behind;
+    for (auto& topic : facts_.topics)
+      for (TopicPartition copy{topic.topic.destination_name, 0}; auto& partition : topic.partitions) {
+        if (topic.may_be_running && partition.progress == PartitionFacts::Progress::behind) behind[copy] = &partition;
+        ++copy.partition;
+      }
+    if (behind.empty() || is_offline("__mirrorpid_progress")) co_return;
+    const auto reports = co_await load_last_known(destination_);
+    for (const auto& [copy, partition] : behind)
+      if (const auto found = reports.find(copy); found != reports.end()) partition->report = found->second;
+  }
+
   bool is_offline(const std::string& topic, std::int32_t index = 0) const {
     const auto found = destination_.metadata().topics.find(topic);
     return found != destination_.metadata().topics.end() && index < found->second.partitions() &&

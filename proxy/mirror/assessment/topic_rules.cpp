@@ -260,7 +260,7 @@ class TopicRules {
     else if (is_behind && !report.problem.empty())
       findings_.add(Kind::blocked, name, report.problem);
     else if (topic_.may_be_running && facts_.uses_source() && holes && holes->falls_behind && partition.lag() != 0)
-      findings_.add(Kind::falling_behind, name, describe_excess(*holes), fewer_holes_remedy);
+      findings_.add(Kind::falling_behind, name, describe_excess(*holes), excess_remedy(*holes));
     else if (is_behind)
       add(Kind::lagging, "the copy did not catch up within 10 s",
           "Wait for the mirror. Its log and status page show what limits it.");

@@ -4,7 +4,6 @@
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <cmath>
 
 #include "proxy/base/log.hpp"
 #include "proxy/mirror/replication/context.hpp"
@@ -29,7 +28,7 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
       if (name == "problem") known.problem = value.as_string();
       if (name == "holes")
         known.holes = {value.at("source").to_number<double>(), value.at("destination").to_number<double>(),
-                       value.at("falls_behind").as_bool()};
+                       value.at("falls_behind").as_bool(), value.at("pipelining").as_bool()};
       if (name == "older_instances")
         for (const auto& instance : value.as_array()) known.older_instances.emplace_back(instance.as_string());
     }
@@ -61,9 +60,10 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   json["reached_timestamp"] = known.reached_timestamp;
   if (!known.problem.empty()) json["problem"] = log::printable(known.problem.substr(0, problem_size_max));
   if (const auto& holes = known.holes)
-    json["holes"] = {{"source", std::llround(holes->source)},
-                     {"destination", std::llround(holes->destination)},
-                     {"falls_behind", holes->falls_behind}};
+    json["holes"] = {{"source", rounded_rate(holes->source)},
+                     {"destination", rounded_rate(holes->destination)},
+                     {"falls_behind", holes->falls_behind},
+                     {"pipelining", holes->may_pipeline}};
   return boost::json::serialize(json);
 }
 

@@ -32,6 +32,7 @@ class CopySpeed {
   Outlook outlook() const;
 
  private:
+  const Sample& oldest_within(std::chrono::seconds duration) const;
   double rate_of(std::uint64_t Sample::* total) const;
 
   std::chrono::seconds over_;

@@ -8,6 +8,7 @@ struct HoleRates {
   double source = 0;
   double destination = 0;  // the most that the mirror can fill
   bool falls_behind = false;
+  bool may_pipeline = true;
 
   bool operator==(const HoleRates&) const = default;
 };
@@ -16,11 +17,10 @@ struct HoleRates {
 // takes very long to empty.
 inline constexpr double pipelining_load = 0.8;
 
-// The finding about a partition that falls behind.
+// Only small rates keep a decimal.
+double rounded_rate(double rate);
+// The finding about a partition that falls behind, and its remedy.
 std::string describe_excess(const HoleRates& rates);
-
-inline constexpr const char* fewer_holes_remedy =
-    "Have its producers commit less often (in Kafka Streams, a longer commit.interval.ms), run the mirror nearer to "
-    "the destination, and leave `pipelining` on.";
+std::string excess_remedy(const HoleRates& rates);
 
 }  // namespace proxy

@@ -52,6 +52,7 @@ struct PartitionStatus : Copied {
   std::optional<HoleRates> holes = {};
 
   bool has_diverged() const { return state == State::stopped && position < 0; }
+  bool falls_behind() const { return holes && holes->falls_behind; }
   std::optional<std::int64_t> lag() const {
     if (position < 0 || source_end < position) return std::nullopt;
     if (state == State::seeding && source_end == position) return std::nullopt;  // not caught up until it is clean
@@ -108,6 +109,10 @@ struct MirrorStatus {
   bool is_retired = false;                // every topic has been promoted
 
   const std::string& trouble() const { return problem.empty() ? idle : problem; }
+  std::size_t falling_behind() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(partitions, [](const auto& entry) { return entry.second.falls_behind(); }));
+  }
   // False: the sum of the partitions' lags is only a lower bound.
   bool is_lag_known() const {
     return trouble().empty() && starting_topics == 0 &&

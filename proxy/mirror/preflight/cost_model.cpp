@@ -52,9 +52,11 @@ double write_seconds(const PartitionWork& work, const CopyConditions& conditions
 
 // The most runs of markers that one partition fills in a second. HolePace pipelines only where that is needed.
 double runs_per_second(const PartitionWork& work, const CopyConditions& conditions) {
-  const auto replicated = 1 / (2 * write_seconds(work, conditions));
+  const auto write = write_seconds(work, conditions), replicated = 1 / (2 * write);
   if (!conditions.may_pipeline || work.new_runs_per_second <= replicated * pipelining_load) return replicated;
-  return std::max(replicated, 1 / (conditions.destination_round_trip + pipelined_run_seconds));
+  // After each second of pipelining, one run takes the other path.
+  const auto pipelined = std::max(0.0, 1 - write) / (conditions.destination_round_trip + pipelined_run_seconds);
+  return std::max(replicated, (pipelined + 1) / (1 + write));
 }
 
 // The round trips that a partition waits for in sequence, and that other partitions share.
@@ -89,7 +91,7 @@ std::vector<HoleRates> hole_rates(std::span<const PartitionWork> partitions, con
     auto allowed = runs_per_second(work, conditions);
     if (work.new_runs_per_second > 0)
       allowed = std::min(allowed, marker_runs_per_second * work.new_runs_per_second / total);
-    all.push_back({work.new_runs_per_second, allowed, work.new_runs_per_second > allowed});
+    all.push_back({work.new_runs_per_second, allowed, work.new_runs_per_second > allowed, conditions.may_pipeline});
   }
   return all;
 }

@@ -201,7 +201,7 @@ Estimate summarize(const std::vector<PartitionPlan>& partitions, const CopyCondi
 }  // namespace
 
 Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                                 const std::vector<SelectedTopic>& topics) {
+                                 const std::vector<SelectedTopic>& topics, Extent extent) {
   MirrorClusters clusters(config, source, destination, [] { return std::optional<std::uint64_t>(); });
   std::size_t partition_count = 0;
   for (const auto& topic : topics) partition_count += static_cast<std::size_t>(topic.partitions);
@@ -211,8 +211,9 @@ Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& so
   std::vector<TopicPlan> plans(topics.size());
   for (std::size_t i = 0; i < topics.size(); ++i) plans[i] = co_await jobs.result(i);
   std::list<Async<>> watching;
-  for (auto& plan : plans)
-    for (auto& partition : plan.partitions) watching.push_back(planner.measure_new_holes(partition, plan.warnings));
+  if (extent == Extent::new_records_too)
+    for (auto& plan : plans)
+      for (auto& partition : plan.partitions) watching.push_back(planner.measure_new_holes(partition, plan.warnings));
   for (auto& one : watching) co_await one;
   std::vector<PartitionPlan> all;
   for (const auto& plan : plans) all.insert(all.end(), plan.partitions.begin(), plan.partitions.end());

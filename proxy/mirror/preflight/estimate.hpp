@@ -24,8 +24,11 @@ struct Estimates {
   Estimate total;  // topics are copied concurrently, so their times do not add up
 };
 
+// What has to be copied: `--once` ends at the offsets that the source had at the start.
+enum class Extent { existing_records, new_records_too };
+
 // Estimates each topic. Changes nothing in either cluster.
 Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                                 const std::vector<SelectedTopic>& topics);
+                                 const std::vector<SelectedTopic>& topics, Extent extent);
 
 }  // namespace proxy::verification

@@ -11,7 +11,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t batches_in_flight_max = 5;  // as many as a broker remembers per producer
-constexpr std::size_t held_batches_max = 16, held_bytes_max = 1 << 20;
 // Pipelined batches get no response. So one batch in this time goes the other way, which shows whether the topic
 // replaces timestamps. It also bounds the age of what a pipelined write knows about the leader.
 constexpr auto acknowledgement_interval = 1s;
@@ -50,7 +49,8 @@ bool DestinationWriter::may_send() {
   return era_.has_value();
 }
 
-// The first batch and the first marker since the recovery decide the race with another owner, so they go alone.
+// The first batch and the first marker since the recovery decide the race with another owner, so they go alone. That
+// also gets a response for a batch that was refused without one.
 bool DestinationWriter::may_pipeline() {
   return id_.is_compared() && id_.has_written_markers() &&
          scheduler_.now() < acknowledged_at_ + acknowledgement_interval && link_.settings->write_block.empty() &&
@@ -60,7 +60,7 @@ bool DestinationWriter::may_pipeline() {
 bool DestinationWriter::has_room_to_hold(const Write& batch) const {
   auto size = batch.batch.size();
   for (const auto& held : held_) size += held.batch.size();
-  return held_.size() < held_batches_max && size <= held_bytes_max;
+  return held_.size() < batches_per_hole_max && size <= bytes_per_hole_max;
 }
 
 WriteTotals DestinationWriter::totals() const {
@@ -129,6 +129,7 @@ void DestinationWriter::poll() {
 void DestinationWriter::report(const InFlight& sent) {
   const auto report_one = [this](const Write& write) {
     totals_.offsets += write.to - write.from;
+    totals_.bytes += std::ssize(write.batch);
     ++(write.kind == Write::Kind::markers ? totals_.holes : totals_.batches);
     on_written_(write);
   };
@@ -197,6 +198,7 @@ Async<> DestinationWriter::produce(const Write& write) {
   if (produced.base_offset == write.from && produced.log_append_time == -1) {
     id_.was_compared();
     acknowledged_at_ = scheduler_.now();
+    if (produced.is_throttled) ++totals_.throttled_batches;
     co_return;
   }
   era_.reset();
@@ -257,12 +259,14 @@ Async<> DestinationWriter::write_pipelined(InFlight& sent) {
 // The request for the log end offset has another connection, and can overtake the write. Each miss costs a round trip,
 // so the wait before the first request adapts to the broker.
 Async<> DestinationWriter::confirm_append(std::int64_t end, const Async<>& response) {
-  constexpr Scheduler::Duration step = 25us, append_time_max = 2ms;
   for (int misses = 0;; ++misses) {
     co_await scheduler_.sleep(misses == 0 ? append_time_ : std::min(misses - 1, 50) * 1ms);
     const bool had_response = response.is_done();
+    const auto sent_at = scheduler_.now();
     const auto actual = co_await log_end_offset(destination_);
-    if (misses == 0) append_time_ = std::clamp(append_time_ + (actual == end ? -step : 3 * step), {}, append_time_max);
+    const auto round_trip = scheduler_.now() - sent_at;
+    if (misses == 0)
+      append_time_ = std::clamp(append_time_ + round_trip * (actual == end ? -1 : 3) / 64, {}, round_trip);
     if (actual == end) co_return;
     if (actual > end || had_response) throw unexpected_end(actual, end);
   }

@@ -4,38 +4,64 @@
 #include <cmath>
 
 namespace proxy {
+namespace {
 
-void HolePace::observe(Scheduler::Time now, std::int64_t source_end, const WriteTotals& totals) {
-  using Seconds = std::chrono::duration<double>;
-  constexpr Seconds window(1.5), backlog_time(0.25);
-  constexpr double holes_min = 4;              // fewer in a window are a stall rather than a rate
-  constexpr double batches_per_hole_max = 10;  // with more, holes take less than half of the round trips
-  constexpr int windows_behind_min = 4;        // pipelining has had its chance by then
+using namespace std::chrono_literals;
 
-  if (!window_start_) window_start_ = {now, source_end, totals};
-  if (now - window_start_->time < window) return;
-  const auto first = *std::exchange(window_start_, Sample{now, source_end, totals});
+constexpr double holes_per_window_min = 4;  // fewer are a stall rather than a rate
+
+double to_seconds(Scheduler::Duration duration) {
+  return std::chrono::duration<double>(duration).count();
+}
+
+}  // namespace
+
+void HolePace::restart() {
+  window_start_.reset();
+  rates_.reset();
+  windows_behind_ = 0;
+}
+
+std::optional<HolePace::Window> HolePace::observe(const Sample& sample) {
+  constexpr auto window_min = 1500ms, window_max = 15'000ms;
+  const auto first = window_start_.value_or(sample);
   const auto since = [&](std::int64_t WriteTotals::* total) {
-    return static_cast<double>(totals.*total - first.totals.*total);
+    return static_cast<double>(sample.totals.*total - first.totals.*total);
   };
-  if (since(&WriteTotals::pipelined_holes) == 0) backlog_max_.reset();
+  const auto elapsed = sample.time - first.time, busy = sample.totals.busy - first.totals.busy;
   const auto holes = since(&WriteTotals::holes);
-  const auto busy = Seconds(totals.busy - first.totals.busy).count();
-  if (holes < holes_min || busy <= 0) {
-    rates_.reset();
-    windows_behind_ = 0;
-    return;
-  }
+  const bool has_rate = holes >= holes_per_window_min && busy > 0s;
+  window_start_ = first;
+  if (elapsed < window_min || (!has_rate && busy > elapsed / 2 && elapsed < window_max)) return std::nullopt;
 
-  const auto offsets_per_hole = since(&WriteTotals::offsets) / holes;
-  const auto arrived = static_cast<double>(std::max<std::int64_t>(source_end - first.source_end, 0));
-  const auto source = arrived / offsets_per_hole / Seconds(now - first.time).count();
-  const auto destination = holes / busy;
-  const bool is_limited_by_holes = since(&WriteTotals::batches) <= holes * batches_per_hole_max;
-  if (is_limited_by_holes && source > destination * pipelining_load && !backlog_max_)
-    backlog_max_ = std::llround(std::max(holes_min, destination * backlog_time.count()) * offsets_per_hole);
-  windows_behind_ = is_limited_by_holes && source > destination ? std::min(windows_behind_ + 1, windows_behind_min) : 0;
-  rates_ = {std::round(source), std::round(destination), windows_behind_ == windows_behind_min};
+  // Pipelining cannot beat a quota, and brokers enforce one in bursts.
+  if (since(&WriteTotals::throttled_batches) > 0) throttled_until_ = sample.time + 30s;
+  const bool is_throttled = sample.time < throttled_until_;
+  if (is_throttled || since(&WriteTotals::pipelined_holes) == 0) backlog_max_.reset();
+  if (!has_rate) restart();
+  window_start_ = sample;
+  if (!has_rate) return std::nullopt;
+
+  const auto arrived = std::max<std::int64_t>(sample.source_end - first.source_end, 0);
+  const auto arrival_time = std::max<Scheduler::Duration>(sample.source_end_time - first.source_end_time, elapsed / 4);
+  return Window{arrived, static_cast<double>(arrived) / to_seconds(arrival_time), holes / since(&WriteTotals::offsets),
+                holes / to_seconds(busy),
+                !is_throttled && since(&WriteTotals::batches) <= holes * batches_per_hole_max &&
+                    since(&WriteTotals::bytes) <= holes * bytes_per_hole_max};
+}
+
+void HolePace::judge(const Window& window, double holes_per_new_offset) {
+  constexpr double backlog_seconds = 0.25;
+  constexpr int windows_behind_min = 4;  // pipelining has had its chance by then
+  const auto source = window.new_offsets_per_second * holes_per_new_offset;
+  const auto destination = window.holes_per_busy_second;
+  if (window.is_limited_by_holes && source > destination * pipelining_load && !backlog_max_)
+    backlog_max_ =
+        std::llround(std::max(holes_per_window_min, destination * backlog_seconds) / window.holes_per_offset);
+  const bool is_behind = window.is_limited_by_holes && source > destination;
+  windows_behind_ = is_behind ? std::min(windows_behind_ + 1, windows_behind_min) : 0;
+  is_limited_by_holes_ = window.is_limited_by_holes;
+  rates_ = {source, destination, windows_behind_ == windows_behind_min};
 }
 
 }  // namespace proxy

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/replication/gap_filler.hpp"
+#include "proxy/mirror/replication/hole_density.hpp"
 #include "proxy/mirror/replication/source_reader.hpp"
 
 namespace proxy {
@@ -29,6 +30,7 @@ PartitionReplicator::PartitionReplicator(PartitionLink link, EpochMark last_sent
 Async<> PartitionReplicator::close() {
   task_ = {};
   watcher_ = {};
+  measuring_ = {};
   return close_writer();
 }
 
@@ -167,10 +169,8 @@ Async<PartitionReplicator::State> PartitionReplicator::await_lease() {
 Async<PartitionReplicator::State> PartitionReplicator::copy() {
   if (writer_->end() >= write_limit()) co_return State::awaiting_seed_phase;
   std::optional<SourceReader> reader;
-  reader.emplace(*logs_, writer_->end(), tail_, changed_, [this](const kafka::Fetched& response) {
-    progress_.fetched(response);
-    measure_pace();
-  });
+  reader.emplace(*logs_, writer_->end(), tail_, changed_,
+                 [this](const kafka::Fetched& response) { progress_.fetched(response); });
   for (auto idle_check = scheduler_.next_tick(idle_check_interval);;) {
     writer_->poll();
     std::optional<LogSlice> slice;
@@ -298,7 +298,7 @@ Async<PartitionReplicator::State> PartitionReplicator::await_seed_phase() {
 
 Bottleneck PartitionReplicator::waiting_for() const {
   if (!writer_ || writer_->end() >= write_limit()) return Bottleneck::none;
-  if (writer_->is_writing_markers()) return Bottleneck::markers;
+  if (writer_->is_writing_markers() || (!writer_->is_idle() && pace_.is_limited_by_holes())) return Bottleneck::markers;
   return !writer_->is_idle() || writer_->end() < tail_.source_start ? Bottleneck::destination : Bottleneck::link;
 }
 
@@ -318,13 +318,25 @@ Async<> PartitionReplicator::close_writer() {
     diverged(divergence);
   }
   writer_.reset();
-  pace_ = {};
+  measuring_ = {};
+  pace_.restart();
   progress_.measured(std::nullopt);
 }
 
-void PartitionReplicator::measure_pace() {
-  if (!writer_) return;
-  pace_.observe(scheduler_.now(), status().source_end, writer_->totals());
+Async<> PartitionReplicator::measure_pace() {
+  const auto now = scheduler_.now();
+  if (const auto window =
+          pace_.observe({now, writer_->totals(), status().source_end, now - progress_.source_end_age()})) {
+    auto density = window->holes_per_offset;
+    try {
+      // A backlog can have more holes than what producers are writing now.
+      if (window->is_strained())
+        density = co_await newest_hole_density(logs_->source, window->new_offsets, link_.context.comparisons);
+    } catch (const std::runtime_error&) {
+      co_return;  // the reader meets whatever is wrong with the source
+    }
+    pace_.judge(*window, density);
+  }
   progress_.measured(pace_.rates());
 }
 
@@ -346,11 +358,10 @@ Async<> PartitionReplicator::watch_source_end() {
       }
       // A Fetch response that arrived meanwhile may be newer.
       const auto elapsed = scheduler_.now() - requested_at;
-      if (end && progress_.source_end_age() >= elapsed) {
-        progress_.saw_source_end(*end);
-        measure_pace();
-      }
+      if (end && progress_.source_end_age() >= elapsed) progress_.saw_source_end(*end);
     }
+    if (writer_ && status().source_end >= 0 && measuring_.is_done()) measuring_ = measure_pace();
+    if (measuring_.is_done()) measuring_ = {};  // an idle partition keeps no frame
     co_await scheduler_.sleep_until(scheduler_.next_tick(interval));
   }
 }

@@ -66,7 +66,7 @@ class PartitionReplicator {
   Async<> check_idle_logs();
   Async<> close_writer();
   Async<> watch_source_end();
-  void measure_pace();
+  Async<> measure_pace();
   void diverged(const DivergedError& error);
 
   PartitionLink link_;
@@ -80,15 +80,15 @@ class PartitionReplicator {
   EpochMark last_sent_;  // detects a truncation of the source below anything that may reach the destination
   int refusals_ = 0;     // of the next batch as invalid
   std::int32_t destination_epoch_ = -1;
+  HolePace pace_;
   std::optional<Pipelined> last_pipelined_;
 
   // Set by each recovery.
   std::optional<LogPair> logs_;
   Tail tail_;
   std::optional<DestinationWriter> writer_;
-  HolePace pace_;  // starts anew, so that a batch that was refused without a response gets one
 
-  Async<> task_, watcher_;
+  Async<> measuring_, task_, watcher_;
 };
 
 }  // namespace proxy

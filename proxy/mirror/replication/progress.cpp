@@ -40,6 +40,9 @@ void PartitionProgress::saw_source_end(std::int64_t high_watermark) {
   status_.source_end = high_watermark;
   source_end_seen_at_ = link_.context.scheduler.now();
   if (status_.lag() != 0) return;
+  if (std::exchange(next_pace_warning_, Scheduler::Time::min()) != Scheduler::Time::min())
+    link_.context.log(log::Level::info, "the partition has caught up, and no longer falls behind",
+                      {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
   // A copy that is complete now is not behind by the age of its last record when the next one arrives.
   tombstones_complete_at_ = status_.reached_timestamp = link_.context.scheduler.timestamp();
 }
@@ -82,10 +85,13 @@ void PartitionProgress::written(const Write& write) {
 
 void PartitionProgress::measured(const std::optional<HoleRates>& rates) {
   status_.holes = rates;
+  if (!rates) return;
+  status_.holes->may_pipeline = link_.context.may_pipeline;
   const auto now = link_.context.scheduler.now();
-  if (!rates || !rates->falls_behind || now < next_pace_warning_) return;
-  next_pace_warning_ = now + 10min;
-  warn(describe_excess(*rates) + ". " + fewer_holes_remedy, status_.lag().value_or(0));
+  if (!rates->falls_behind || now < next_pace_warning_) return;
+  next_pace_warning_ = now + 5min;
+  link_.context.log(log::Level::warn, describe_excess(*rates) + ". " + excess_remedy(*status_.holes),
+                    {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
 }
 
 void PartitionProgress::advanced(std::int64_t position) {

@@ -106,7 +106,7 @@ class _Load:
         output, cost = self._bench.run("mirror", self.route, self.topics, "--dry-run", "--format", "json", *options)
         holes = json.loads(output)[0]["holes"]
         source, allowed = (sum(row[key] for row in holes) for key in ("holes_per_second", "holes_per_second_max"))
-        result = f"estimate: {allowed:,} holes/s (source: {source:,} holes/s)"
+        result = f"estimate: {allowed:,.0f} holes/s (source: {source:,.0f} holes/s)"
         self._bench.row(self._name, " ".join(["mirrorpid --dry-run", *options]), result, copy=cost)
 
     def promote(self) -> None:
