@@ -83,10 +83,10 @@ struct Planner {
 
   // Watches a partition that is being written to. The rate is the high watermark's, because the last stable offset
   // jumps when a long transaction ends.
-  Async<> measure_new_holes(PartitionPlan& plan, Warnings& warnings) {
+  Async<> measure_new_holes(PartitionPlan& plan, Scheduler::Time begin, Warnings& warnings) {
     std::int64_t end = 0;
     for (const auto duration : {250ms, 3000ms}) {
-      co_await clusters.scheduler.sleep_until(plan.measured_at + duration);
+      co_await clusters.scheduler.sleep_until(begin + duration);
       end = co_await clusters.source.offset(plan.range.partition, OffsetSpec::high_watermark);
       if (end <= plan.source_end) co_return;
     }
@@ -211,9 +211,11 @@ Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& so
   std::vector<TopicPlan> plans(topics.size());
   for (std::size_t i = 0; i < topics.size(); ++i) plans[i] = co_await jobs.result(i);
   std::list<Async<>> watching;
+  const auto begin = clusters.scheduler.now();  // one for all partitions, so that they share requests
   if (extent == Extent::new_records_too)
     for (auto& plan : plans)
-      for (auto& partition : plan.partitions) watching.push_back(planner.measure_new_holes(partition, plan.warnings));
+      for (auto& partition : plan.partitions)
+        watching.push_back(planner.measure_new_holes(partition, begin, plan.warnings));
   for (auto& one : watching) co_await one;
   std::vector<PartitionPlan> all;
   for (const auto& plan : plans) all.insert(all.end(), plan.partitions.begin(), plan.partitions.end());

@@ -16,7 +16,7 @@ from tests.end_to_end import jvm, kafka
 from tests.support.process import Process, temporary_directory, wait_until
 
 _ROUND_TRIP = 0.001  # seconds, between the mirror and the brokers and among the brokers
-_WARM_UP, _PHASE = 40, 20  # seconds
+_WARM_UP, _PHASE = 30, 15  # seconds
 _PRODUCER_SECONDS_MAX = 900
 
 
@@ -146,7 +146,7 @@ def shared_partitions(bench: Harness, name: str, producers: int, partitions: int
         with bench.mirrorpid.copying(load.route, load.topics):
             load.watch(ours, 5)
             load.measure("mirrorpid, catching up", ours, has_caught_up)
-            if not has_caught_up(load.watch(ours, 6 * _PHASE, has_caught_up)[-1]):
+            if not has_caught_up(load.watch(ours, 8 * _PHASE, has_caught_up)[-1]):
                 bench.row(name, ours.name, "has not caught up")
                 return
             load.measure("mirrorpid, caught up", ours)
