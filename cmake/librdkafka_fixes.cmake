@@ -17,6 +17,18 @@ function(fix_librdkafka source)
   replace_in_file(${source}/src/rdkafka_sticky_assignor.c
                   "PartitionMovements_movePartition(partitionMovements,"
                   "if (0) PartitionMovements_movePartition(partitionMovements,")
+  # A cooperative member that has lost its member id and is joining again does not count as rebalancing. A new
+  # subscription then fails an assertion. It is postponed instead, as it is for a member with an id.
+  replace_in_file(${source}/src/rdkafka_cgrp.c
+                  "rkcg->rkcg_next_unsubscribe  = rd_false;
+
+        if (RD_KAFKA_CGRP_REBALANCING(rkcg)) {"
+                  "rkcg->rkcg_next_unsubscribe  = rd_false;
+
+        if (RD_KAFKA_CGRP_REBALANCING(rkcg) ||
+            (rktparlist && rd_kafka_cgrp_rebalance_protocol(rkcg) == RD_KAFKA_REBALANCE_PROTOCOL_COOPERATIVE &&
+             (rkcg->rkcg_join_state == RD_KAFKA_CGRP_JOIN_STATE_WAIT_JOIN ||
+              rkcg->rkcg_join_state == RD_KAFKA_CGRP_JOIN_STATE_WAIT_METADATA))) {")
   # The last broker of a cluster lists no brokers while it shuts down. A client that forgets them all never reconnects.
   replace_in_file(${source}/src/rdkafka_metadata.c "if (!has_learned_brokers) {"
                   "if (!has_learned_brokers || md->broker_cnt == 0) {")

@@ -6,9 +6,11 @@ import re
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.replication_cases import logs
 from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.frame_relay import HEARTBEAT
 
 PARTITIONS = {"a": 1, "b": 3, "c": 7, "d": 2, "e": 12}  # by the topic's last letter
 EVERY_TOPIC = "".join(PARTITIONS)
+UNKNOWN_MEMBER_ID = 25
 OVERLAPPING = ("ab", "bc", "cde", "ae")
 
 
@@ -69,6 +71,26 @@ class Cases(Case):
             for mirror in self.mirrors:
                 mirror.kill()
             self.mirrors, self.selected = [], set()
+
+    @long_only
+    def test_a_new_topic_is_selected_while_the_instance_joins_again(self):
+        """Needs the fix in cmake/librdkafka_fixes.cmake."""
+        relay, late = self.source.relay, f"{self.topic}-late"
+        self.mirror_from = self.source.relayed
+        self.join(EVERY_TOPIC)
+
+        def expel(exchange):
+            exchange.response = exchange.response[:8] + UNKNOWN_MEMBER_ID.to_bytes(2, "big")
+
+        with relay.holding_responses("JoinGroup", lambda _: True) as joins:
+            relay.on_response[HEARTBEAT] = expel
+            self.wait_running(lambda: joins, "a JoinGroup without a member id")
+            del relay.on_response[HEARTBEAT]
+            logs.create_topics(self.source, [late], 1)
+            subscribed = rf"created a topic.*{late}(?s:.*) info copying (?s:.*) info copying "  # ten seconds apart
+            self.wait_running(lambda: re.search(subscribed, self.mirrors[0].log()), late)
+        logs.produce(self.source, late, logs.numbered(3))
+        self.wait_running(lambda: end_offsets(self.destination, late) == end_offsets(self.source, late), "the copy")
 
     def test_a_third_instance_causes_only_the_handovers_that_it_needs(self):
         self.join(EVERY_TOPIC)
