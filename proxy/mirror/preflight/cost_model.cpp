@@ -8,7 +8,7 @@ namespace {
 // Costs that a dry run cannot measure without writing, rounded from the benchmark in docs/benchmarks.md.
 constexpr double startup_seconds = 0.5, startup_round_trips = 25, seconds_per_new_partition = 0.005;
 constexpr double seconds_per_request = 0.001, seeding_phases_seconds = 3;
-constexpr double replication_seconds = 0.002, pipelined_run_seconds = 0.002;
+constexpr double replication_seconds = 0.002, pipelined_run_seconds = 0.0035;
 constexpr double bytes_per_second = 100e6, markers_per_second = 25'000, marker_runs_per_second = 6000;
 constexpr double padding_per_second = 10e6, seeded_holes_per_second = 2e6;
 
