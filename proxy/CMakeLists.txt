@@ -20,22 +20,30 @@ set(asio_headers
   <chrono> <condition_variable> <functional> <map> <string> <thread> <vector>)
 target_precompile_headers(clusters PRIVATE ${asio_headers})
 
+# The request and response streams use no sockets either, so the switch's simulation runs them.
+file(GLOB filter_sources CONFIGURE_DEPENDS filters/*.cpp)
+add_library(filters ${filter_sources})
+target_link_libraries(filters PUBLIC kafka_client_lib)
+target_precompile_headers(filters REUSE_FROM kafka_client_lib)
+
 add_subdirectory(mirror)
+
+file(GLOB switching_sources CONFIGURE_DEPENDS switching/*.cpp)
+add_library(switching ${switching_sources})
+target_link_libraries(switching PUBLIC mirror_trial)
+target_precompile_headers(switching REUSE_FROM mirror_model)
 
 # The rooms that sessions, tests and commands share, from the lowest up.
 add_library(proxy
   base/local_socket.cpp base/signals.cpp
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
   state/setup.cpp state/writer.cpp
-  filters/address_rewriter.cpp filters/collisions.cpp filters/message_walk.cpp filters/producer_id_rewriters.cpp
-  filters/request_stream.cpp filters/request_translator.cpp filters/response_reader.cpp filters/response_stream.cpp
-  filters/response_translator.cpp filters/sasl_tokens.cpp filters/topic_ids.cpp
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
   session/opening.cpp session/session.cpp
   server/certificates.cpp server/door.cpp server/history.cpp server/replica_thread.cpp server/route_check.cpp
   server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/mock_merge.cpp)
-target_link_libraries(proxy PUBLIC mirror_service mirror_switching)
+target_link_libraries(proxy PUBLIC filters mirror_service switching)
 target_precompile_headers(proxy REUSE_FROM clusters)
 # For those that use it, above all its tests.
 target_precompile_headers(proxy INTERFACE ${asio_headers})
@@ -60,6 +68,6 @@ target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSIO
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)
 
-compile_together(kafka_client_lib clusters proxy mirrorpid)
-optimise_lightly(mirrorpid)
+compile_together(kafka_client_lib clusters filters switching proxy mirrorpid)
+optimise_lightly(switching mirrorpid)
 set_source_files_properties(state/end_offsets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # store.cpp has a `pause` too

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/service/mirror.hpp"
 
 namespace proxy {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "proxy/commands/commands.hpp"
-#include "proxy/mirror/switching/options.hpp"
+#include "proxy/switching/options.hpp"
 
 // The commands for a file with `switch`, which MirrorCommand::switch_file holds.
 namespace proxy {

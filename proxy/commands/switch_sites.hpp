@@ -5,8 +5,8 @@
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/cutover_run.hpp"
-#include "proxy/mirror/switching/commands.hpp"
 #include "proxy/server/replica_thread.hpp"
+#include "proxy/switching/commands.hpp"
 
 namespace proxy {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "proxy/filters/gate.hpp"
+#include "proxy/filters/gate_rules.hpp"
 
 namespace proxy {
 namespace {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "proxy/filters/gate.hpp"
+#include "proxy/filters/gate_rules.hpp"
 
 namespace proxy {
 

@@ -7,8 +7,8 @@
 #include "codec/messages.hpp"
 #include "mapping/pid_mapper.hpp"
 #include "proxy/filters/collisions.hpp"
+#include "proxy/filters/gate.hpp"
 #include "proxy/filters/traffic_observer.hpp"
-#include "proxy/mirror/model/gate.hpp"
 
 namespace proxy {
 

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "proxy/filters/client_usage.hpp"
+#include "proxy/filters/client_view.hpp"
 #include "proxy/filters/rewriter.hpp"
 #include "proxy/filters/stream_setup.hpp"
-#include "proxy/mirror/model/client_view.hpp"
 
 // The rewriters of a listener with `switch`. They stand on the client's side of the others, and make the active
 // cluster look like the continuation of the former ones. mapping/term.hpp and mapping/translation.hpp have the rules.

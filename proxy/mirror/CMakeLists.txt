@@ -1,7 +1,7 @@
 # One library per folder. Each uses those before it; tests/scripts/test_folders.py holds the includes to the same order.
 # None of them uses sockets, so they compile without Asio and run on the in-memory cluster.
 set(previous kafka_client_lib)
-foreach(folder model replication lifecycle verify sync access instance merge assessment preflight cutover trial switching)
+foreach(folder model replication lifecycle verify sync access instance merge assessment preflight cutover trial)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   add_library(mirror_${folder} ${sources})
   target_link_libraries(mirror_${folder} PUBLIC ${previous})

@@ -9,8 +9,8 @@
 #include <system_error>
 
 #include "proxy/clusters/wire/transport.hpp"
-#include "proxy/mirror/switching/replica.hpp"
 #include "proxy/server/route_check.hpp"
+#include "proxy/switching/replica.hpp"
 
 namespace proxy {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "proxy/base/result.hpp"
-#include "proxy/mirror/switching/replica_status.hpp"
 #include "proxy/server/worker.hpp"
+#include "proxy/switching/replica_status.hpp"
 
 namespace proxy {
 

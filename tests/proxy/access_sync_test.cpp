@@ -3,7 +3,7 @@
 
 #include "proxy/mirror/access/plan.hpp"
 #include "proxy/mirror/access/translation.hpp"
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy {

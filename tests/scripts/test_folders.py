@@ -9,9 +9,10 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s+[<"]([^>"]+)[>"]', re.MULTILINE)
 LEAVES = ("codec", "mapping", "config")
 ROOMS = {  # a room includes itself and those behind it
-    "proxy": ("commands", "demo", "server", "session", "filters", "mirror", "state", "clusters", "net", "base"),
+    "proxy": ("commands", "demo", "server", "switching", "mirror", "session", "filters", "state", "clusters", "net",
+              "base"),
     "mapping": ("state",),
-    "proxy/mirror": ("service", "switching", "trial", "cutover", "preflight", "assessment", "merge", "instance",
+    "proxy/mirror": ("service", "trial", "cutover", "preflight", "assessment", "merge", "instance",
                      "access", "sync", "verify", "lifecycle", "replication", "model"),
     "proxy/clusters": ("wire", "auth", "client"),
 }
@@ -69,8 +70,18 @@ class Rooms(unittest.TestCase):
     def test_no_file_of_the_mirror_is_outside_its_folders(self):
         self.assertEqual([], list((REPOSITORY / "proxy/mirror").glob("*.[ch]pp")))
 
-    def test_the_mirror_reaches_kafka_only_through_the_client(self):
+    def test_the_mirror_includes_nothing_of_the_proxys_data_path(self):
         for path, included in includes("proxy/mirror"):
+            with self.subTest(path=str(path), include=included):
+                self.assertFalse(included.startswith(("proxy/session/", "proxy/filters/")))
+
+    def test_the_switch_steers_sessions_only_through_the_gate_and_the_client_view(self):
+        used = {included for _, included in includes("proxy/switching")
+                if included.startswith(("proxy/session/", "proxy/filters/", "proxy/mirror/service/"))}
+        self.assertEqual({"proxy/filters/gate.hpp", "proxy/filters/client_view.hpp"}, used)
+
+    def test_the_mirror_and_the_switch_reach_kafka_only_through_the_client(self):
+        for path, included in (*includes("proxy/mirror"), *includes("proxy/switching")):
             if path.parts[2] != "service" and included.startswith(("proxy/clusters/", "proxy/net/", "boost/asio")):
                 with self.subTest(path=str(path), include=included):
                     self.assertTrue(included.startswith("proxy/clusters/client/"))

@@ -1,6 +1,7 @@
 // The parts of the replication library that need no simulated cluster.
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/replication/write_plan.hpp"
 #include "tests/simulation/world.hpp"

@@ -1,5 +1,5 @@
 add_library(standby OBJECT command.cpp deployment.cpp mirror_process.cpp oracle.cpp random_run.cpp random_switches.cpp world.cpp)
-target_link_libraries(standby PUBLIC memory_cluster mirror_switching)
+target_link_libraries(standby PUBLIC memory_cluster switching)
 target_precompile_headers(standby REUSE_FROM kafka_client_lib)
 
 add_executable(standby_simulation main.cpp)

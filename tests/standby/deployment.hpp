@@ -1,8 +1,8 @@
 #pragma once
 #include <array>
 
-#include "proxy/mirror/switching/commands.hpp"
-#include "proxy/mirror/switching/replica.hpp"
+#include "proxy/switching/commands.hpp"
+#include "proxy/switching/replica.hpp"
 #include "tests/standby/world.hpp"
 
 // Replicas with `switch`, their clients and the switch's commands, between two clusters in memory.

@@ -2,6 +2,7 @@
 
 #include "codec/frame.hpp"
 #include "codec/records.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "tests/memory/batch.hpp"
 #include "tests/support/catch.hpp"
 

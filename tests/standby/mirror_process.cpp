@@ -4,6 +4,7 @@
 #include "proxy/mirror/lifecycle/checkpoint.hpp"
 #include "proxy/mirror/lifecycle/copy_target.hpp"
 #include "proxy/mirror/merge/merger.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "tests/standby/world.hpp"
 
 namespace standby {

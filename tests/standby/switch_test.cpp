@@ -1,6 +1,6 @@
 // One test for each way in which a switch can end.
-#include "proxy/mirror/switching/formats.hpp"
-#include "proxy/mirror/switching/transaction_mover.hpp"
+#include "proxy/switching/formats.hpp"
+#include "proxy/switching/transaction_mover.hpp"
 #include "tests/standby/deployment.hpp"
 #include "tests/standby/pair.hpp"
 

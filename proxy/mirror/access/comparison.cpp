@@ -5,6 +5,7 @@
 #include "proxy/mirror/access/ledger_topic.hpp"
 #include "proxy/mirror/access/owned_topics.hpp"
 #include "proxy/mirror/access/plan.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -8,7 +8,7 @@
 #include <charconv>
 
 #include "proxy/mirror/lifecycle/internal_topic.hpp"
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

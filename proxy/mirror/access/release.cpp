@@ -4,6 +4,7 @@
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/access/owned_topics.hpp"
 #include "proxy/mirror/access/plan_writer.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -8,6 +8,7 @@
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/trials.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::assessment {
 namespace {

@@ -5,6 +5,7 @@
 #include "proxy/base/shell.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::assessment {
 namespace {

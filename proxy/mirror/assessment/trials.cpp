@@ -3,6 +3,7 @@
 #include "proxy/mirror/access/acl_matching.hpp"
 #include "proxy/mirror/access/owned_topics.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
 
 namespace proxy::assessment {

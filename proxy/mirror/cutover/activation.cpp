@@ -6,6 +6,7 @@
 #include "proxy/mirror/cutover/restoration.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

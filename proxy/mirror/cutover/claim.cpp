@@ -1,4 +1,5 @@
 #include "proxy/mirror/cutover/claim.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

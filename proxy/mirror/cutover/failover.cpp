@@ -3,6 +3,7 @@
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

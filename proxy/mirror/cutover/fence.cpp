@@ -4,6 +4,7 @@
 
 #include "codec/records.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -5,6 +5,7 @@
 #include "config/patterns.hpp"
 
 #include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

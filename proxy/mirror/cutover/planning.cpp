@@ -3,6 +3,7 @@
 #include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/mirror/cutover/claim.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -8,6 +8,7 @@
 #include "proxy/mirror/cutover/rollback.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -7,6 +7,7 @@
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/cutover/record_file.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -8,6 +8,7 @@
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -1,6 +1,7 @@
 #include "proxy/mirror/cutover/seal.hpp"
 
 #include "codec/frame.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/destination_writer.hpp"
 #include "proxy/mirror/replication/read.hpp"
 

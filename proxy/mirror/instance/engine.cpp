@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/instance/catch_up.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

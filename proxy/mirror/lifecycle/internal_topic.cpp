@@ -6,6 +6,7 @@
 #include "codec/varint.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/replication/read.hpp"
 

@@ -6,7 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "proxy/base/log.hpp"
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

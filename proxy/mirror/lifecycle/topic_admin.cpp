@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <numeric>
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

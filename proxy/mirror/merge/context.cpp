@@ -6,6 +6,7 @@
 #include "proxy/base/shell.hpp"
 #include "proxy/mirror/lifecycle/checkpoint.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

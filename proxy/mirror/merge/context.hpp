@@ -1,6 +1,7 @@
 #pragma once
 #include "config/config.hpp"
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/merge_options.hpp"
 #include "proxy/mirror/replication/context.hpp"
 

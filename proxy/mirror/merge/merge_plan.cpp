@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 
 namespace proxy {

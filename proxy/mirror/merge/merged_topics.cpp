@@ -4,6 +4,7 @@
 
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/topic_config.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/lifecycle/copy_target.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 

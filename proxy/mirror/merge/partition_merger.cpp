@@ -6,6 +6,7 @@
 #include "proxy/base/finally.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/merge/merge_plan.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/source_reader.hpp"
 
 namespace proxy {

@@ -8,6 +8,7 @@
 #include "proxy/clusters/client/security_types.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/survey.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/preflight/permissions.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 

@@ -3,6 +3,7 @@
 #include "codec/frame.hpp"
 #include "codec/record_reader.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/committed_filter.hpp"
 #include "proxy/mirror/replication/read.hpp"
 

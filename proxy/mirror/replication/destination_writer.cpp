@@ -4,6 +4,7 @@
 
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -1,5 +1,6 @@
 #include "proxy/mirror/replication/gap_filler.hpp"
 
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 
 namespace proxy {

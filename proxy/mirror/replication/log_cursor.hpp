@@ -1,5 +1,6 @@
 #pragma once
 #include "codec/record_reader.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/record_digest.hpp"
 #include "proxy/mirror/replication/committed_filter.hpp"
 #include "proxy/mirror/replication/read.hpp"

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/gap_filler.hpp"
 #include "proxy/mirror/replication/hole_density.hpp"
 #include "proxy/mirror/replication/source_reader.hpp"

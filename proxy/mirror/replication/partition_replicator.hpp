@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/destination_writer.hpp"
 #include "proxy/mirror/replication/progress.hpp"
 #include "proxy/mirror/replication/recovery.hpp"

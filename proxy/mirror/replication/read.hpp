@@ -1,5 +1,6 @@
 #pragma once
 #include "codec/record_batch.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {

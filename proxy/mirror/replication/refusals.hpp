@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {

@@ -3,6 +3,7 @@
 #include "codec/frame.hpp"
 #include "codec/record_batch.hpp"
 #include "proxy/base/finally.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

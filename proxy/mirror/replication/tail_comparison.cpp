@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/log_cursor.hpp"
 #include "proxy/mirror/replication/own_id.hpp"
 

@@ -4,6 +4,7 @@
 
 #include "codec/crc32c.hpp"
 #include "codec/frame.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/committed_filter.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 

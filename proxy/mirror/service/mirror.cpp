@@ -11,6 +11,7 @@
 #include "proxy/mirror/lifecycle/copy_target.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/merge/merger.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/service/membership.hpp"
 
 namespace proxy {

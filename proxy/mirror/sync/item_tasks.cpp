@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 

@@ -5,6 +5,7 @@
 #include "codec/record_reader.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/replication/read.hpp"
 

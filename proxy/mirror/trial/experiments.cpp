@@ -6,6 +6,7 @@
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/sync/seeding.hpp"
 

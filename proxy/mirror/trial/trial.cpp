@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/preflight/permissions.hpp"
 #include "proxy/mirror/trial/experiments.hpp"
 

@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/transaction_mover.hpp"
+#include "proxy/switching/transaction_mover.hpp"
 
 #include <utility>
 

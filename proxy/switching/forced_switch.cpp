@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/switching/commands.hpp"
-#include "proxy/mirror/switching/conclusion.hpp"
-#include "proxy/mirror/switching/formats.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/commands.hpp"
+#include "proxy/switching/conclusion.hpp"
+#include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
 namespace {

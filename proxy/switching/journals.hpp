@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "mapping/translation.hpp"
-#include "proxy/mirror/switching/journal.hpp"
+#include "proxy/switching/journal.hpp"
 
 namespace proxy::switching {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "mapping/term.hpp"
-#include "proxy/mirror/model/gate.hpp"
+#include "proxy/filters/gate.hpp"
 
 // The switch: moving the proxy's clients to another cluster while they run. docs/switch.md describes it, and
 // docs/architecture.md why it is safe. This file is its state machine, without I/O.

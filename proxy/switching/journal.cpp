@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/journal.hpp"
+#include "proxy/switching/journal.hpp"
 
 #include <fmt/format.h>
 
@@ -8,10 +8,11 @@
 
 #include "codec/crc32c.hpp"
 #include "codec/frame.hpp"
+#include "proxy/filters/client_view.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/model/client_view.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/read.hpp"
-#include "proxy/mirror/switching/formats.hpp"
+#include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
 namespace {

@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/formats.hpp"
+#include "proxy/switching/formats.hpp"
 
 #include <algorithm>
 #include <boost/json.hpp>

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "proxy/mirror/switching/journals.hpp"
-#include "proxy/mirror/switching/readiness.hpp"
+#include "proxy/switching/journals.hpp"
+#include "proxy/switching/readiness.hpp"
 
 namespace proxy::switching {
 

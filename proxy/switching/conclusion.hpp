@@ -3,7 +3,7 @@
 #include <string>
 
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/mirror/switching/presence.hpp"
+#include "proxy/switching/presence.hpp"
 
 namespace proxy::switching {
 

@@ -4,10 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "proxy/mirror/switching/commands.hpp"
-#include "proxy/mirror/switching/conclusion.hpp"
-#include "proxy/mirror/switching/formats.hpp"
-#include "proxy/mirror/switching/transaction_mover.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/commands.hpp"
+#include "proxy/switching/conclusion.hpp"
+#include "proxy/switching/formats.hpp"
+#include "proxy/switching/transaction_mover.hpp"
 
 namespace proxy::switching {
 namespace {

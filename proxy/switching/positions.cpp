@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/positions.hpp"
+#include "proxy/switching/positions.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/readiness.hpp"
+#include "proxy/switching/readiness.hpp"
 
 #include <fmt/format.h>
 

@@ -1,11 +1,12 @@
 // What the switch's commands share, and the two small ones: `switch cancel` and `reverse`.
-#include "proxy/mirror/switching/commands.hpp"
+#include "proxy/switching/commands.hpp"
 
 #include <fmt/ranges.h>
 
 #include <utility>
 
-#include "proxy/mirror/switching/conclusion.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/conclusion.hpp"
 
 namespace proxy::switching {
 namespace {

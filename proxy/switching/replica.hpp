@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "proxy/mirror/model/client_view.hpp"
-#include "proxy/mirror/switching/conclusion.hpp"
-#include "proxy/mirror/switching/replica_status.hpp"
+#include "proxy/filters/client_view.hpp"
+#include "proxy/switching/conclusion.hpp"
+#include "proxy/switching/replica_status.hpp"
 
 namespace proxy::switching {
 

@@ -5,7 +5,7 @@
 
 #include "mapping/translation.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
-#include "proxy/mirror/switching/state.hpp"
+#include "proxy/switching/state.hpp"
 
 // The values in the switch's journal; docs/formats.md describes them. A parser returns nothing if the value is
 // malformed or from a later release.

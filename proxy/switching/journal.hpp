@@ -7,7 +7,7 @@
 #include "config/config.hpp"
 #include "proxy/base/coalesced.hpp"
 #include "proxy/mirror/lifecycle/internal_topic.hpp"
-#include "proxy/mirror/switching/state.hpp"
+#include "proxy/switching/state.hpp"
 
 namespace proxy::switching {
 

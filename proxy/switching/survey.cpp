@@ -3,8 +3,8 @@
 
 #include "proxy/mirror/lifecycle/fence_marks.hpp"
 #include "proxy/mirror/lifecycle/topic_config.hpp"
-#include "proxy/mirror/switching/readiness.hpp"
-#include "proxy/mirror/switching/transaction_mover.hpp"
+#include "proxy/switching/readiness.hpp"
+#include "proxy/switching/transaction_mover.hpp"
 
 namespace proxy::switching {
 namespace {

@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/state.hpp"
+#include "proxy/switching/state.hpp"
 
 #include <utility>
 

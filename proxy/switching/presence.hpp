@@ -3,7 +3,7 @@
 #include <list>
 #include <string>
 
-#include "proxy/mirror/switching/journals.hpp"
+#include "proxy/switching/journals.hpp"
 
 namespace proxy::switching {
 

@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/replica.hpp"
+#include "proxy/switching/replica.hpp"
 
 #include <fmt/format.h>
 

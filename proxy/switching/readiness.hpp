@@ -7,9 +7,9 @@
 
 #include "mapping/next_translation.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/mirror/switching/options.hpp"
-#include "proxy/mirror/switching/positions.hpp"
-#include "proxy/mirror/switching/state.hpp"
+#include "proxy/switching/options.hpp"
+#include "proxy/switching/positions.hpp"
+#include "proxy/switching/state.hpp"
 
 // What a switch needs beyond a promotion. survey.cpp gathers the facts, and readiness.cpp judges them without I/O.
 namespace proxy::switching {

@@ -1,4 +1,4 @@
-#include "proxy/mirror/switching/presence.hpp"
+#include "proxy/switching/presence.hpp"
 
 #include <algorithm>
 #include <utility>

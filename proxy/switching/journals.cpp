@@ -1,13 +1,13 @@
-#include "proxy/mirror/switching/journals.hpp"
+#include "proxy/switching/journals.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "proxy/mirror/model/client_view.hpp"
-#include "proxy/mirror/replication/context.hpp"
-#include "proxy/mirror/switching/formats.hpp"
+#include "proxy/filters/client_view.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
 namespace {

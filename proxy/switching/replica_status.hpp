@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "proxy/mirror/switching/state.hpp"
+#include "proxy/switching/state.hpp"
 
 namespace proxy::switching {
 

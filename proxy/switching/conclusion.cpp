@@ -1,10 +1,11 @@
-#include "proxy/mirror/switching/conclusion.hpp"
+#include "proxy/switching/conclusion.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/switching/formats.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
 namespace {
