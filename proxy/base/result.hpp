@@ -5,11 +5,14 @@
 #include <string>
 #include <utility>
 
+#include "proxy/base/failure_cause.hpp"
+
 namespace proxy {
 
 // Why something cannot be done, as a sentence for people: what is wrong, where, and what mends it.
 struct Failure {
   std::string reason;
+  FailureCause cause = FailureCause::other;
 };
 
 template <typename... Arguments>

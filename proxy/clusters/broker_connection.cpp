@@ -35,7 +35,7 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
                                                                                   ClientOptions options) {
   const auto deadline = Clock::now() + options.timeout;
   auto stream = co_await connect(address, options.tls, options.server_name, options.timeout);
-  if (!stream) co_return explain_tls_failure(stream.error());
+  if (!stream) co_return explain_tls_failure(stream.error(), options.tls_settings);
   if (options.user_timeout.count() > 0) (*stream)->set_user_timeout(options.user_timeout);
   std::unique_ptr<BrokerConnection> opened(
       new BrokerConnection(std::move(*stream), std::move(address), std::move(options)));
@@ -109,9 +109,11 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive(Se
   if (constexpr std::int32_t tls_alert = 0x1503; options_.tls == nullptr && size >> 16 == tls_alert)
     co_return fail(authentication_failure("the listener expects TLS: set security.protocol in the cluster's client "
                                           "file (--source-config, --destination-config or client_file)")
-                       .reason);
+                       .reason,
+                   FailureCause::authentication);
   if (size < response_size_min || size > options_.response_size_max)
-    co_return fail(fmt::format("a response of {} bytes: not from a Kafka broker, or too large", size));
+    co_return fail(fmt::format("a response of {} bytes: not from a Kafka broker, or too large", size),
+                   FailureCause::not_kafka);
 
   Response response;
   response.bytes.resize(static_cast<std::size_t>(size));
@@ -172,8 +174,10 @@ asio::awaitable<Result<>> BrokerConnection::read(std::span<std::byte> bytes, Dea
 
 // After a transfer that could not go on: until it can.
 asio::awaitable<Result<>> BrokerConnection::wait(ErrorCode why, asio::awaitable<ErrorCode> ready, Deadline deadline) {
-  if (why != asio::error::would_block)
-    co_return fail(stream_->tls_error().empty() ? std::string(closed) : "TLS: " + stream_->tls_error());
+  if (why != asio::error::would_block) {
+    if (stream_->tls_error().empty()) co_return fail(std::string(closed), FailureCause::closed);
+    co_return fail(std::string(tls_prefix) + stream_->tls_error(), stream_->tls_cause());
+  }
   asio::steady_timer timer(co_await asio::this_coro::executor, deadline);
   const auto first = co_await (std::move(ready) || timer.async_wait(no_throw));
   // The clock is asked, too: for a peer that trickles the timer may never be first.
@@ -188,9 +192,9 @@ void BrokerConnection::extend(Deadline& deadline, std::size_t& transferred) cons
   transferred = 0;
 }
 
-Failure BrokerConnection::fail(std::string reason) {
+Failure BrokerConnection::fail(std::string reason, FailureCause cause) {
   stream_->close();
-  return explain_tls_failure({std::move(reason)});
+  return explain_tls_failure({std::move(reason), cause}, options_.tls_settings);
 }
 
 }  // namespace proxy

@@ -16,7 +16,6 @@
 #include "codec/writer.hpp"
 #include "config/host_port.hpp"
 #include "proxy/base/result.hpp"
-#include "proxy/clusters/client/error.hpp"
 #include "proxy/clusters/login.hpp"
 #include "proxy/net/stream.hpp"
 
@@ -33,6 +32,7 @@ struct ClientOptions {
   // Transferring this many bytes restarts the timeout, so that large messages cross a slow link. 0: never.
   std::size_t progress_min = 0;
   std::chrono::milliseconds user_timeout{0};  // TCP_USER_TIMEOUT; 0: the system's
+  TlsSettingNames tls_settings = {};
 };
 
 // An API as a client here speaks it.
@@ -50,7 +50,7 @@ class BrokerConnection {
   using Deadline = Clock::time_point;
 
  public:
-  static constexpr std::string_view closed = kafka::connection_closed;  // a Failure's whole reason
+  static constexpr std::string_view closed = "the connection was closed";  // a Failure's whole reason
 
   using WriteBody = std::function<void(codec::Writer& body, codec::Version version)>;
   // A request on its way: what its response has to be read by.
@@ -107,7 +107,7 @@ class BrokerConnection {
   Encoded encode(const Call& call, codec::Version version, const WriteBody& write_body);
   asio::awaitable<Result<>> log_in();
   void extend(Deadline& deadline, std::size_t& transferred) const;
-  Failure fail(std::string reason);
+  Failure fail(std::string reason, FailureCause cause = FailureCause::other);
 
   std::unique_ptr<Stream> stream_;
   config::HostPort address_;

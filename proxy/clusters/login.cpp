@@ -12,6 +12,7 @@
 
 #include "config/client_file.hpp"
 #include "proxy/clusters/auth/credential_cache.hpp"
+#include "proxy/net/stream.hpp"
 
 namespace proxy {
 namespace {
@@ -93,37 +94,31 @@ boost::json::object claims_of(std::string token) {
 }
 
 constexpr std::string_view file_scheme = "file:";
-constexpr std::string_view failed_prefix = "authentication failed: ";
-constexpr std::string_view untrusted_prefix = "the broker's certificate is not trusted: ";
-
 }  // namespace
 
 Failure authentication_failure(std::string_view reason) {
-  return failure("{}{}", failed_prefix, reason);
+  return {fmt::format("authentication failed: {}", reason), FailureCause::authentication};
 }
 
 bool is_authentication_failure(const Failure& failure) {
-  return failure.reason.starts_with(failed_prefix) || failure.reason.starts_with(untrusted_prefix);
+  return failure.cause == FailureCause::authentication;
 }
 
-Failure explain_tls_failure(Failure failure) {
-  constexpr std::string_view prefix = "TLS: ";
-  if (!failure.reason.starts_with(prefix)) return failure;
-  const auto reason = failure.reason.substr(prefix.size());
-  for (int code = X509_V_ERR_UNSPECIFIED; code <= X509_V_ERR_EC_KEY_EXPLICIT_PARAMS; ++code) {
-    if (reason != X509_verify_cert_error_string(code)) continue;
-    const char* remedy = "check ssl.truststore.location or ssl.ca.location";
-    if (code == X509_V_ERR_HOSTNAME_MISMATCH || code == X509_V_ERR_IP_ADDRESS_MISMATCH)
-      remedy = "connect by a name that the certificate lists";
-    if (code == X509_V_ERR_CERT_HAS_EXPIRED || code == X509_V_ERR_CERT_NOT_YET_VALID)
-      remedy = "check its dates and this host's clock";
-    return {fmt::format("{}{} ({})", untrusted_prefix, reason, remedy)};
+Failure explain_tls_failure(Failure failure, const TlsSettingNames& settings) {
+  const auto detail = [&] { return failure.reason.substr(tls_prefix.size()); };
+  const auto untrusted = [&](std::string_view remedy) {
+    return Failure{fmt::format("the broker's certificate is not trusted: {} ({})", detail(), remedy),
+                   FailureCause::authentication};
+  };
+  switch (failure.cause) {
+    case FailureCause::untrusted_certificate: return untrusted(fmt::format("check {}", settings.trust));
+    case FailureCause::wrong_certificate_name: return untrusted("connect by a name that the certificate lists");
+    case FailureCause::wrong_certificate_dates: return untrusted("check its dates and this host's clock");
+    case FailureCause::refused_client_certificate:
+      return authentication_failure(fmt::format(
+          "the broker requires a client certificate that it trusts: {} (check {})", detail(), settings.identity));
+    default: return failure;
   }
-  for (const auto* alert : {"alert certificate", "alert bad certificate", "alert unknown ca"})
-    if (reason.find(alert) != std::string::npos)
-      return authentication_failure("the broker requires a client certificate that it trusts: " + reason +
-                                    " (check ssl.keystore.location or ssl.certificate.location)");
-  return failure;
 }
 
 Result<Token> read_token(const std::string& file) {

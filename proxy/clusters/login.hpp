@@ -14,8 +14,14 @@ class CredentialCache;
 // A failure that lasts until somebody changes credentials or certificates.
 Failure authentication_failure(std::string_view reason);
 bool is_authentication_failure(const Failure& failure);
+
+// The settings that a remedy names: by default, client properties.
+struct TlsSettingNames {
+  std::string_view trust = "ssl.truststore.location or ssl.ca.location";
+  std::string_view identity = "ssl.keystore.location or ssl.certificate.location";
+};
 // Turns a connection's failure into an authentication failure if either side rejected the other's certificate.
-Failure explain_tls_failure(Failure failure);
+Failure explain_tls_failure(Failure failure, const TlsSettingNames& settings);
 
 // A token of OAUTHBEARER, read anew for each login, since tokens expire.
 struct Token {

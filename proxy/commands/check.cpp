@@ -63,6 +63,8 @@ void check_forwarding(const config::Destination& destination, const config::Sour
     context = make_destination_tls(*tls, source.destination_certificate.value_or(tls->certificate));
     if (!context) return report.add(Severity::failure, context.error().reason);
     options.tls = context->get();
+    options.tls_settings = {"destination.tls.ca_file",
+                            source.destination_certificate ? "destination_certificate" : "destination.tls.cert_file"};
     options.server_name = tls->server_name;
     settings = "with destination.tls";
     if (source.destination_certificate) settings += " and the destination_certificate of source " + source.name;
@@ -74,9 +76,8 @@ void check_forwarding(const config::Destination& destination, const config::Sour
     try {
       loop.run(std::move(probe));
     } catch (const kafka::Error& error) {
-      const std::string_view message = error.what();
-      const auto reason = message.substr(0, message.find(" (check ssl."));  // client properties are no remedy here
-      report.add(Severity::problem, fmt::format("cannot forward clients to broker {} {}: {}", node, settings, reason));
+      report.add(Severity::problem,
+                 fmt::format("cannot forward clients to broker {} {}: {}", node, settings, error.what()));
     }
   }
 }

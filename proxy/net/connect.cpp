@@ -107,7 +107,9 @@ asio::awaitable<Result<std::unique_ptr<Stream>>> connect_and_handshake(config::H
   if (tls != nullptr) {
     if (server_name.empty()) server_name = address.host;
     if (const auto failed = co_await stream->handshake(*tls, false, server_name))
-      co_return Failure{"TLS: " + (stream->tls_error().empty() ? failed.message() : stream->tls_error())};
+      co_return Failure{
+          std::string(tls_prefix) + (stream->tls_error().empty() ? failed.message() : stream->tls_error()),
+          stream->tls_cause()};
   }
   co_return stream;
 }

@@ -11,6 +11,28 @@
 namespace proxy {
 namespace {
 
+FailureCause cause_of_last_error() {
+  switch (ERR_GET_REASON(ERR_peek_last_error())) {
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA: return FailureCause::refused_client_certificate;
+    default: return FailureCause::tls;
+  }
+}
+
+FailureCause cause_of_verification(long result) {
+  switch (result) {
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH: return FailureCause::wrong_certificate_name;
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID: return FailureCause::wrong_certificate_dates;
+    default: return FailureCause::untrusted_certificate;
+  }
+}
+
 std::string openssl_reason() {
   const auto code = ERR_peek_last_error();
   const char* reason = ERR_reason_error_string(code);
@@ -79,6 +101,7 @@ asio::awaitable<ErrorCode> Stream::handshake(SSL_CTX& context, bool is_server, s
       if (ERR_peek_error() == 0 && why != SSL_ERROR_SSL)
         co_return asio::error::make_error_code(asio::error::misc_errors::eof);
       const auto verified = SSL_get_verify_result(ssl_.get());
+      tls_cause_ = !is_server && verified != X509_V_OK ? cause_of_verification(verified) : cause_of_last_error();
       tls_error_ = !is_server && verified != X509_V_OK ? X509_verify_cert_error_string(verified) : openssl_reason();
       if (auto refused = is_server ? server_name_refusal(ssl_.get()) : std::nullopt)
         tls_error_ = std::move(refused->reason);
@@ -148,7 +171,10 @@ ErrorCode Stream::tls_failure(int result) {
     case SSL_ERROR_SYSCALL:
       if (errno != 0) return ErrorCode(errno, boost::system::system_category());
       return asio::error::eof;
-    default: tls_error_ = openssl_reason(); return asio::error::connection_aborted;
+    default:
+      tls_cause_ = cause_of_last_error();
+      tls_error_ = openssl_reason();
+      return asio::error::connection_aborted;
   }
 }
 

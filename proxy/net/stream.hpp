@@ -15,9 +15,13 @@
 #include <string>
 #include <utility>
 
+#include "proxy/base/failure_cause.hpp"
 #include "proxy/net/task.hpp"
 
 namespace proxy {
+
+// Precedes Stream::tls_error() in the reason of a Failure.
+inline constexpr std::string_view tls_prefix = "TLS: ";
 
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
@@ -85,6 +89,7 @@ class Stream {
 
   // Why the last TLS operation failed, in OpenSSL's words; empty when it did not.
   const std::string& tls_error() const { return tls_error_; }
+  FailureCause tls_cause() const { return tls_cause_; }
 
  private:
   struct FreeSsl {
@@ -106,6 +111,7 @@ class Stream {
   std::unique_ptr<SSL, FreeSsl> ssl_;
   ErrorCode tls_end_;  // met by a read that had bytes to give before it
   tcp::socket::wait_type tls_read_needs_ = tcp::socket::wait_read;
+  FailureCause tls_cause_ = FailureCause::tls;
   std::string tls_error_;
 };
 

@@ -233,7 +233,9 @@ class CredentialSearch {
     request.aws_scope = identity_.sts_region + ":sts";
     if (!keys.session_token.empty()) request.headers = {"X-Amz-Security-Token: " + keys.session_token};
     auto credentials = ask_sts(request, role);
-    if (!credentials) return Failure{fmt::format("{} (assumed with {})", credentials.error().reason, keys.origin)};
+    if (!credentials)
+      return Failure{fmt::format("{} (assumed with {})", credentials.error().reason, keys.origin),
+                     credentials.error().cause};
     return credentials;
   }
 

@@ -132,11 +132,11 @@ Async<Nothing> Cluster::send_refresh() {
   is_replaced_ = is_replaced;
   if (last.code() == Code::wrong_listener) throw Error(last);
   // A listener closes the connection of a client that uses another protocol. Earlier metadata rules that out.
-  const std::string_view reason = last.what();
-  const bool may_be_protocol = metadata_.brokers.empty() && last.code() == Code::no_response &&
-                               (reason.ends_with(connection_closed) || reason.find(": TLS: ") != reason.npos ||
-                                reason.find("no Kafka broker") != reason.npos);
-  throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}{}", role_, reason,
+  const auto cause = last.cause();
+  const bool may_be_protocol =
+      metadata_.brokers.empty() &&
+      (cause == FailureCause::closed || cause == FailureCause::tls || cause == FailureCause::not_kafka);
+  throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}{}", role_, last.what(),
                                        may_be_protocol ? " (check security.protocol and the port)" : ""));
 }
 

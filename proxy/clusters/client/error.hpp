@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "proxy/base/failure_cause.hpp"
+
 namespace proxy::kafka {
 
 // The error codes that the mirror tells apart. Brokers may send any other.
@@ -57,14 +59,15 @@ enum class Code : std::int16_t {
   transactional_id_not_found = 105,
 };
 
-inline constexpr std::string_view connection_closed = "the connection was closed";
-
 // A failed request. Once it leaves the Client, its message names the API, the cluster and any missing ACL.
 class Error : public std::runtime_error {
  public:
-  Error(Code code, const std::string& message) : std::runtime_error(message), code_(code) {}
+  Error(Code code, const std::string& message, FailureCause cause = FailureCause::other)
+      : std::runtime_error(message), code_(code), cause_(cause) {}
 
   Code code() const { return code_; }
+  // Why the connection failed, if it did.
+  FailureCause cause() const { return cause_; }
   bool is_authorization_failure() const;
   // Whether the same request may succeed without anybody changing a setting or a permission.
   bool is_retriable() const;
@@ -73,6 +76,7 @@ class Error : public std::runtime_error {
 
  private:
   Code code_;
+  FailureCause cause_;
 };
 
 // The error that a broker's code and optional message stand for.

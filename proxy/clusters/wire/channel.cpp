@@ -57,7 +57,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     if (error) std::rethrow_exception(error);
     if (result) return;
     const auto code = is_authentication_failure(result.error()) ? Code::authentication_failed : Code::no_response;
-    throw Error(code, name + ": " + result.error().reason);
+    throw Error(code, name + ": " + result.error().reason, result.error().cause);
   }
 
   asio::awaitable<void> open(config::HostPort address, ClientOptions options, std::string cluster_id,

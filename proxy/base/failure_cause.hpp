@@ -1,0 +1,19 @@
+#pragma once
+#include <cstdint>
+
+namespace proxy {
+
+// The reasons for a failed connection or login that callers treat differently.
+enum class FailureCause : std::uint8_t {
+  other,
+  closed,     // by the peer
+  not_kafka,  // the peer's response is no Kafka frame
+  tls,
+  untrusted_certificate,  // this and the next two: of the server
+  wrong_certificate_name,
+  wrong_certificate_dates,
+  refused_client_certificate,
+  authentication,  // it lasts until somebody changes credentials or certificates
+};
+
+}  // namespace proxy
