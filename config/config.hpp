@@ -147,6 +147,9 @@ struct Source {
 enum class Seeding { automatic, always, never };
 
 // Topics that are copied from a cluster into the destination, with the same records at the same offsets.
+// Where a mirror is defined. That decides which commands and keys its user has.
+enum class Origin { command_line, mirrors, switching };
+
 struct Mirror {
   std::string name;  // unique; as a source's
   Cluster source{.client_key = "source.client"};
@@ -164,13 +167,16 @@ struct Mirror {
   std::optional<std::chrono::milliseconds> log_start_delay = {};         // up to 30 days; unset: as last given, or 0
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Seeding seeding = Seeding::automatic;
-  bool pipelining = true;     // whether partitions that holes hold back may take the faster write path
-  bool acls = false;          // whether the ACLs of the selected topics and groups are synced
-  bool quotas = false;        // whether client quotas are synced
-  bool is_from_file = false;  // false: from a command line, so `name` means nothing
+  bool pipelining = true;                // whether partitions that holes hold back may take the faster write path
+  bool acls = false;                     // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;                   // whether client quotas are synced
+  Origin origin = Origin::command_line;  // there, `name` means nothing
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the mirror's first key
+
+  bool is_from_file() const { return origin != Origin::command_line; }
+  bool is_of_switch() const { return origin == Origin::switching; }
 };
 
 // Lets `mirrorpid switch` move the proxy's clients between the destination and a peer.

@@ -52,7 +52,7 @@ Parsed<std::string> parse_mirror_name(std::string_view text) {
 
 Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
   Mirror mirror;
-  mirror.is_from_file = true;
+  mirror.origin = Origin::mirrors;
   mirror.place = node.place;
   mirror.fingerprint = fingerprint(reader, node, NamedFiles::counted);
   mirror.source.client_key = "mirrors[].source.client";

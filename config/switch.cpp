@@ -16,7 +16,7 @@ void read_switch(Reader& reader, const Section& root, Config& config,
 
   auto& mirror = switching.mirror;
   mirror.name = "switch";
-  mirror.is_from_file = true;
+  mirror.origin = Origin::switching;
   mirror.place = entry.key->place;
   mirror.groups = {".*"};
   read_copy_settings(reader, section, mirror);

@@ -14,6 +14,7 @@
 #include "proxy/commands/interruption.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/preflight.hpp"
+#include "proxy/commands/presentation.hpp"
 #include "proxy/commands/switch.hpp"
 #include "proxy/commands/trial.hpp"
 #include "proxy/net/tls.hpp"
@@ -23,7 +24,7 @@ namespace proxy {
 namespace {
 
 namespace json = boost::json;
-using preflight::Severity;
+namespace types = preflight::found;
 
 // The results of --connect.
 struct Connected {
@@ -32,14 +33,27 @@ struct Connected {
   trial::Verdict trial, peer_trial;
   int exit_code = exit_done;
 
-  // `mirror` is empty for the proxy's findings.
-  void add(const preflight::Report& report, const std::string& mirror) {
-    print_findings(report, mirror.empty() ? "" : "mirror " + mirror + ": ");
-    for (const auto& [severity, message, topic] : report.findings) {
-      json::object entry{{"message", log::printable(message)}};
+  void add_mirror(const preflight::MirrorReport& report, const std::string& mirror) {
+    print_findings(report, "mirror " + mirror + ": ");
+    note(report, "", mirror);
+  }
+  // `context` begins each message.
+  void add(const preflight::Report& report, const std::string& context = {}) {
+    const preflight::MirrorReport without_topics{report, {}, false, {}, {}};
+    print_findings(without_topics, context);
+    note(without_topics, context, "");
+  }
+
+ private:
+  // The released `message` is the whole text, with the remedy.
+  void note(const preflight::MirrorReport& report, const std::string& context, const std::string& mirror) {
+    for (const auto& finding : report.findings.all()) {
+      const auto topic = report.topic_of(finding);
+      auto entry = finding_json(finding);
+      entry["message"] = log::printable(context + text_below(topic, finding));
       if (!mirror.empty()) entry["mirror"] = mirror;
       if (!topic.empty()) entry["topic"] = topic;
-      (severity == Severity::warning ? warnings : problems).push_back(std::move(entry));
+      (finding.severity == Severity::warning ? warnings : problems).push_back(std::move(entry));
     }
     if (exit_code == exit_done || report.has(Severity::failure)) exit_code = exit_code_for(report);
   }
@@ -61,7 +75,7 @@ void check_forwarding(const config::Destination& destination, const config::Sour
   std::string settings = "in plaintext, because destination.tls is not set";
   if (const auto& tls = destination.tls) {
     context = make_destination_tls(*tls, source.destination_certificate.value_or(tls->certificate));
-    if (!context) return report.add(Severity::failure, context.error().reason);
+    if (!context) return report.add(types::cannot_forward, Severity::failure, {}, context.error().reason);
     options.tls = context->get();
     options.tls_settings = {"destination.tls.ca_file",
                             source.destination_certificate ? "destination_certificate" : "destination.tls.cert_file"};
@@ -76,7 +90,7 @@ void check_forwarding(const config::Destination& destination, const config::Sour
     try {
       loop.run(std::move(probe));
     } catch (const kafka::Error& error) {
-      report.add(Severity::problem,
+      report.add(types::cannot_forward, Severity::problem, {},
                  fmt::format("cannot forward clients to broker {} {}: {}", node, settings, error.what()));
     }
   }
@@ -92,7 +106,7 @@ void check_all_forwarding(const config::Config& config, ClusterMap::Nodes nodes,
       check_forwarding(config.destination, source, nodes, report);
 }
 
-preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes& nodes) {
+preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::Nodes& nodes) {
   preflight::ProxyReport report;
   std::string unchecked;
   try {
@@ -101,7 +115,10 @@ preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes&
     loop.run(destination.refresh_metadata());
     report = loop.run(preflight::check_proxy(config, destination));
   } catch (const kafka::Error& error) {
-    if (error.code() == kafka::Code::authentication_failed) return {{{Severity::failure, error.what()}}};
+    if (error.code() == kafka::Code::authentication_failed) {
+      report.add(types::unreachable, Severity::failure, {}, error.what());
+      return report;
+    }
     unchecked = error.what();  // the proxy connects through librdkafka, which supports more settings and brokers
   }
   constexpr std::chrono::seconds timeout{10}, connect_timeout{3};
@@ -109,43 +126,52 @@ preflight::Report connect_proxy(const config::Config& config, ClusterMap::Nodes&
     nodes = std::move(*listed);
     check_all_forwarding(config, nodes, report);
     if (!unchecked.empty())
-      report.add(Severity::warning, "the destination's brokers and ACLs were not checked: " + unchecked);
+      report.add(types::unchecked, Severity::warning, {},
+                 "the destination's brokers and ACLs were not checked: " + unchecked);
   } else {
-    report.add(Severity::failure, "the destination does not respond: " + listed.error().reason + "; " +
-                                      explain_unreachable(config.destination, connect_timeout));
+    report.add(types::unreachable, Severity::failure, {},
+               "the destination does not respond: " + listed.error().reason + "; " +
+                   explain_unreachable(config.destination, connect_timeout));
   }
-  return {std::move(report.findings)};
+  return report;
 }
 
-preflight::Report connect_mirror(const config::Mirror& mirror, const config::Cluster& cluster,
-                                 const trial::Verdict& verdict, ClusterMap::Nodes& nodes) {
+preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const config::Cluster& cluster,
+                                       const trial::Verdict& verdict, ClusterMap::Nodes& nodes) {
   try {
     EventLoop loop;
     kafka::WireClient source(loop, mirror.source, "source"), destination(loop, cluster, "destination");
     auto report = run_preflight(loop, mirror, source, destination);
     // A service waits for topics to be created.
-    if (!report.selection.unmatched.empty()) report.add(Severity::warning, report.selection.unmatched_message());
+    if (!report.selection.unmatched.empty())
+      report.add(types::unmatched, Severity::warning, {}, report.selection.unmatched_message());
     nodes.insert(destination.metadata().brokers.begin(), destination.metadata().brokers.end());
     restrict_abilities(verdict, report);
     if (!report.marker_obstacle.empty())
       estimate_copy(loop, mirror, source, destination, report, Severity::warning,
                     verification::Extent::existing_records);
-    return {std::move(report.findings)};
+    return report;
   } catch (const std::runtime_error& error) {
-    return {{{Severity::failure, error.what()}}};
+    preflight::MirrorReport report;
+    report.add(types::unchecked, Severity::failure, {}, error.what());
+    return report;
   }
 }
 
 // Checks the journal, and the mirror that the replicas run or would run.
 void connect_switch(const config::Config& config, Connected& connected) {
   const auto journal = inspect_journal(config);
-  if (!journal.damage.empty()) connected.add({{{Severity::problem, journal.damage}}}, "");
+  if (!journal.damage.empty()) {
+    preflight::Report report;
+    report.add(types::journal_damaged, Severity::problem, {}, journal.damage);
+    connected.add(report);
+  }
   if (!journal.mirrored_site || connected.exit_code == exit_failed) return;
   const auto clusters = config::clusters_of(config);
   const auto active = *journal.mirrored_site;
   const auto mirror = config::switch_mirror(config, *clusters.at(active));
   ClusterMap::Nodes nodes;
-  connected.add(
+  connected.add_mirror(
       connect_mirror(mirror, *clusters.at(1 - active), active == 0 ? connected.peer_trial : connected.trial, nodes),
       mirror.name);
 }
@@ -155,12 +181,11 @@ void try_destinations(const config::Config& config, Format format, Connected& co
   const auto mirror = config.switching         ? config.switching->mirror
                       : config.mirrors.empty() ? config::Mirror()
                                                : config.mirrors.front();
-  const auto try_one = [&](const config::Cluster& cluster, const char* subject) {
+  const auto try_one = [&](const config::Cluster& cluster, const char* context) {
     preflight::Report report;
     auto verdict = try_destination(mirror, cluster, report);
     if (format == Format::text) print_verdict(verdict, cluster);
-    for (auto& finding : report.findings) finding.message.insert(0, subject);
-    connected.add(report, "");
+    connected.add(report, context);
     return verdict;
   };
   connected.trial = try_one(config.destination, "");
@@ -172,9 +197,9 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   Connected connected;
   if (depth == CheckDepth::trial) try_destinations(config, format, connected);
   if (is_interrupted()) return connected;
-  if (!config.sources.empty()) connected.add(connect_proxy(config, connected.nodes), "");
+  if (!config.sources.empty()) connected.add(connect_proxy(config, connected.nodes));
   for (const auto& mirror : config.mirrors)
-    connected.add(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror.name);
+    connected.add_mirror(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror.name);
   if (config.switching && config.switching->peer) {
     auto swapped = config;
     swapped.destination = *config.switching->peer;
@@ -183,10 +208,9 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
     for (const auto& source : config.sources)
       for (const auto& node : nodes)
         if (std::ranges::count(node_listeners(source), node.first, &config::NodeListener::node_id) == 0)
-          report.add(Severity::problem,
-                     fmt::format("node {} has no port: widen `nodes` of source {}", node.first, source.name));
-    for (auto& finding : report.findings) finding.message.insert(0, "switch.peer: ");
-    connected.add(report, "");
+          report.add(types::no_port, Severity::problem, {}, fmt::format("node {} has no port", node.first),
+                     "widen `nodes` of source " + source.name);
+    connected.add(report, "switch.peer: ");
   }
   if (config.switching) connect_switch(config, connected);
   return connected;
@@ -227,12 +251,14 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
             fmt::format("node {} of the destination is advertised as {}, which is a listener of source {}: correct "
                         "the brokers' advertised.listeners",
                         node_id, to_string(address), source.name));
-        findings.push_back({{"source", source.name}, {"node_advertised_as_listener", node_id}});
+        findings.push_back({{"code", types::advertised_listener.code},
+                            {"source", source.name},
+                            {"node_advertised_as_listener", node_id}});
       }
       if (std::ranges::any_of(listeners, [&](const auto& listener) { return listener.node_id == node_id; })) continue;
       complain(fmt::format("node {} of the destination ({}) has no listener for source {}: widen its `nodes`", node_id,
                            to_string(address), source.name));
-      findings.push_back({{"source", source.name}, {"node_without_listener", node_id}});
+      findings.push_back({{"code", types::no_port.code}, {"source", source.name}, {"node_without_listener", node_id}});
     }
   }
   json::array found;

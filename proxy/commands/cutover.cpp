@@ -33,7 +33,7 @@ int run_command(const std::string& name, CutoverCommand& command,
   std::unique_ptr<cutover::Operation> operation;  // outlives the output, because stopping its mirror takes a moment
   try {
     sessions.emplace_back(loop, run, command);
-    if (name == "reverse" && command.mirror.is_from_file &&
+    if (name == "reverse" && command.mirror.is_from_file() &&
         loop.run(cutover::is_destination_promoted(sessions.back().context))) {
       std::swap(command.mirror.source, command.destination);
       command.mirror.group.clear();

@@ -10,6 +10,7 @@
 
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
+#include "proxy/commands/presentation.hpp"
 
 namespace proxy {
 namespace {
@@ -46,8 +47,8 @@ Lines topic_lines(const Report& report) {
 Lines plan_lines(const std::string& clusters, const Report& report) {
   auto lines = topic_lines(report);
   lines.insert(lines.begin(), clusters);
-  for (const auto& warning : report.warnings) lines.push_back("warning: " + warning);
-  if (!report.problems.empty() || report.plan.empty()) return lines;
+  for (const auto& warning : report.findings.with(Severity::warning)) lines.push_back("warning: " + warning.text());
+  if (report.is_refused() || report.plan.empty()) return lines;
   lines.emplace_back("plan:");
   for (std::size_t i = 0; i < report.plan.size(); ++i) lines.push_back(fmt::format("  {}. {}", i + 1, report.plan[i]));
   return lines;
@@ -96,7 +97,7 @@ void CutoverOutput::print_plan(const MirrorCommand& clusters) {
                           source.empty() ? "" : "the source is " + to_string(source.front()) + ", ",
                           to_string(clusters.destination.bootstrap_servers.front()));
   if (format_ == Format::text) write_lines(stdout, plan_lines(clusters_, report_));
-  warnings_printed_ = report_.warnings.size();
+  warnings_printed_ = report_.findings.with(Severity::warning).size();
   topics_printed_ = topic_lines(report_);
 }
 
@@ -114,14 +115,17 @@ bool CutoverOutput::ask() {
 int CutoverOutput::finish(Outcome outcome, std::string error) {
   if (outcome == Outcome::declined) error = "not confirmed, so nothing was changed. --yes skips the question";
   constexpr std::array names{"done", "unchanged", "planned", "refused", "declined", "diverged", "failed"};
+  const auto problems = texts_of(report_.findings.with(Severity::problem));
+  const auto warnings = texts_of(report_.findings.with(Severity::warning));
   if (format_ == Format::json) {
     print(boost::json::serialize(boost::json::object{
         {"command", command_},
         {"result", names.at(static_cast<std::size_t>(outcome))},
         {"error", value_if(!error.empty(), log::printable(error))},
         {"plan", to_json(report_.plan)},
-        {"problems", to_json(report_.problems)},
-        {"warnings", to_json(report_.warnings)},
+        {"problems", to_json(problems)},
+        {"warnings", to_json(warnings)},
+        {"findings", findings_json(report_.findings.all())},
         {"topics", to_json(report_.topics)},
         {"active_groups", to_json(report_.active_groups)},
         {"writes_blocked_ms", value_if(report_.writes_blocked_ms.has_value(), report_.writes_blocked_ms.value_or(0))},
@@ -130,9 +134,8 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
   } else {
     auto lines = topic_lines(report_);
     if (lines == topics_printed_) lines.clear();
-    for (auto i = warnings_printed_; i < report_.warnings.size(); ++i)
-      lines.push_back("warning: " + report_.warnings[i]);
-    for (const auto& problem : report_.problems) lines.push_back("problem: " + problem);
+    for (auto i = warnings_printed_; i < warnings.size(); ++i) lines.push_back("warning: " + warnings[i]);
+    for (const auto& problem : problems) lines.push_back("problem: " + problem);
     if (report_.writes_blocked_ms)
       lines.push_back(
           fmt::format("Writes were blocked for {:.1f} s.", static_cast<double>(*report_.writes_blocked_ms) / 1000));

@@ -23,7 +23,7 @@ CutoverOutput::Outcome carry_out(EventLoop& loop, cutover::Run& run, cutover::Op
   };
   loop.run(operation.plan());
   output.print_plan(command);
-  if (!report.problems.empty()) return refused;
+  if (report.is_refused()) return refused;
   if (report.plan.empty()) return unless_diverged(unchanged);
   if (command.is_dry_run) return unless_diverged(planned);
   if (!command.is_confirmed && !output.ask()) return declined;

@@ -9,13 +9,13 @@
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/preflight.hpp"
+#include "proxy/commands/presentation.hpp"
 #include "proxy/commands/trial.hpp"
 #include "proxy/mirror/preflight/estimate.hpp"
 
 namespace proxy {
 namespace {
 
-using preflight::Severity;
 using verification::Estimate;
 using verification::TopicEstimate;
 
@@ -56,18 +56,23 @@ boost::json::array holes_json(const TopicEstimate& estimate) {
 // Without estimates, their values are null.
 boost::json::array topics_json(const std::vector<SelectedTopic>& topics,
                                const std::optional<verification::Estimates>& estimates,
-                               const preflight::Report& report) {
+                               const preflight::MirrorReport& report) {
+  std::vector<std::string> owners;  // the topic of each finding
+  for (const auto& finding : report.findings.all()) owners.push_back(report.topic_of(finding));
   boost::json::array rows;
   for (std::size_t i = 0; i < topics.size(); ++i) {
-    boost::json::array warnings, problems;
-    for (const auto& [severity, message, topic] : report.findings) {
-      if (!topic.empty() && topic != topics[i].name) continue;
-      warnings.emplace_back(log::printable(message));
-      if (severity != Severity::warning) problems.push_back(warnings.back());
-    }
+    std::vector<Finding> findings;
+    for (std::size_t at = 0; at < owners.size(); ++at)
+      if (owners[at].empty() || owners[at] == topics[i].name) findings.push_back(report.findings.all()[at]);
     const auto estimate = estimates ? estimates->topics[i] : TopicEstimate();
     const auto if_known = [&](auto value) { return estimates ? boost::json::value(value) : boost::json::value(); };
-    if (estimate.markers > 0) warnings.emplace_back(marker_limits);
+    if (estimate.markers > 0)
+      findings.push_back({&preflight::found::markers, Severity::warning, {topics[i].name}, marker_limits});
+    boost::json::array warnings, problems;
+    for (const auto& finding : findings) {
+      warnings.emplace_back(log::printable(text_below(topics[i].name, finding)));
+      if (finding.severity != Severity::warning) problems.push_back(warnings.back());
+    }
     rows.push_back({{"topic", topics[i].name},
                     {"destination_topic", topics[i].destination_name},
                     {"action", if_known(action_for(topics[i]))},
@@ -79,7 +84,8 @@ boost::json::array topics_json(const std::vector<SelectedTopic>& topics,
                     {"seeding", if_known(estimate.is_seeded)},
                     {"holes", holes_json(estimate)},
                     {"warnings", std::move(warnings)},
-                    {"problems", std::move(problems)}});
+                    {"problems", std::move(problems)},
+                    {"findings", findings_json(findings)}});
   }
   return rows;
 }
@@ -122,12 +128,13 @@ int dry_run(const MirrorCommand& command) {
     if (command.has_trial && !destination.metadata().brokers.empty())
       verdict = try_destination(command.mirror, command.destination, report);
     restrict_abilities(verdict, report);
-    if (!report.selection.unmatched.empty()) report.add(Severity::failure, report.selection.unmatched_message());
+    if (!report.selection.unmatched.empty())
+      report.add(preflight::found::unmatched, Severity::failure, {}, report.selection.unmatched_message());
     const auto extent =
         command.is_once ? verification::Extent::existing_records : verification::Extent::new_records_too;
     estimates = estimate_copy(loop, command.mirror, source, destination, report, Severity::failure, extent);
   } catch (const std::runtime_error& error) {
-    report.add(Severity::failure, error.what());
+    report.add(preflight::found::unchecked, Severity::failure, {}, error.what());
   }
   if (command.format == Format::json) {
     boost::json::value all = topics_json(report.selection.topics, estimates, report);

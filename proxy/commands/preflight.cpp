@@ -7,7 +7,7 @@
 
 namespace proxy {
 
-using preflight::Severity;
+namespace found = preflight::found;
 
 namespace {
 
@@ -19,15 +19,14 @@ void report_excess_holes(const std::string& topic, const std::map<std::int32_t, 
   const auto& [partition, rates] = *std::ranges::max_element(
       holes, {}, [](const auto& entry) { return entry.second.source - entry.second.destination; });
   const auto others = behind > 1 ? fmt::format(" (and {} more)", behind - 1) : "";
-  report.add(Severity::warning,
-             fmt::format("in partition {}{}, {}. {}", partition, others, describe_excess(rates), excess_remedy(rates)),
-             topic);
+  report.add(found::falling_behind, Severity::warning, {topic},
+             fmt::format("in partition {}{}, {}", partition, others, describe_excess(rates)), excess_remedy(rates));
 }
 
 std::string describe_unfillable(const verification::TopicEstimate& estimate, const preflight::MirrorReport& report) {
   const bool lacks_padding = estimate.log_start > 0 && !report.abilities.has_padding;
   return fmt::format(
-      "{}, and {}. Its copy would end at the first gap, so exclude it unless you can change that",
+      "{}, and {}",
       lacks_padding ? "without DeleteRecords, the offsets before its log start are gaps" : "it has offset gaps",
       report.marker_obstacle);
 }
@@ -40,7 +39,8 @@ preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mir
   if (!report.has_source) return report;
   const config::Destination cluster{mirror.source, 0, {}};
   if (const auto nodes = ClusterWatcher::ask_once(cluster, std::chrono::seconds(10)); !nodes)
-    report.add(Severity::problem, "the mirror's consumer group cannot connect to the source: " + nodes.error().reason);
+    report.add(found::unreachable, Severity::problem, {},
+               "the mirror's consumer group cannot connect to the source: " + nodes.error().reason);
   return report;
 }
 
@@ -54,31 +54,36 @@ std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const conf
     auto estimates =
         loop.run(verification::estimate_topics(mirror, source, destination, topics, extent, report.abilities));
     for (std::size_t i = 0; i < topics.size(); ++i) {
-      for (const auto& warning : estimates.topics[i].warnings) report.add(Severity::warning, warning, topics[i].name);
+      for (const auto& warning : estimates.topics[i].warnings)
+        report.add(found::estimate, Severity::warning, {topics[i].name}, warning);
       report_excess_holes(topics[i].name, estimates.topics[i].holes, report);
       if (estimates.topics[i].markers > 0 && !report.marker_obstacle.empty())
-        report.add(Severity::problem, describe_unfillable(estimates.topics[i], report), topics[i].name);
+        report.add(found::unfillable, Severity::problem, {topics[i].name},
+                   describe_unfillable(estimates.topics[i], report),
+                   "Its copy would end at the first gap, so exclude it unless you can change that");
     }
     return estimates;
   } catch (const std::runtime_error& error) {
-    report.add(on_error, std::string("cannot estimate the copy: ") + error.what());
+    report.add(found::unchecked, on_error, {}, std::string("cannot estimate the copy: ") + error.what());
     return std::nullopt;
   }
 }
 
-void print_findings(const preflight::Report& report, const std::string& subject) {
-  std::fflush(stdout);  // keeps the order where both streams go to one file
-  auto findings = report.findings;
-  std::ranges::stable_sort(findings, [](const auto& a, const auto& b) {
-    return std::tie(b.severity, a.topic) < std::tie(a.severity, b.topic);
+std::string text_below(const std::string& topic, const Finding& finding) {
+  return finding.subjects.contains(topic) ? finding.explanation() : finding.text();
+}
+
+void print_findings(const preflight::MirrorReport& report, const std::string& context) {
+  std::fflush(stdout);                                       // keeps the order where both streams go to one file
+  std::vector<std::pair<const Finding*, std::string>> rows;  // with the topic
+  for (const auto& finding : report.findings.all()) rows.emplace_back(&finding, report.topic_of(finding));
+  std::ranges::stable_sort(rows, [](const auto& a, const auto& b) {
+    return std::tie(b.first->severity, a.second) < std::tie(a.first->severity, b.second);
   });
-  bool has_acls = false;
-  for (const auto& [severity, message, topic] : findings) {
-    complain(fmt::format("{}: {}{}{}{}", severity == Severity::warning ? "warning" : "error", subject, topic,
-                         topic.empty() ? "" : ": ", message));
-    has_acls = has_acls || message.find("--command-config") != std::string::npos;
-  }
-  if (has_acls)
+  for (const auto& [finding, topic] : rows)
+    complain(fmt::format("{}: {}{}{}{}", finding->severity == Severity::warning ? "warning" : "error", context, topic,
+                         topic.empty() ? "" : ": ", text_below(topic, *finding)));
+  if (report.names_admin_file)
     complain("note: admin.properties stands for an administrator's client properties. A Deny ACL overrides any Allow");
 }
 

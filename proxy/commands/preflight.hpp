@@ -14,11 +14,14 @@ preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mir
 // report has a failure, or if the estimate fails, which is reported as `on_error`.
 std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const config::Mirror& mirror,
                                                      kafka::Client& source, kafka::Client& destination,
-                                                     preflight::MirrorReport& report, preflight::Severity on_error,
+                                                     preflight::MirrorReport& report, Severity on_error,
                                                      verification::Extent extent);
 
-// Writes to standard error, the most severe first. `subject` begins each message.
-void print_findings(const preflight::Report& report, const std::string& subject = {});
+// A finding's text for a place that names the topic already.
+std::string text_below(const std::string& topic, const Finding& finding);
+
+// Writes to standard error, the most severe first. `context` begins each message.
+void print_findings(const preflight::MirrorReport& report, const std::string& context = {});
 
 int exit_code_for(const preflight::Report& report);
 

@@ -33,6 +33,22 @@ std::string count_text(std::uint64_t count, std::size_t width) {
   return text;
 }
 
+boost::json::object finding_json(const Finding& finding) {
+  boost::json::array subjects;
+  for (const auto& subject : finding.subjects) subjects.emplace_back(log::printable(subject));
+  return {{"code", finding.type->code},
+          {"severity", name_of(finding.severity)},
+          {"subjects", std::move(subjects)},
+          {"message", log::printable(finding.message)},
+          {"remedy", log::printable(finding.remedy)}};
+}
+
+boost::json::array findings_json(const std::vector<Finding>& findings) {
+  boost::json::array rows;
+  for (const auto& finding : findings) rows.push_back(finding_json(finding));
+  return rows;
+}
+
 std::map<std::string, std::vector<GroupDifference>> differences_by_group(const GroupComparison& comparison) {
   std::map<std::string, std::vector<GroupDifference>> groups;
   for (const auto& group : comparison.groups) groups.try_emplace(group.id);

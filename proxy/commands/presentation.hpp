@@ -1,9 +1,11 @@
 #pragma once
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 
+#include "proxy/mirror/model/finding.hpp"
 #include "proxy/mirror/verify/group_comparison.hpp"
 
-// Output that `status`, `verify` and `mirror` share.
+// Output that the commands share.
 namespace proxy {
 
 inline constexpr std::size_t terminal_width = 80;
@@ -12,6 +14,10 @@ inline constexpr std::size_t terminal_width = 80;
 std::string wrap_text(std::string_view lead, std::string_view text, std::size_t width = terminal_width);
 // A count in at most `width` characters, from 4 on: 1234567, or 1234k.
 std::string count_text(std::uint64_t count, std::size_t width);
+
+// With the keys code, severity, subjects, message and remedy.
+boost::json::object finding_json(const Finding& finding);
+boost::json::array findings_json(const std::vector<Finding>& findings);
 
 // Each compared group with the offsets that differ.
 std::map<std::string, std::vector<GroupDifference>> differences_by_group(const GroupComparison& comparison);

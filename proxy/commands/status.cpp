@@ -14,11 +14,9 @@
 namespace proxy {
 namespace {
 
-using assessment::Effect;
 using assessment::Facts;
 using assessment::Standing;
 using assessment::TopicFacts;
-using Findings = std::vector<assessment::Finding>;
 using Number = std::optional<std::int64_t>;
 
 constexpr std::size_t entries_max = 20;  // of a list in the text
@@ -40,11 +38,10 @@ struct TopicLag {
 };
 
 struct Verdict {
-  Findings reasons, notes;
+  std::vector<Finding> reasons, notes;
 
-  explicit Verdict(const assessment::Findings& findings) {
-    for (const auto& one : findings.all()) (findings.effect_of(one) == Effect::stop ? reasons : notes).push_back(one);
-  }
+  explicit Verdict(const Findings& findings)
+      : reasons(findings.with(Severity::problem)), notes(findings.with(Severity::warning)) {}
 };
 
 // Without those that the findings name as no copies of a source topic.
@@ -94,13 +91,6 @@ std::string list_text(const char* title, const std::vector<std::string>& entries
   return text;
 }
 
-std::vector<std::string> entries_of(const Findings& findings) {
-  std::vector<std::string> entries;
-  entries.reserve(findings.size());
-  for (const auto& one : findings) entries.push_back(one.text());
-  return entries;
-}
-
 std::string to_text(const Facts& result, const Verdict& verdict) {
   auto text = topic_table(result);
   const auto groups = differences_by_group(result.groups);
@@ -115,9 +105,9 @@ std::string to_text(const Facts& result, const Verdict& verdict) {
   return text + list_text("Groups that differ", differing) + list_text("ACLs that differ", result.access.acls) +
          list_text("Client quotas that differ", result.access.quotas) +
          list_text("SCRAM users missing at the destination", result.access.scram_users) +
-         list_text("Notes", entries_of(verdict.notes)) +
+         list_text("Notes", texts_of(verdict.notes)) +
          (verdict.reasons.empty() ? "\nReady for failover.\n"
-                                  : list_text("Not ready for failover", entries_of(verdict.reasons)));
+                                  : list_text("Not ready for failover", texts_of(verdict.reasons)));
 }
 
 // ---- JSON
@@ -135,16 +125,6 @@ template <typename Strings>
 boost::json::array to_array(const Strings& strings) {
   boost::json::array array(strings.begin(), strings.end());
   return array;
-}
-
-boost::json::array to_json(const Findings& findings) {
-  boost::json::array rows;
-  for (const auto& one : findings)
-    rows.push_back({{"code", code_of(one.kind)},
-                    {"subjects", to_array(one.subjects)},
-                    {"message", one.message},
-                    {"remedy", one.remedy}});
-  return rows;
 }
 
 boost::json::object to_json(const Facts& result, const Verdict& verdict) {
@@ -174,8 +154,8 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
                       {"partitions", std::move(partitions)}});
   }
   return {{"ready", verdict.reasons.empty()},         {"source_reachable", result.has_source()},
-          {"instances", or_null(result.instances)},   {"reasons", to_json(verdict.reasons)},
-          {"notes", to_json(verdict.notes)},          {"topics", std::move(topics)},
+          {"instances", or_null(result.instances)},   {"reasons", findings_json(verdict.reasons)},
+          {"notes", findings_json(verdict.notes)},    {"topics", std::move(topics)},
           {"groups", groups_json(result.groups)},     {"acls", to_array(result.access.acls)},
           {"quotas", to_array(result.access.quotas)}, {"scram_users", to_array(result.access.scram_users)}};
 }
@@ -195,8 +175,7 @@ int status(MirrorCommand command) {
       cluster.bootstrap_servers = {server};
       return probes.emplace_back(loop, cluster, "source").refresh_metadata();
     };
-    const assessment::Request request{
-        .config = command.mirror, .purpose = assessment::Purpose::status, .is_switch = command.switch_file != nullptr};
+    const assessment::Request request{.config = command.mirror, .purpose = assessment::Purpose::status};
     const auto result = loop.run(assessment::survey(request, source, destination, probe));
     const Verdict verdict(assess(result));
     if (command.format == Format::json)

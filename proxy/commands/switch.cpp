@@ -69,8 +69,9 @@ void test_logins(EventLoop& loop, SwitchSites& sites, const std::vector<config::
                  SwitchCommand& command) {
   auto& options = command.options;
   if (requires_login(command.mirror.source) != requires_login(command.destination))
-    options.known_problems.emplace_back(
-        "only one of the clusters asks for SASL, and clients' logins pass through. Use listeners that agree in this");
+    options.known.add(switching::found::sasl_differs, Severity::problem, {},
+                      "only one of the clusters asks for SASL, and clients' logins pass through",
+                      "Use listeners that agree in this");
   for (const auto& application : applications) {
     try {
       auto& client =
@@ -78,8 +79,8 @@ void test_logins(EventLoop& loop, SwitchSites& sites, const std::vector<config::
       loop.run(log_in_everywhere(client));
       options.tested_users.insert(client.cluster().principal().substr(std::string_view("User:").size()));
     } catch (const kafka::Error& error) {
-      options.known_problems.push_back(application.client_file + ": " + error.what() +
-                                       ". Give the user the same credentials there");
+      options.known.add(switching::found::login_refused, Severity::problem, {application.client_file}, error.what(),
+                        "Give the user the same credentials there");
     }
   }
 }
@@ -125,7 +126,7 @@ int reverse_switch(CutoverCommand command) {
       aim_at(command, sites.index_of(former));
       context.emplace(cutover::Context{sites.command.run, command.mirror, active.site().client, former.site().client,
                                        std::bind_front(start_mirror, command.destination)});
-      return cutover::make_reversal(*context, {command.recopies, command.diverged_file, true});
+      return cutover::make_reversal(*context, {command.recopies, command.diverged_file});
     });
   });
 }

@@ -27,9 +27,11 @@ trial::Verdict try_destination(const config::Mirror& mirror, const config::Clust
     verdict = loop.run(trial::run_trial(mirror, client, is_interrupted));
     report_failures(verdict, report);
   } catch (const BlockedError& error) {
-    report.add(preflight::Severity::problem, std::string("the trial cannot begin: ") + error.what());
+    report.add(trial::found::cannot_begin, Severity::problem, {},
+               std::string("the trial cannot begin: ") + error.what());
   } catch (const std::runtime_error& error) {
-    report.add(preflight::Severity::failure, std::string("the trial cannot begin: ") + error.what());
+    report.add(trial::found::cannot_begin, Severity::failure, {},
+               std::string("the trial cannot begin: ") + error.what());
   }
   return verdict;
 }

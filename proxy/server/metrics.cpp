@@ -253,7 +253,7 @@ boost::json::array mirrors_array(const Mirrors& mirrors, const std::vector<confi
       if (!one.reason.empty())
         troubled.push_back({{"partition", to_string(partition)},
                             {"state", PartitionStatus::state_names[static_cast<std::size_t>(one.state)]},
-                            {"reason", one.reason}});
+                            {"reason", one.explanation()}});
     object["troubled"] = std::move(troubled);
     object["refused_topics"] = status.refused_topics;
     auto& source = object["source"].emplace_array();

@@ -22,7 +22,7 @@ class SwitchCancellation final : public cutover::Operation {
     if (state.is_undecided() || state.phase == Phase::cancel)
       report_.plan = {"cancel the switch, and let the clients continue at their cluster"};
     else if (state.phase == Phase::commit || state.phase == Phase::open)
-      report_.problems = {past_commit};
+      report_.findings.add(past_commit());
     else
       report_.advice = "No switch is under way.";
   }
@@ -34,8 +34,13 @@ class SwitchCancellation final : public cutover::Operation {
   }
 
  private:
-  static constexpr const char* past_commit =
-      "the switch is past its commit point. To go back, run `reverse` and switch again";
+  static Finding past_commit() {
+    return {&found::past_commit,
+            Severity::problem,
+            {},
+            "the switch is past its commit point",
+            "To go back, run `reverse` and switch again"};
+  }
 
   Async<> cancel() {
     auto state = co_await command_.load();
@@ -45,7 +50,7 @@ class SwitchCancellation final : public cutover::Operation {
     }
     if (state.attempt.id != attempt_) throw FatalError("that switch has ended, and another one has begun");
     if (state.is_undecided()) throw RetriableError("the switch has moved on to another phase");
-    if (state.attempt.cancelled.empty()) throw FatalError(past_commit);
+    if (state.attempt.cancelled.empty()) throw FatalError(past_commit().text());
     if (state.phase == Phase::cancel) throw RetriableError("the fence is being lifted by the command or by a replica");
   }
 
@@ -65,14 +70,14 @@ class SwitchReversal final : public cutover::Operation {
     auto* former = journals_.other_than(active);
     if (former == nullptr) throw FatalError("the file has no `switch.peer` to make the standby");
     if (state.phase != Phase::idle)
-      report_.problems = {fmt::format("a switch is in phase {}. Wait for it to end", to_string(state.phase))};
+      report_.refuse(found::under_way, {}, fmt::format("a switch is in phase {}", to_string(state.phase)),
+                     "Wait for it to end");
     if (state.phase != Phase::idle || state.rank.term.value == 0) co_return;
     term_ = state.rank.term;
     reversal_ = make_(active, *former);
     co_await reversal_->plan();
     has_work_ = !report_.plan.empty();
     if (state.former == former->cluster_id()) report_.plan.push_back("let the replicas mirror to " + former->address());
-    if (!report_.has_diverged()) report_.advice.clear();
   }
 
   Async<> execute() override {
@@ -85,7 +90,8 @@ class SwitchReversal final : public cutover::Operation {
     step = command_.run.final_step("record", "recording the new standby", [this] { return record(); });
     co_await step;
     co_await presence.leave();
-    if (!report_.advice.starts_with("The diverged"))
+    // The reversal gives advice only for topics that stay diverged.
+    if (report_.advice.empty())
       report_.advice = "The replicas now mirror to the former cluster. Keep applications away from it.";
   }
 

@@ -5,6 +5,7 @@
 
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/finding_types.hpp"
 #include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
@@ -21,7 +22,7 @@ bool is_never_interrupted() {
 // Runs one of the cutover commands as with --yes.
 Async<> carry_out(cutover::Operation& operation, cutover::Run& run) {
   co_await operation.plan();
-  if (!run.report.problems.empty()) throw RetriableError(run.report.problems.front());
+  if (run.report.is_refused()) throw RetriableError(run.report.findings.with(Severity::problem).front().text());
   if (!run.report.plan.empty()) co_await operation.execute();
 }
 
@@ -96,7 +97,7 @@ Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to) {
     if (is_a_copy(record) && record->source_cluster_id == source_id)
       throw RetriableError("topic " + topic.name + " is not promoted yet" + (failure.empty() ? "" : ": " + failure));
   }
-  if (!failure.empty()) run.report.warn(failure);
+  if (!failure.empty()) run.report.warn(found::step_failed, {}, failure);
   co_return run.report;
 }
 

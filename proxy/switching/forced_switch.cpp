@@ -28,21 +28,26 @@ class ForcedSwitch final : public cutover::Operation {
     if (!target_.is_read()) throw FatalError(target_.address() + " does not respond");
     if (is_retreat(state_, target_.cluster_id())) {
       report_.plan = {"lift the fence at " + target_.address() + ", although the switch away from it is committed"};
-      report_.warn("records that clients have written to " + lost_.address() + " since the switch are missing");
+      report_.warn(found::data_loss, {},
+                   "records that clients have written to " + lost_.address() + " since the switch are missing");
     } else if (state_.active == target_.cluster_id()) {
       co_return;
     } else if (state_.phase == Phase::commit) {
-      report_.problems = {"a switch to that cluster is committed, and the replicas finish it without loss"};
+      report_.refuse(found::under_way, {},
+                     "a switch to that cluster is committed, and the replicas finish it without loss");
     } else if (state_.former == target_.cluster_id()) {
-      report_.problems = {target_.address() + " is not a standby: it has got no records since the clients left it"};
+      report_.refuse(found::no_standby, {target_.address()},
+                     "is not a standby: it has got no records since the clients left it");
     } else {
       co_await plan_failover();
     }
     if (failover_term(state_).value > mapping::Term::max)
-      report_.problems.emplace_back("these clients have been through the most switches possible, 255");
+      report_.refuse(found::term_limit, {}, "these clients have been through the most switches possible, 255");
     report_.plan.push_back("send all clients to " + target_.address());
-    report_.warn("stop every replica that can reach only " + lost_.address() + ", because it keeps serving from there");
-    report_.warn("transactional producers may have to be restarted, and exactly-once does not hold across a failover");
+    report_.warn(found::stranded_replicas, {},
+                 "stop every replica that can reach only " + lost_.address() + ", because it keeps serving from there");
+    report_.warn(found::not_exactly_once, {},
+                 "transactional producers may have to be restarted, and exactly-once does not hold across a failover");
   }
 
   Async<> execute() override {
@@ -70,12 +75,8 @@ class ForcedSwitch final : public cutover::Operation {
     cutover::Context context{run_, lost_.site().mirror, lost_.site().client, client_, nullptr};
     const auto failover = cutover::make_failover(context, false);
     co_await failover->plan();
-    if (report_.plan.empty() && report_.topics.empty() && report_.problems.empty())
-      report_.problems.push_back(target_.address() + " has no copies");
-    for (auto& warning : report_.warnings)
-      if (warning.starts_with("the source responds"))
-        warning = "the active cluster responds: without --failover, nothing would be lost";
-    std::erase_if(report_.warnings, [](const std::string& one) { return one.starts_with("the source is not fenced"); });
+    if (report_.plan.empty() && report_.topics.empty() && !report_.is_refused())
+      report_.refuse(found::no_copies, {target_.address()}, "has no copies");
   }
 
   Async<> promote(Conclusion& conclusion) {

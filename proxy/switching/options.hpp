@@ -4,7 +4,8 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
+
+#include "proxy/switching/finding_types.hpp"
 
 namespace proxy::switching {
 
@@ -14,9 +15,9 @@ struct SwitchOptions {
   std::chrono::milliseconds timeout = std::chrono::seconds(30);  // for which producers may be held
   bool accepts_untested_logins = false;
   bool accepts_uncommitted = false;
-  std::set<std::string> tested_users = {};       // that have authenticated at the target
-  std::vector<std::string> known_problems = {};  // that the caller has found
-  bool do_brokers_see_clients = false;           // the replicas send the PROXY protocol
+  std::set<std::string> tested_users = {};  // that have authenticated at the target
+  Findings known = {};                      // what the caller has found
+  bool do_brokers_see_clients = false;      // the replicas send the PROXY protocol
 };
 
 }  // namespace proxy::switching

@@ -42,12 +42,13 @@ class PlannedSwitch final : public cutover::Operation {
     }
     if (!source_.is_read()) throw FatalError(source_.address() + " does not respond. If it is lost, use --failover");
     if (state_.phase != Phase::idle)
-      report_.problems.push_back(fmt::format(
-          "a switch is in phase {}. Wait for it to end; `mirrorpid switch status` shows it", to_string(state_.phase)));
+      report_.refuse(found::under_way, {}, fmt::format("a switch is in phase {}", to_string(state_.phase)),
+                     "Wait for it to end; `mirrorpid switch status` shows it");
     else if (state_.former == target_.cluster_id())
-      report_.problems.push_back(target_.address() + " is not a standby yet: run `mirrorpid reverse` with this file");
+      report_.refuse(found::no_standby, {target_.address()}, "is not a standby yet",
+                     "run `mirrorpid reverse` with this file");
     else if (state_.rank.term.value == mapping::Term::max)
-      report_.problems.emplace_back("these clients have been through the most switches possible, 255");
+      report_.refuse(found::term_limit, {}, "these clients have been through the most switches possible, 255");
     else
       co_await assess();
   }
@@ -86,9 +87,6 @@ class PlannedSwitch final : public cutover::Operation {
         cutover::make_staged_promotion(context_, [this] { return is_leading_ && presence_->is_current(state_); });
     co_await promotion_->plan();
     replicas_ = only_replicas(co_await watching);
-    // The preflight below refuses these, with a remedy that fits.
-    std::erase_if(report_.warnings,
-                  [](const std::string& one) { return one.ends_with("The promotion waits for that"); });
     report_.topics.clear();
     report_.active_groups.clear();
     co_await step("preflight", "checking the clients and the replicas", &PlannedSwitch::judge);
@@ -99,10 +97,10 @@ class PlannedSwitch final : public cutover::Operation {
       return std::ranges::any_of(replica.mechanisms, [](const std::string& one) { return one.starts_with("SCRAM-"); });
     };
     const auto& facts = promotion_->facts();
-    const auto found = co_await survey(context_, facts, std::ranges::any_of(replicas_, uses_scram));
-    std::ranges::copy(options_.known_problems, std::back_inserter(report_.problems));
+    const auto surveyed = co_await survey(context_, facts, std::ranges::any_of(replicas_, uses_scram));
+    for (const auto& finding : options_.known.all()) report_.findings.add(finding);
     judge_replicas(replicas_, target_.cluster_id(), options_, report_);
-    judge_clusters(state_, facts, found, replicas_, options_, report_);
+    judge_clusters(state_, facts, surveyed, replicas_, options_, report_);
 
     std::set<std::string> names;
     for (const auto& replica : replicas_) names.insert(replica.name);
@@ -115,7 +113,7 @@ class PlannedSwitch final : public cutover::Operation {
                     std::chrono::duration<double>(options_.timeout).count()),
         fmt::format("fence {} at the source, copy the last records, and move {} and {}",
                     count_of(promotion_->topics().size(), "topic"), count_of(facts.groups.groups.size(), "group"),
-                    count_of(found.source.transactions.size(), "transactional id")),
+                    count_of(surveyed.source.transactions.size(), "transactional id")),
         "send all clients to " + target_.address() + ". This cannot be cancelled"};
   }
 
@@ -227,7 +225,7 @@ class PlannedSwitch final : public cutover::Operation {
     co_await await_replicas(source_);
     cutover::Report judged;
     judge_replicas(only_replicas(source_.members(lease)), target_.cluster_id(), options_, judged);
-    if (!judged.problems.empty()) throw FatalError(judged.problems.front());
+    if (judged.is_refused()) throw FatalError(judged.findings.all().front().text());
   }
 
   Async<> settle() {
@@ -361,7 +359,7 @@ class PlannedSwitch final : public cutover::Operation {
     log::info("waiting for the groups to rejoin", {{"step", "open"}});
     const auto deadline = scheduler_.now() + rejoin_max;
     const auto failure = co_await failure_of(scheduler_, lease, await_replicas(target_));
-    if (!failure.empty()) report_.warn("a replica has not followed yet: " + failure);
+    if (!failure.empty()) report_.warn(found::replica_late, {}, "a replica has not followed yet: " + failure);
     report_.writes_blocked_ms = (scheduler_.now() - held_since_.value_or(scheduler_.now())) / 1ms;
     auto rejoining =
         cutover::for_each(groups_, [&](const ActiveGroup& group) { return await_members(group, deadline); });
@@ -375,7 +373,7 @@ class PlannedSwitch final : public cutover::Operation {
       if (members.size() >= before.members.size()) co_return;
       co_await scheduler_.sleep_until(scheduler_.next_tick(100ms));
     }
-    report_.warn("not all members of group " + before.group.id + " have rejoined yet");
+    report_.warn(found::not_rejoined, {before.group.id}, "have rejoined yet");
   }
 
   void report_outcome(const std::string& failure, bool is_concluded) {
@@ -383,7 +381,7 @@ class PlannedSwitch final : public cutover::Operation {
     const auto* rest = is_concluded ? "" : " The replicas finish the rest: see `mirrorpid switch status`.";
     if (!is_mine(state)) throw FatalError(failure.empty() ? "another command has changed the journal" : failure);
     if (state.active == target_.cluster_id()) {
-      if (!failure.empty()) report_.warn(failure);
+      if (!failure.empty()) report_.warn(found::step_failed, {}, failure);
       report_.advice = fmt::format("The clients now use {}. `mirrorpid reverse` makes {} the standby.{}",
                                    target_.address(), source_.address(), rest);
       return;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "codec/cluster_identity.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
@@ -13,14 +12,14 @@ namespace {
 
 using Names = std::set<std::string>;
 
-// Adds "NOUN a, b: TEXT" unless there are no names.
-void refuse(cutover::Report& report, std::string_view noun, const Names& names, std::string_view text) {
-  if (!names.empty()) report.problems.push_back(fmt::format("{} {}: {}", noun, list_of(names), text));
+void refuse(cutover::Report& report, const FindingType& type, const Names& subjects, std::string message,
+            std::string remedy = {}) {
+  if (!subjects.empty()) report.refuse(type, subjects, std::move(message), std::move(remedy));
 }
 
 std::int16_t level_of(const kafka::FeatureLevels& levels, std::string_view feature) {
-  const auto found = levels.find(std::string(feature));
-  return found == levels.end() ? std::int16_t{0} : found->second;
+  const auto level = levels.find(std::string(feature));
+  return level == levels.end() ? std::int16_t{0} : level->second;
 }
 
 void judge_partitions(const assessment::Facts& facts, const ClusterSurvey& cluster, const char* where,
@@ -35,9 +34,10 @@ void judge_partitions(const assessment::Facts& facts, const ClusterSurvey& clust
       if (topic->second.leaders[i].epoch > mapping::term::epoch_max / 2) old.insert(name);
     }
   }
-  refuse(report, "partition", under_replicated,
-         fmt::format("under-replicated at the {}. Wait for its replicas", where));
-  refuse(report, "partition", old, fmt::format("the leader epoch at the {} is too high to be translated", where));
+  refuse(report, found::under_replicated, under_replicated, fmt::format("under-replicated at the {}", where),
+         "Wait for its replicas");
+  refuse(report, found::epoch_limit, old,
+         fmt::format("the leader epoch at the {} is too high to be translated", where));
 }
 
 void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cutover::Report& report) {
@@ -54,19 +54,21 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
                                                  one.behind_ms > lag_max_ms && one.lag() > 0 && !one.report.is_stopped)
         lagging.insert(fmt::format("{}-{}", topic.topic.name, i));
   }
-  refuse(report, "topic", topics_left_behind(facts.request.config, survey.source.metadata, selected),
-         "neither mirrored nor excluded. Name it in `switch.topics` or in `switch.exclude`");
-  refuse(report, "topic", orphans, "deleted at the source, and would come back with its copy. Delete the copy");
-  refuse(report, "topic", survey.fenced_leftovers,
-         "deleted at the source, and would come back fenced. Delete it at the destination");
-  refuse(report, "topic", promoted, "promoted by another command. Run `reverse`, or delete it at the destination");
-  refuse(report, "partition", lagging,
-         "the copy is more than 5 s behind. Wait for the mirror; `mirrorpid status` shows its lag");
+  refuse(report, found::unselected, topics_left_behind(facts.request.config, survey.source.metadata, selected),
+         "neither mirrored nor excluded", "Name it in `switch.topics` or in `switch.exclude`");
+  refuse(report, found::source_deleted, orphans, "deleted at the source, and would come back with its copy",
+         "Delete the copy");
+  refuse(report, found::source_deleted, survey.fenced_leftovers, "deleted at the source, and would come back fenced",
+         "Delete it at the destination");
+  refuse(report, found::promoted, promoted, "promoted by another command",
+         "Run `reverse`, or delete it at the destination");
+  refuse(report, found::lagging, lagging, "the copy is more than 5 s behind",
+         "Wait for the mirror; `mirrorpid status` shows its lag");
   Names excluded;
   for (const auto& entry : survey.source.metadata.topics)
     if (matches(facts.request.config.exclude, entry.first) && !entry.first.starts_with("__"))
       excluded.insert(entry.first);
-  if (!excluded.empty()) report.warn("these topics are excluded, so the clients lose them: " + list_of(excluded));
+  if (!excluded.empty()) report.warn(found::excluded, excluded, "excluded, so the clients lose it");
   judge_partitions(facts, survey.source, "source", report);
   judge_partitions(facts, survey.target, "destination", report);
 }
@@ -92,15 +94,15 @@ void judge_groups(const SwitchSurvey& survey, std::size_t replicas, const Switch
         outsiders.insert(fmt::format("{} at {} in group {}", member.client_id, member.host, group.id));
   }
   if (!are_hosts_known && !survey.active_groups.empty())
-    report.warn("cannot tell whether all group members connect through the proxy");
-  refuse(report, "share group", share, "its state cannot be moved. Stop its consumers and delete it");
-  refuse(report, "group", occupied,
-         "has members at the destination. Stop them; after a switch, wait for their sessions to expire");
-  refuse(report, "group", new_protocol,
-         "the destination lacks its protocol. Set group.protocol=classic, or raise group.version there");
-  refuse(report, "group", streams_protocol,
-         "the destination lacks its protocol. Set group.protocol=classic, or raise streams.version there");
-  refuse(report, "client", outsiders, "does not connect through the proxy. Change its bootstrap.servers");
+    report.warn(found::bypass_unchecked, {}, "cannot tell whether all group members connect through the proxy");
+  refuse(report, found::share_group, share, "its state cannot be moved", "Stop its consumers and delete it");
+  refuse(report, found::group_active, occupied, "has members at the destination",
+         "Stop them; after a switch, wait for their sessions to expire");
+  refuse(report, found::group_protocol, new_protocol, "the destination lacks its protocol",
+         "Set group.protocol=classic, or raise group.version there");
+  refuse(report, found::group_protocol, streams_protocol, "the destination lacks its protocol",
+         "Set group.protocol=classic, or raise streams.version there");
+  refuse(report, found::bypass, outsiders, "does not connect through the proxy", "Change its bootstrap.servers");
 }
 
 void judge_positions(const SwitchSurvey& survey, const SwitchOptions& options, cutover::Report& report) {
@@ -110,13 +112,13 @@ void judge_positions(const SwitchSurvey& survey, const SwitchOptions& options, c
   const std::string risk =
       "has no committed offset, so auto.offset.reset would make it skip records or read them again";
   if (!options.accepts_uncommitted)
-    refuse(report, "group", uncommitted,
-           risk + ". Let it consume a record there and commit, or use --accept-uncommitted");
+    refuse(report, found::uncommitted, uncommitted, risk,
+           "Let it consume a record there and commit, or use --accept-uncommitted");
   else if (!uncommitted.empty())
-    report.warn(fmt::format("group {}: {}", list_of(uncommitted), risk));
-  refuse(
-      report, "group", survey.stale_groups,
-      "has offsets at the destination that are ahead of the source's, or deleted there. Delete it at the destination");
+    report.warn(found::uncommitted, uncommitted, risk);
+  refuse(report, found::group_ahead, survey.stale_groups,
+         "has offsets at the destination that are ahead of the source's, or deleted there",
+         "Delete it at the destination");
 }
 
 void judge_transactions(const State& state, const SwitchSurvey& survey, const std::vector<Member>& replicas,
@@ -129,22 +131,23 @@ void judge_transactions(const State& state, const SwitchSurvey& survey, const st
   }
   for (const auto& one : survey.target.transactions)
     if (!one.is_finished && ids.contains(one.id)) (one.is_ongoing ? in_use : hanging).insert(one.id);
-  refuse(report, "transactional id", old,
-         "its transaction has been open for longer than --timeout. Stop its producer, or raise --timeout");
-  refuse(report, "transactional id", patient,
-         "its timeout is above the destination's transaction.max.timeout.ms. Raise that");
-  refuse(report, "transactional id", in_use,
-         "has an open transaction at the destination. Stop that producer, or wait for its timeout");
-  refuse(report, "transactional id", hanging,
-         "its last transaction at the destination is not complete. If that lasts, the fence has refused its marker: "
+  refuse(report, found::open_transaction, old, "its transaction has been open for longer than --timeout",
+         "Stop its producer, or raise --timeout");
+  refuse(report, found::transaction_timeout, patient,
+         "its timeout is above the destination's transaction.max.timeout.ms", "Raise that");
+  refuse(report, found::transaction_active, in_use, "has an open transaction at the destination",
+         "Stop that producer, or wait for its timeout");
+  refuse(report, found::transaction_hangs, hanging, "its last transaction at the destination is not complete",
+         "If that lasts, the fence has refused its marker: "
          "restart its coordinator, and then delete its topics there, so that they are copied again");
 
   const auto offered = level_of(survey.target_features, codec::transaction_version_feature);
   const bool is_shown = state.transaction_version.value_or(INT16_MAX) >= 2;
   if (offered < 2 && (is_shown || std::ranges::any_of(replicas, &Member::uses_transaction_version_2)))
-    report.problems.emplace_back(
-        "clients may be using transaction.version 2, which the destination lacks. Upgrade it, or stop the "
-        "transactional producers of Kafka 4 for ten minutes");
+    report.refuse(found::transaction_version, {},
+                  "clients may be using transaction.version 2, which the destination lacks",
+                  "Upgrade it, or stop the "
+                  "transactional producers of Kafka 4 for ten minutes");
 }
 
 void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& replicas, const SwitchOptions& options,
@@ -160,24 +163,17 @@ void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& replica
     else if (!options.tested_users.contains(user.first))
       untested.insert(user.first);
   }
-  refuse(report, "user", missing,
-         "has no SCRAM credential at the destination. Create it with the same password, or delete it at the source");
+  refuse(report, found::scram_users, missing, "has no SCRAM credential at the destination",
+         "Create it with the same password, or delete it at the source");
   if (!options.accepts_untested_logins)
-    refuse(report, "user", untested,
-           "not tested at the destination, where a refused login can be fatal. Give its --client-config, or use "
+    refuse(report, found::login_untested, untested, "not tested at the destination, where a refused login can be fatal",
+           "Give its --client-config, or use "
            "--accept-untested-logins");
   else if (!untested.empty())
-    report.warn("these users are not tested at the destination: " + list_of(untested));
+    report.warn(found::login_untested, untested, "not tested at the destination");
 }
 
 }  // namespace
-
-std::string list_of(const Names& names) {
-  constexpr std::ptrdiff_t names_max = 10;
-  const auto count = std::ssize(names);
-  auto text = fmt::format("{}", fmt::join(names.begin(), std::next(names.begin(), std::min(count, names_max)), ", "));
-  return count > names_max ? fmt::format("{} and {} more", text, count - names_max) : text;
-}
 
 std::set<std::string> topics_left_behind(const config::Mirror& config, const kafka::Metadata& source,
                                          const cutover::Topics& moving) {
@@ -195,15 +191,16 @@ void judge_replicas(const std::vector<Member>& replicas, const std::string& targ
   Names names;  // a process has several members while it reloads
   for (const auto& replica : replicas) {
     names.insert(replica.name);
-    for (const auto& problem : replica.problems) report.problems.push_back("replica " + replica.name + ": " + problem);
+    for (const auto& problem : replica.problems) report.refuse(found::replica_problem, {replica.name}, problem);
     if (replica.problems.empty() && replica.standby != target)
-      report.problems.push_back("replica " + replica.name +
-                                ": its standby is another cluster. Give all replicas the same file");
+      report.refuse(found::other_standby, {replica.name}, "its standby is another cluster",
+                    "Give all replicas the same file");
   }
   if (names.empty())
-    report.problems.emplace_back("no replica is running. Start `mirrorpid serve` with this file");
+    report.refuse(found::no_replicas, {}, "no replica is running", "Start `mirrorpid serve` with this file");
   else if (options.replicas && *options.replicas != names.size())
-    report.problems.push_back(fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)));
+    report.refuse(found::replica_count, {},
+                  fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)));
 }
 
 void judge_clusters(const State& state, const assessment::Facts& facts, const SwitchSurvey& survey,
@@ -214,13 +211,14 @@ void judge_clusters(const State& state, const assessment::Facts& facts, const Sw
   judge_transactions(state, survey, replicas, options, report);
   judge_logins(survey, replicas, options, report);
   constexpr std::size_t denials_max = 5;
-  std::ranges::copy_n(survey.denials.begin(), static_cast<std::ptrdiff_t>(std::min(survey.denials.size(), denials_max)),
-                      std::back_inserter(report.problems));
+  for (std::size_t i = 0; i < std::min(survey.denials.size(), denials_max); ++i)
+    report.refuse(found::not_permitted, {}, survey.denials[i]);
   if (const auto rows = facts.topics.size() + survey.source.transactions.size() + survey.writers;
       rows > mapping::Translation::rows_max)
-    report.problems.push_back(fmt::format(
-        "the source remembers {} producers and topics, and a switch carries {}. Lower its producer.id.expiration.ms",
-        rows, mapping::Translation::rows_max));
+    report.refuse(found::table_limit, {},
+                  fmt::format("the source remembers {} producers and topics, and a switch carries {}", rows,
+                              mapping::Translation::rows_max),
+                  "Lower its producer.id.expiration.ms");
 }
 
 }  // namespace proxy::switching

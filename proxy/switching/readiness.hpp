@@ -56,7 +56,5 @@ void judge_clusters(const State& state, const assessment::Facts& facts, const Sw
 // The topics of the source that clients would lose: they neither move nor are excluded.
 std::set<std::string> topics_left_behind(const config::Mirror& config, const kafka::Metadata& source,
                                          const cutover::Topics& moving);
-// "a, b, c and 4 more".
-std::string list_of(const std::set<std::string>& names);
 
 }  // namespace proxy::switching

@@ -66,14 +66,14 @@ class Command final : public CommandProcess {
     try {
       co_await operation_->plan();
       run_.restart_timeout();
-      if (report.problems.empty() && !report.plan.empty()) co_await operation_->execute();
-      if (report.problems.empty() && (!report.has_diverged() || verb == Verb::recopy)) outcome.exit_code = 0;
+      if (!report.is_refused() && !report.plan.empty()) co_await operation_->execute();
+      if (!report.is_refused() && (!report.has_diverged() || verb == Verb::recopy)) outcome.exit_code = 0;
     } catch (const std::runtime_error& error) {
       outcome = {1, {}, error.what()};
     }
     outcome.report = report;
-    world_.note(fmt::format("{} exits with {}: {} {}", name_, outcome.exit_code, fmt::join(report.problems, "; "),
-                            outcome.error));
+    world_.note(fmt::format("{} exits with {}: {} {}", name_, outcome.exit_code,
+                            fmt::join(texts_of(report.findings.with(proxy::Severity::problem)), "; "), outcome.error));
     outcome_ = std::move(outcome);
   }
 

@@ -29,6 +29,7 @@ SiteProcess::SiteProcess(World& world, Sites clusters) : world_(world), clusters
 
 Route SiteProcess::route_from(std::size_t site) const {
   auto path = route(*clusters_[site], *clusters_[1 - site]);
+  path.config.origin = config::Origin::switching;
   path.config.name = "switch";
   return path;
 }
@@ -110,7 +111,7 @@ std::unique_ptr<proxy::cutover::Operation> SwitchProcess::make_operation(SwitchV
   return make_switch_reversal(command_, [this](switching::Journal& active, switching::Journal& former) {
     reversal_.emplace(proxy::cutover::Context{run_, active.site().mirror, active.site().client, former.site().client,
                                               mirror_starter(&active == &journals_.all().front() ? 0 : 1)});
-    return make_reversal(*reversal_, {true, "", true});
+    return make_reversal(*reversal_, {true, ""});
   });
 }
 
@@ -122,14 +123,14 @@ Async<> SwitchProcess::run() {
   try {
     co_await operation_->plan();
     run_.restart_timeout();
-    if (report.problems.empty() && !report.plan.empty()) co_await operation_->execute();
-    if (report.problems.empty()) outcome.exit_code = 0;
+    if (!report.is_refused() && !report.plan.empty()) co_await operation_->execute();
+    if (!report.is_refused()) outcome.exit_code = 0;
   } catch (const std::runtime_error& error) {
     outcome = {1, {}, error.what()};
   }
   outcome.report = report;
-  world_.note(fmt::format("{} exits with {}: {} {}", command_.name, outcome.exit_code, fmt::join(report.problems, "; "),
-                          outcome.error));
+  world_.note(fmt::format("{} exits with {}: {} {}", command_.name, outcome.exit_code,
+                          fmt::join(texts_of(report.findings.with(proxy::Severity::problem)), "; "), outcome.error));
   operation_.reset();
   outcome_ = std::move(outcome);
 }

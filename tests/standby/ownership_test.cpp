@@ -125,7 +125,7 @@ TEST_CASE("failover takes only the copies of its own source") {
   auto& c = pair.add(named("c"));
   auto from_c = route(c, pair.b);
   from_c.config.topic_prefix = "c.";
-  pair.forth.config.is_from_file = from_c.config.is_from_file = GENERATE(true, false);
+  pair.forth.config.origin = from_c.config.origin = GENERATE(config::Origin::mirrors, config::Origin::command_line);
   c.create_topic("orders", 1, 1);
   REQUIRE(pair.copy_once(from_c) == 0);
   pair.create_orders();

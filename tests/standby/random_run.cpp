@@ -357,7 +357,7 @@ class RandomRun {
     const auto ids = topic_ids(*former);
     if (one_in(2)) run_badly({{Verb::reverse, &promoted, former}});
     auto outcome = run(Verb::reverse, promoted, *former);
-    if (may_have_diverged && outcome.exit_code == 3 && outcome.report.problems.empty()) {
+    if (may_have_diverged && outcome.exit_code == 3 && !outcome.report.is_refused()) {
       oracle_->give_up_records_of({former});
       run_badly({{Verb::recopy, &promoted, former}});
       outcome = run(Verb::recopy, promoted, *former);

@@ -69,8 +69,8 @@ bool has_all_records(const Cluster& source, const Cluster& copy, const std::stri
 }
 
 std::string Outcome::text() const {
-  return fmt::format("{}\n{}\n{}\n{}\n{}", fmt::join(report.plan, "\n"), fmt::join(report.warnings, "\n"),
-                     fmt::join(report.problems, "\n"), report.advice, error);
+  return fmt::format("{}\n{}\n{}\n{}", fmt::join(report.plan, "\n"), fmt::join(texts_of(report.findings.all()), "\n"),
+                     report.advice, error);
 }
 
 World::World(std::uint64_t seed) : clock(seed) {
@@ -127,7 +127,7 @@ Readiness World::status(const Route& route) {
     const auto findings =
         assess(clock.run(survey({route.config, Purpose::status}, clients.source, clients.destination, probe)));
     for (const auto& finding : findings.all()) {
-      (findings.effect_of(finding) == Effect::stop ? result.reasons : result.notes).insert(code_of(finding.kind));
+      (finding.severity == proxy::Severity::problem ? result.reasons : result.notes).insert(finding.type->code);
       result.text += finding.text() + "\n";
     }
   } catch (const std::runtime_error& error) {
@@ -157,13 +157,11 @@ int World::verify(const Route& route) {
 }
 
 Outcome World::dry_run(const Route& route) {
-  using proxy::preflight::Severity;
+  using proxy::Severity;
   Clients clients(*this, route);
   const auto report = clock.run(proxy::preflight::check_mirror(route.config, clients.source, clients.destination));
   Outcome outcome{report.has(Severity::failure) ? 1 : report.has(Severity::problem) ? 3 : 0};
-  for (const auto& one : report.findings)
-    (one.severity == Severity::warning ? outcome.report.warnings : outcome.report.problems)
-        .push_back(one.topic + ": " + one.message);
+  outcome.report.findings = report.findings;
   return outcome;
 }
 

@@ -54,6 +54,8 @@ class Cluster {
 
   // How an administrator grants this to the client's principal: a command, or what an IAM policy needs.
   std::string grant_advice(const Grant& grant) const;
+  // Whether that advice has the placeholder admin.properties.
+  bool advises_admin_file() const { return !uses_iam_ && !client_file_.empty(); }
 
   // One of Kafka's tools with the options that connect an administrator to this cluster.
   std::string tool_command(std::string_view tool) const;

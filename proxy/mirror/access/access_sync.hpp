@@ -59,7 +59,8 @@ struct AccessDifferences {
   std::vector<std::string> acls, quotas, scram_users;
   std::string obstacle;  // why ACLs cannot be synced at all
   SkippedAcls skipped;
-  std::vector<std::string> unchecked;  // what could not be compared, or is deliberately not synced
+  std::string quota_refusal;           // why quotas could not be compared
+  std::vector<std::string> unchecked;  // what else could not be compared, or is deliberately not synced
 };
 
 // Changes nothing, and also works for a mirror that syncs neither ACLs nor quotas.

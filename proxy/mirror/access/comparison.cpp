@@ -83,7 +83,8 @@ Async<> compare_scram_users(MirrorClusters& clusters, AccessDifferences& differe
           log::printable(fmt::format("{} has no {} credential at the destination", user.first, user.second)));
 }
 
-Async<> unless_refused(const char* subject, Async<> comparison, AccessDifferences& differences) {
+// Empty if the comparison has been made.
+Async<std::string> refusal_of(const char* subject, Async<> comparison) {
   std::string reason;
   try {
     co_await comparison;
@@ -93,7 +94,7 @@ Async<> unless_refused(const char* subject, Async<> comparison, AccessDifference
   } catch (const BlockedError& error) {
     reason = error.what();
   }
-  if (!reason.empty()) differences.unchecked.push_back(log::printable(fmt::format("{}: {}", subject, reason)));
+  co_return reason.empty() ? reason : log::printable(fmt::format("{}: {}", subject, reason));
 }
 
 Async<AccessDifferences> compare_once(MirrorClusters& clusters, kafka::Freshness freshness) {
@@ -102,12 +103,12 @@ Async<AccessDifferences> compare_once(MirrorClusters& clusters, kafka::Freshness
   const bool has_records = co_await clusters.records.refresh();
   LedgerTopic stored(clusters.destination, clusters.config.name);
   AccessDifferences differences;
-  if (has_records)
-    co_await unless_refused("ACLs", compare_acls(clusters, stored, differences), differences);
-  else
-    differences.unchecked.push_back(log::printable("ACLs: " + clusters.records.refusal()));
-  co_await unless_refused("quotas", compare_quotas(clusters, stored, differences), differences);
-  co_await unless_refused("SCRAM users", compare_scram_users(clusters, differences), differences);
+  auto refusal = log::printable("ACLs: " + clusters.records.refusal());
+  if (has_records) refusal = co_await refusal_of("ACLs", compare_acls(clusters, stored, differences));
+  if (!refusal.empty()) differences.unchecked.push_back(refusal);
+  differences.quota_refusal = co_await refusal_of("quotas", compare_quotas(clusters, stored, differences));
+  refusal = co_await refusal_of("SCRAM users", compare_scram_users(clusters, differences));
+  if (!refusal.empty()) differences.unchecked.push_back(refusal);
   co_return differences;
 }
 

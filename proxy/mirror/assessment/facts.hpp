@@ -5,6 +5,7 @@
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/lifecycle/groups.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/verify/group_comparison.hpp"
 
 // The one assessment of a mirror's topics: survey() gathers facts and changes nothing, assess() turns them into
@@ -20,7 +21,6 @@ struct Request {
   bool fences = true;      // promote
   bool is_forced = false;  // failover
   bool recopies = false;   // reverse
-  bool is_switch = false;  // the replicas keep the producers from meeting the fence
 };
 
 // A check that reached no result.
@@ -131,6 +131,7 @@ struct Facts {
   std::string ledger_refusal = {};
   std::vector<CheckError> errors = {};
 
+  std::string remedy(Remedy remedy) const { return text_of(remedy, request.config.origin); }
   bool has_source() const { return !source.id.empty(); }
   // `failover` takes hints from a source that responds, but never depends on it.
   bool uses_source() const { return has_source() && request.purpose != Purpose::failover; }

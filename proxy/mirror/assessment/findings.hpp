@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/mirror/assessment/facts.hpp"
+#include "proxy/mirror/model/finding.hpp"
 
 namespace proxy::assessment {
 
@@ -93,40 +94,16 @@ enum class Kind {
   reversal_risk,
 };
 
-enum class Effect {
-  none,
-  warn,
-  skip,  // a warning that the topic is left out
-  fail,  // the same, and the command fails after it has dealt with the other topics
-  stop,
-};
+const FindingType& type_of(Kind kind);
 
-Effect effect_of(Kind kind, Purpose purpose);
-
-// Stable, for scripts. Several kinds can share one.
-const char* code_of(Kind kind);
-
-struct Finding {
-  Kind kind;
-  std::string message;
-  std::string remedy = {};
-  std::set<std::string> subjects = {};  // topics, partitions, groups or patterns
-
-  // "SUBJECTS: MESSAGE. REMEDY", with a few subjects at most. `link` replaces the colon.
-  std::string text(std::string_view link = ": ") const;
-};
-
-// The findings that have an effect on one command. Those that differ only in their subject are merged.
-class Findings {
+// Collects the findings that have an effect on one command, with the severity that they have for it. Those that differ
+// only in their subject are merged.
+class Collector {
  public:
-  explicit Findings(Purpose purpose) : purpose_(purpose) {}
+  explicit Collector(Purpose purpose) : purpose_(purpose) {}
 
   void add(Kind kind, const std::string& subject, const std::string& message, const std::string& remedy = {});
-
-  const std::vector<Finding>& all() const { return all_; }
-  Effect effect_of(const Finding& finding) const { return assessment::effect_of(finding.kind, purpose_); }
-  std::vector<Finding> with(Effect effect) const;
-  bool has(Kind kind) const { return std::ranges::count(all_, kind, &Finding::kind) > 0; }
+  Findings findings() const { return Findings(all_); }
 
  private:
   Purpose purpose_;
@@ -134,11 +111,12 @@ class Findings {
   std::map<std::tuple<Kind, std::string, std::string>, std::size_t> positions_;
 };
 
+// A problem whose subjects are left out makes the command fail after it has dealt with the other topics.
 Findings assess(const Facts& facts);
 
 // The parts of assess().
-void assess_topics(const Facts& facts, Findings& findings);
-void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& findings);
+void assess_topics(const Facts& facts, Collector& findings);
+void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& findings);
 
 // What a mirror cannot do at a destination with these features, one sentence for each API that it lacks.
 std::vector<std::string> describe_missing_apis(const kafka::Features& features);

@@ -9,35 +9,11 @@ namespace {
 
 using kafka::Permission;
 
-// The replicas of a switch run the mirror themselves, and `promote` and `failover` refuse their file.
-Findings with_switch_remedies(const Findings& findings, Purpose purpose) {
-  const std::string wait = "Wait for the replicas, which mirror it within 30 s or log why they cannot.";
-  const std::string delete_copy = "Delete it in the other cluster too.";
-  const std::map<Kind, std::string> remedies{
-      {Kind::source_unreachable,
-       "Check its address and the network. If it is lost, use `mirrorpid switch --failover`."},
-      {Kind::missing, wait},
-      {Kind::not_running, wait},
-      {Kind::first_copy, wait},
-      {Kind::group_behind, wait},
-      {Kind::deleted_source, delete_copy},
-      {Kind::promoted_deleted, "Exclude it, or run `mirrorpid promote --cancel` for it, with --from and --to."},
-      {Kind::acls_unsynced, "Set `switch.acls: true`, or create them there yourself."}};
-  Findings reworded(purpose);
-  for (const auto& one : findings.all()) {
-    const auto& remedy = remedies.contains(one.kind) ? remedies.at(one.kind) : one.remedy;
-    reworded.add(one.kind, "", one.message, remedy);
-    for (const auto& subject : one.subjects) reworded.add(one.kind, subject, one.message, remedy);
-  }
-  return reworded;
-}
-
-void assess_selection(const Facts& facts, Findings& findings) {
+void assess_selection(const Facts& facts, Collector& findings) {
   const auto& config = facts.request.config;
   if (!facts.has_source()) {
     findings.add(Kind::source_unreachable, "", "the source is unreachable: " + facts.source_failure,
-                 "Check its address and the network. If it is lost, `mirrorpid failover` promotes the remaining copies "
-                 "as they are.");
+                 facts.remedy(Remedy::check_source));
     findings.add(Kind::last_known, "",
                  "the lag is the last one that a mirror reported. Later records, topics without a copy, group offsets "
                  "and ACLs are not checked, and copies that follow the log start do not expire");
@@ -47,10 +23,9 @@ void assess_selection(const Facts& facts, Findings& findings) {
     findings.add(
         Kind::unmatched, pattern,
         goes_by_source ? "the source has no topic that matches" : "the destination has no mirrored topic that matches",
-        goes_by_source ? "Check the pattern, --exclude and the Describe ACL."
-                       : "Check the pattern, --to, --prefix and the Read ACL on __mirrorpid_topics.");
+        facts.remedy(goes_by_source ? Remedy::check_source_pattern : Remedy::check_copy_pattern));
   for (const auto& name : facts.selection.reserved)
-    findings.add(Kind::reserved, name, "its name at the destination is reserved", "Exclude it, or use another prefix.");
+    findings.add(Kind::reserved, name, "its name at the destination is reserved", facts.remedy(Remedy::avoid_name));
   for (const auto& name : facts.selection.left_out)
     findings.add(Kind::left_out, name, left_out_reason, "Name it, or exclude it.");
 
@@ -60,7 +35,7 @@ void assess_selection(const Facts& facts, Findings& findings) {
     if (!record || !record->is_copied()) continue;
     if (record->source_cluster_id == facts.source.id && record->source_topic_id == topic.topic.id &&
         topic.source.exists() && (!is_fenced(topic.source.config) || record->unfenced))
-      findings.add(Kind::source_responds, "", "the source responds: `promote` would lose nothing");
+      findings.add(Kind::source_responds, "", "the source responds", facts.remedy(Remedy::move_without_loss));
     if (record->source_cluster_id != facts.source.id && !topic.source.exists())
       unconfirmed.insert(record->source_cluster_id);
     if (record->source_cluster_id == facts.source.id || is_recorded_by(config, *record)) return;
@@ -76,7 +51,7 @@ void assess_selection(const Facts& facts, Findings& findings) {
 }
 
 // What a failover needs at the destination, apart from the copies' partitions.
-void assess_destination(const Facts& facts, Findings& findings) {
+void assess_destination(const Facts& facts, Collector& findings) {
   for (const auto& line : describe_missing_apis(facts.features)) findings.add(Kind::missing_api, "", line);
   const bool changes_acls = facts.held_access && facts.held_access->changes_acls;
   std::vector<std::pair<std::string, const char*>> lacking;  // resources and operations
@@ -107,7 +82,7 @@ void assess_destination(const Facts& facts, Findings& findings) {
                  "Grant it.");
 }
 
-void assess_groups(const Facts& facts, Findings& findings) {
+void assess_groups(const Facts& facts, Collector& findings) {
   const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
   if (std::ranges::any_of(facts.topics, has_groups) && !unavailable_partitions(facts, facts.offsets_topic).empty())
     findings.add(Kind::unavailable, offsets_topic_name,
@@ -127,16 +102,15 @@ void assess_groups(const Facts& facts, Findings& findings) {
                    "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
     else
       findings.add(Kind::group_behind, one.group, "the group's latest offsets are not at the destination",
-                   "Run `mirrorpid mirror` with --groups. It skips stopped partitions, and groups with members at the "
-                   "destination.");
+                   facts.remedy(Remedy::sync_groups));
   }
   for (const auto& group : facts.groups.unchecked)
     findings.add(Kind::groups_unchecked, group, "a cluster has no API for the offsets of share groups",
-                 "Upgrade it, or leave the group out of --groups.");
+                 facts.remedy(Remedy::avoid_share_group));
 }
 
 // Clusters whose access is managed separately may differ on purpose, so that counts only if it is synced.
-void assess_access(const Facts& facts, Findings& findings) {
+void assess_access(const Facts& facts, Collector& findings) {
   bool acls = false, quotas = false;
   for (const auto& topic : facts.topics) {
     acls = acls || topic.options.acls;
@@ -158,14 +132,14 @@ void assess_access(const Facts& facts, Findings& findings) {
     if (!has_entry && record->mirror.acls)
       findings.add(Kind::acls_never_synced, topic.topic.name,
                    "its ACLs have never been synced, so the destination may refuse applications",
-                   "The mirror's log says why. Otherwise create them there yourself, and mirror without --acls.");
+                   facts.remedy(Remedy::create_acls));
   }
   const auto& access = facts.access;
   if (!access.obstacle.empty()) findings.add(Kind::acls_blocked, "", "ACLs cannot be synced: " + access.obstacle);
   if (!access.acls.empty())
     findings.add(acls ? Kind::acls_differ : Kind::acls_unsynced, "",
                  "ACLs differ between the clusters, so the destination may refuse applications",
-                 "Run `mirrorpid mirror` with --acls.");
+                 facts.remedy(acls ? Remedy::sync_acls : Remedy::enable_acls));
   const auto skipped = facts.uses_source() || !facts.held_access ? access.skipped : facts.held_access->skipped;
   for (const auto& line : skipped.withheld)
     findings.add(Kind::acls_withheld, "", line,
@@ -173,12 +147,12 @@ void assess_access(const Facts& facts, Findings& findings) {
   for (const auto& line : skipped.meaningless) findings.add(Kind::acls_skipped, "", line);
   if (!access.quotas.empty())
     findings.add(quotas ? Kind::quotas_differ : Kind::quotas_unsynced, "", "client quotas differ between the clusters",
-                 "Run `mirrorpid mirror` with --quotas.");
+                 facts.remedy(quotas ? Remedy::sync_quotas : Remedy::enable_quotas));
   if (!access.scram_users.empty())
     findings.add(Kind::scram_users, "", "SCRAM users are missing at the destination",
                  "`mirrorpid status` lists them. Create them with kafka-configs.sh: passwords cannot be copied.");
-  for (const auto& remark : access.unchecked)
-    if (quotas || !remark.starts_with("quotas: ")) findings.add(Kind::access_unchecked, "", remark);
+  for (const auto& remark : access.unchecked) findings.add(Kind::access_unchecked, "", remark);
+  if (quotas && !access.quota_refusal.empty()) findings.add(Kind::access_unchecked, "", access.quota_refusal);
 }
 
 }  // namespace
@@ -198,7 +172,7 @@ std::vector<std::string> describe_missing_apis(const kafka::Features& features) 
 }
 
 Findings assess(const Facts& facts) {
-  Findings findings(facts.request.purpose);
+  Collector findings(facts.request.purpose);
   assess_selection(facts, findings);
   assess_topics(facts, findings);
   if (facts.request.purpose == Purpose::reverse)
@@ -210,17 +184,20 @@ Findings assess(const Facts& facts) {
     constexpr std::array kinds{Kind::retriable_error, Kind::denied, Kind::failed_check};
     findings.add(kinds.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
   }
-  return facts.request.is_switch ? with_switch_remedies(findings, facts.request.purpose) : findings;
+  return findings.findings();
 }
 
-void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& findings) {
+void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& findings) {
   const auto& name = topic.topic.name;
   const auto& promoted = topic.source.record;
   if (!topic.source.exists()) return;
   const auto need = reversal_need(facts, topic);
   // The replicas have mirrored a new topic since an earlier run.
-  if (facts.request.is_switch && !promoted && topic.destination.record && topic.destination.record->is_copied()) return;
-  if (need == ReversalNeed::refused) return findings.add(Kind::irreversible, name, reversal_obstacle(facts, topic));
+  if (facts.request.config.is_of_switch() && !promoted && topic.destination.record &&
+      topic.destination.record->is_copied())
+    return;
+  if (const auto obstacle = reversal_obstacle(facts, topic))
+    return findings.add(Kind::irreversible, name, obstacle->message, obstacle->remedy);
   if (promoted && promoted->is_copied() && promoted->source_cluster_id == facts.destination.id)
     findings.add(Kind::not_reversed, name, "it is the copy of a deleted topic");
   if (need == ReversalNeed::nothing) return;
@@ -237,11 +214,7 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& find
   if (need != ReversalNeed::comparison) return;
 
   if (topic.has_diverged_range() && facts.request.recopies) {
-    const auto* remedy =
-        facts.request.is_switch
-            ? "Stop the applications that bypass the proxy, or wait a minute for their sessions to expire."
-            : "Stop its applications there. If they are to stay, as after a failover test, delete the "
-              "promoted topic instead and run `promote --cancel`.";
+    const auto remedy = facts.remedy(Remedy::stop_applications);
     if (topic.is_growing)
       findings.add(Kind::irreversible, name, "producers still write to it at the destination", remedy);
     if (const auto groups = facts.active_groups.by_topic.find(name); groups != facts.active_groups.by_topic.end())
@@ -259,7 +232,7 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Findings& find
                  "the old source has deleted records that the promoted topic still has, so it needs --recopy");
   // Java clients before 4.x take MESSAGE_TOO_LARGE for a reason to split and resend a batch.
   constexpr std::chrono::milliseconds delivery_timeout = std::chrono::minutes(2);
-  if (!facts.request.is_switch && promoted->unfenced && !promoted->unfenced->has_acl &&
+  if (!facts.request.config.is_of_switch() && promoted->unfenced && !promoted->unfenced->has_acl &&
       is_fenced(topic.destination.config) && facts.timestamp < promoted->cutover.timestamp + delivery_timeout.count())
     findings.add(Kind::reversal_risk, name,
                  "producers at the old source may still be retrying records that the fence refused, and lifting it "

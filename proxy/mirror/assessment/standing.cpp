@@ -51,7 +51,7 @@ bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {
   const auto is_recorded = [&](const config::HostPort& server) {
     return std::ranges::count(record.mirror.source, to_string(server)) > 0;
   };
-  return (config.is_from_file && record.mirror.name == config.name) ||
+  return (config.is_from_file() && record.mirror.name == config.name) ||
          std::ranges::any_of(config.source.bootstrap_servers, is_recorded);
 }
 
@@ -60,7 +60,7 @@ std::set<std::string> source_clusters(const config::Mirror& config, const std::s
   std::set<std::string> known, possible;
   for (const auto& record : copies) {
     if (record.source_cluster_id == source_id || is_recorded_by(config, record)) known.insert(record.source_cluster_id);
-    if (!config.is_from_file || record.mirror.name.empty()) possible.insert(record.source_cluster_id);
+    if (!config.is_from_file() || record.mirror.name.empty()) possible.insert(record.source_cluster_id);
   }
   return known.empty() ? possible : known;
 }
@@ -80,43 +80,49 @@ bool is_recreated(const TopicFacts& topic) {
   return id != topic.topic.destination_id && id != mapping::TopicId();
 }
 
-std::string reversal_obstacle(const Facts& facts, const TopicFacts& topic) {
+std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& topic) {
   const auto &promoted = topic.source.record, &record = topic.destination.record;
-  if (topic.has_unreadable_record) return "its record is damaged or from a later release. Upgrade mirrorpid";
+  if (topic.has_unreadable_record)
+    return Obstacle{"its record is damaged or from a later release", "Upgrade mirrorpid"};
   if (topic.destination.permissions.is_hidden && promoted)
-    return "it may not be described at the destination. Grant Describe, or exclude it";
+    return Obstacle{"it may not be described at the destination", "Grant Describe, or exclude it"};
   // A mirror copies a topic that was created since the promotion.
-  if (!topic.destination.exists() && (!promoted || promoted->is_copied())) return "";
+  if (!topic.destination.exists() && (!promoted || promoted->is_copied())) return std::nullopt;
   if (!promoted || !promoted->is_promoted())
-    return "it was not promoted to this command's source. Check the direction, and name only promoted topics";
-  if (promoted->state == State::committed) return "its promotion is unfinished. Repeat `promote` or `failover`";
-  if (promoted->source_topic != topic.topic.name) return prefix_obstacle;
-  if (is_superseded(*promoted, record)) return "it has since been promoted to the --to cluster. Swap --from and --to";
+    return Obstacle{"it was not promoted to this command's source", facts.remedy(Remedy::check_direction)};
+  if (promoted->state == State::committed)
+    return Obstacle{"its promotion is unfinished", facts.remedy(Remedy::repeat_promotion)};
+  if (promoted->source_topic != topic.topic.name) return Obstacle{prefix_obstacle};
+  if (is_superseded(*promoted, record))
+    return Obstacle{"it has since been promoted to the destination", facts.remedy(Remedy::swap_direction)};
   if (record && record->is_copied() && record->source_topic_id != topic.topic.id)
-    return "at the destination it is the copy of another topic. Promote it there first";
+    return Obstacle{"at the destination it is the copy of another topic", "Promote it there first"};
   // A new cluster may take the place of the old source, but nothing is deleted in one that --to names by mistake.
   const auto has_records = [](const PartitionFacts& one) { return one.destination_end != 0; };
   const bool is_ours = record && record->source_topic_id == topic.topic.id;
   if (promoted->source_cluster_id != facts.destination.id && !is_ours && topic.destination.exists() &&
       std::ranges::any_of(topic.partitions, has_records))
-    return "it was promoted from cluster " + promoted->source_cluster_id + ", and cluster " + facts.destination.id +
-           " has other records under its name. Check --to";
+    return Obstacle{"it was promoted from cluster " + promoted->source_cluster_id + ", and cluster " +
+                        facts.destination.id + " has other records under its name",
+                    facts.remedy(Remedy::check_destination)};
   if (record && record->state == State::recopying && !facts.request.recopies)
-    return "it is being recopied. Repeat the command with --recopy";
+    return Obstacle{"it is being recopied", "Repeat the command with --recopy"};
   const auto owner = fence_owner_in(topic.destination.config);
   const bool has_fenced = promoted->unfenced || (record && record->phase() == Phase::reversing);
   if ((!owner.empty() && owner != fence_owner(facts.source.id, topic.topic.name)) ||
       (is_fenced(topic.destination.config) && !has_fenced))
-    return "it is fenced at the destination by a promotion to another cluster. If that is unfinished, cancel it. "
-           "Otherwise reverse from that cluster, or lift the fence by hand and start a mirror: see \"The fence\" in "
-           "the manual";
-  return "";
+    return Obstacle{
+        "it is fenced at the destination by a promotion to another cluster",
+        "If that is unfinished, cancel it. "
+        "Otherwise reverse from that cluster, or lift the fence by hand and start a mirror: see \"The fence\" in "
+        "the manual"};
+  return std::nullopt;
 }
 
 ReversalNeed reversal_need(const Facts& facts, const TopicFacts& topic) {
   using enum ReversalNeed;
   const auto &promoted = topic.source.record, &record = topic.destination.record;
-  if (!reversal_obstacle(facts, topic).empty()) return refused;
+  if (reversal_obstacle(facts, topic)) return refused;
   if (!promoted || !promoted->is_promoted()) return nothing;
   if (record && record->state == State::recopying) return deletion;
   if (!topic.destination.exists()) return filling;

@@ -52,8 +52,13 @@ enum class ReversalNeed {
 inline constexpr const char* prefix_obstacle =
     "a copy with a prefix cannot be reversed, because a mirror cannot remove one. Mirror it back under its own name";
 
-// Why the topic cannot be reversed. Empty if it can, or has been.
-std::string reversal_obstacle(const Facts& facts, const TopicFacts& topic);
+struct Obstacle {
+  std::string message;
+  std::string remedy = {};
+};
+
+// Why the topic cannot be reversed. Nothing if it can, or has been.
+std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& topic);
 ReversalNeed reversal_need(const Facts& facts, const TopicFacts& topic);
 
 // Whether the destination topic is not the one that was the source.

@@ -6,7 +6,7 @@
 #include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
-#include "proxy/mirror/assessment/trials.hpp"
+#include "proxy/mirror/assessment/validation.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/model/errors.hpp"
 

@@ -5,7 +5,6 @@
 #include "proxy/base/shell.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::assessment {
 namespace {
@@ -13,9 +12,6 @@ namespace {
 using State = TopicRecord::State;
 using Phase = TopicRecord::Phase;
 using Progress = PartitionFacts::Progress;
-
-constexpr const char* start_mirror =
-    "Start `mirrorpid mirror`. A running one notices new topics and partitions within 30 s, or logs why it cannot.";
 
 std::string connection_options(const ClusterFacts& cluster, std::string_view address_flag, std::string_view file_flag) {
   auto options = fmt::format("{} {}", address_flag, shell_word(to_string(cluster.brokers.begin()->second)));
@@ -25,7 +21,7 @@ std::string connection_options(const ClusterFacts& cluster, std::string_view add
 
 class TopicRules {
  public:
-  TopicRules(const Facts& facts, const TopicFacts& topic, bool has_copies, Findings& findings)
+  TopicRules(const Facts& facts, const TopicFacts& topic, bool has_copies, Collector& findings)
       : facts_(facts),
         topic_(topic),
         name_(topic.topic.name),
@@ -51,14 +47,16 @@ class TopicRules {
   void add(Kind kind, const std::string& message, const std::string& remedy = {}) {
     findings_.add(kind, name_, message, remedy);
   }
+  void add(Kind kind, const std::string& message, Remedy remedy) { add(kind, message, facts_.remedy(remedy)); }
 
   // Topics are often promoted a few at a time, which says nothing against the rest.
   Kind unless_others_are_copies(Kind all, Kind some) const { return has_copies_ ? some : all; }
 
   // The preflight prints a whole command for each topic, and the others one sentence for all.
-  std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, const char* otherwise) const {
-    if (!facts_.request.config.topic_prefix.empty()) return "Exclude it, or use another prefix.";
-    if (facts_.request.purpose != Purpose::preflight) return otherwise;
+  std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, Remedy otherwise) const {
+    if (!facts_.request.config.topic_prefix.empty()) return facts_.remedy(Remedy::avoid_name);
+    if (facts_.request.purpose != Purpose::preflight || facts_.request.config.is_of_switch())
+      return facts_.remedy(otherwise);
     return fmt::format("Exclude it, or make the old source a copy with `mirrorpid reverse {} {} {}{}`",
                        connection_options(from, "--from", "--source-config"),
                        connection_options(to, "--to", "--destination-config"), name_.starts_with('-') ? "-- " : "",
@@ -66,11 +64,7 @@ class TopicRules {
   }
 
   void assess_standing() {
-    constexpr auto swap = "Swap the source and the destination.";
-    const auto make_copy = [this] {
-      return reverse_remedy(facts_.source, facts_.destination,
-                            "To make it a copy, run `mirrorpid reverse` to this destination.");
-    };
+    const auto make_copy = [this] { return reverse_remedy(facts_.source, facts_.destination, Remedy::make_copy); };
     switch (standing_) {
       case Standing::unreadable:
         return add(Kind::unreadable_record, "the topic record is damaged or from a later release",
@@ -80,16 +74,15 @@ class TopicRules {
                    record_->state == State::recopying ? "Unless that is still running, repeat it with --recopy."
                                                       : "Unless that is still running, repeat it.");
       case Standing::promoted_deleted:
-        return add(Kind::promoted_deleted, "it was promoted and then deleted",
-                   "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.");
+        return add(Kind::promoted_deleted, "it was promoted and then deleted", Remedy::discard_promotion);
       case Standing::original:
         return add(unless_others_are_copies(Kind::original, Kind::some_original),
-                   "the destination has the original, and the source its copy", swap);
+                   "the destination has the original, and the source its copy", Remedy::swap_clusters);
       case Standing::hidden:
         return add(Kind::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
       case Standing::missing:
         if (topic_.source.exists())
-          add(Kind::missing, "the destination has no copy, or it may not be described", start_mirror);
+          add(Kind::missing, "the destination has no copy, or it may not be described", Remedy::start_mirror);
         return;
       case Standing::former_source:
         return add(
@@ -99,13 +92,12 @@ class TopicRules {
       case Standing::unrecorded:
         return add(Kind::unrecorded,
                    "no readable topic record says that the destination topic is a copy of this source",
-                   "Run `mirrorpid mirror` of this release with access to __mirrorpid_topics, or `mirrorpid reverse` "
-                   "after a failover.");
+                   Remedy::record_copy);
       case Standing::promoted_back:
         return add(Kind::stale, "it has since been promoted at the source, so the destination is stale", make_copy());
       case Standing::copied_back:
         return add(unless_others_are_copies(Kind::copied_back, Kind::some_copied_back),
-                   "it was promoted, and is mirrored in the other direction", swap);
+                   "it was promoted, and is mirrored in the other direction", Remedy::swap_clusters);
       case Standing::promoted: return assess_promoted();
       case Standing::foreign_copy: return assess_foreign_copy();
       case Standing::orphan:
@@ -114,7 +106,7 @@ class TopicRules {
                      "Grant Describe, or exclude it.");
         return add(Kind::deleted_source,
                    "it was deleted at the source, and a copy that followed its log start does not expire",
-                   "`mirrorpid failover` makes the copy an ordinary topic with the source's retention.");
+                   Remedy::release_orphan);
       case Standing::copy: return;
     }
   }
@@ -122,13 +114,11 @@ class TopicRules {
   void assess_promoted() {
     if (record_->state == State::committed)
       add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
-          "Unless it is still running, repeat `mirrorpid promote` or `mirrorpid failover`.");
+          Remedy::finish_commit);
     else
       add(unless_others_are_copies(Kind::promoted, Kind::some_promoted),
           "it was promoted, and has not been mirrored since",
-          reverse_remedy(facts_.destination, facts_.source,
-                         "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the "
-                         "same --config."));
+          reverse_remedy(facts_.destination, facts_.source, Remedy::prepare_failback));
     if (!record_->is_sealed() || !topic_.source.exists()) return;
     const auto ends = topic_.partitions | std::views::transform(&PartitionFacts::source_end);
     if (!std::ranges::equal(ends, record_->cutover.offsets, [](auto end, auto offset) { return end == offset; }))
@@ -153,23 +143,21 @@ class TopicRules {
       return add(Kind::replaced_source,
                  fmt::format("{}. The source is a new or another cluster, {}, so this may be the only copy", origin,
                              facts_.source.id),
-                 "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
-                 "--from, or exclude the topic.");
-    add(Kind::foreign_copy, origin, "Check --from, or let a mirror from this source take it over.");
+                 Remedy::check_replaced_source);
+    add(Kind::foreign_copy, origin, Remedy::check_foreign_copy);
     if (!record_->is_synced()) add(Kind::foreign_promotion, "it is being promoted as the copy of another cluster");
   }
 
   void assess_state() {
     if (record_->phase() == Phase::first_copy)
       add(Kind::first_copy, "the first copy is unfinished: records are missing, and a compacted topic can have padding",
-          "Keep `mirrorpid mirror` running until the state is mirroring.");
+          Remedy::finish_first_copy);
     if (record_->state == State::cancelling)
       add(Kind::promoting, "a promotion is being cancelled, and the source may refuse writes",
-          "Unless it is still running, repeat `mirrorpid promote --cancel`.");
+          Remedy::finish_cancellation);
     else if (record_->phase() == Phase::promoting)
       add(Kind::promoting, "a promotion is unfinished, and the source may refuse writes",
-          "Unless it is still running, repeat `mirrorpid promote`, or undo it with --cancel." +
-              std::string(record_->state == State::prepared ? " It is prepared, so --commit finishes it." : ""));
+          record_->state == State::prepared ? Remedy::finish_prepared : Remedy::finish_promotion);
     if (!topic_.may_be_running)
       add(Kind::idle, std::string("no mirror is running, so new records and commits are not copied") +
                           (has_retention(topic_.destination.config) ? "" : ", and nothing is deleted from the copy"));
@@ -187,9 +175,9 @@ class TopicRules {
     const auto counts = fmt::format("{} partitions at the source, {} at the destination", source.metadata.partitions(),
                                     copy.metadata.partitions());
     if (copy.metadata.partitions() > source.metadata.partitions())
-      add(Kind::more_partitions, counts + std::string(DivergedError::advice));
+      add(Kind::more_partitions, counts, Remedy::resolve_divergence);
     else if (copy.exists() && copy.metadata.partitions() < source.metadata.partitions())
-      add(Kind::fewer_partitions, counts, start_mirror);
+      add(Kind::fewer_partitions, counts, Remedy::start_mirror);
 
     const std::int64_t wanted = replication_factor_of(source.metadata);
     const std::int64_t replicas =
@@ -228,16 +216,17 @@ class TopicRules {
       assess_partition(to_string(TopicPartition{name_, static_cast<std::int32_t>(i)}), topic_.partitions[i]);
     for (const auto& instance : topic_.older_instances)
       if (!facts_.request.is_forced)
-        findings_.add(
-            Kind::older_instance, instance, "an instance of an older release would keep writing after a promotion",
-            "Stop or upgrade it. If that cannot be confirmed because the source is down, `failover` needs --force.");
+        findings_.add(Kind::older_instance, instance,
+                      "an instance of an older release would keep writing after a promotion",
+                      facts_.remedy(Remedy::stop_older_instance));
   }
 
   void assess_partition(const std::string& name, const PartitionFacts& partition) {
     constexpr std::chrono::milliseconds transaction_age_max = std::chrono::minutes(5);
     const auto& report = partition.report;
     if (!partition.divergence.empty() && standing_ != Standing::foreign_copy)
-      findings_.add(Kind::diverged, name, "it is not a copy: " + partition.divergence);
+      findings_.add(Kind::diverged, name, "it is not a copy: " + partition.divergence,
+                    facts_.remedy(Remedy::resolve_divergence));
     if (partition.lost_offset)
       findings_.add(Kind::records_deleted, name, "the copy has lost records at its start that the source still has",
                     "`mirrorpid verify` gives the offsets. To copy the topic again, delete it at the destination.");
@@ -246,7 +235,7 @@ class TopicRules {
 
     if (partition.progress == Progress::unknown && !report.problem.empty())
       findings_.add(report.source_end < 0 ? Kind::stopped : Kind::blocked, name,
-                    (report.source_end < 0 ? "the mirror had stopped it: " : "last reported: ") + report.finding());
+                    (report.source_end < 0 ? "the mirror had stopped it: " : "last reported: ") + report.problem);
     if (partition.progress == Progress::in_transaction && partition.behind_ms > transaction_age_max.count())
       findings_.add(Kind::long_transaction, name,
                     "an open transaction at the source has held back the copy for over 5 minutes",
@@ -258,11 +247,11 @@ class TopicRules {
     const auto holes = partition.hole_rates(facts_.timestamp);
     // A new mirror tries again, so that alone does not stop a promotion.
     if (!topic_.may_be_running && is_behind && report.is_stopped)
-      findings_.add(Kind::blocked, name, "the last mirror had stopped it: " + report.problem);
+      findings_.add(Kind::blocked, name, "the last mirror had stopped it: " + report.problem, report.remedy);
     if (!topic_.may_be_running && (is_behind || partition.progress == Progress::in_transaction))
-      add(Kind::not_running, "records are not copied, and no mirror is running for the topic", start_mirror);
+      add(Kind::not_running, "records are not copied, and no mirror is running for the topic", Remedy::start_mirror);
     else if (is_behind && !report.problem.empty())
-      findings_.add(report.is_stopped ? Kind::stopped : Kind::blocked, name, report.problem);
+      findings_.add(report.is_stopped ? Kind::stopped : Kind::blocked, name, report.problem, report.remedy);
     else if (topic_.may_be_running && facts_.uses_source() && holes && holes->falls_behind && partition.lag() != 0)
       findings_.add(Kind::falling_behind, name, describe_excess(*holes), excess_remedy(*holes));
     else if (is_behind)
@@ -273,6 +262,7 @@ class TopicRules {
   void assess_fence() {
     const auto& request = facts_.request;
     const auto& source = topic_.source;
+    const bool is_switch = request.config.is_of_switch();
     const auto owner = fence_owner_in(source.config);
     const bool is_ours = record_ && !record_->is_synced() && record_->unfenced;
     if ((!owner.empty() && owner != fence_owner(facts_.destination.id, topic_.topic.destination_name)) ||
@@ -298,12 +288,13 @@ class TopicRules {
                            "the source is not fenced, and what its producers write later is not copied",
                            "Stop them first.");
     if (!topic_.fence.refusal.empty())
-      add(Kind::unpromotable, "it cannot be fenced (--no-fence does without): " + topic_.fence.refusal);
+      add(Kind::unpromotable, fmt::format("it cannot be fenced{}: {}", is_switch ? "" : " (--no-fence does without)",
+                                          topic_.fence.refusal));
     if (!topic_.fence.has_owner)
       add(Kind::fence_risk,
           fmt::format("the source refuses the setting {}, so the fence has no owner", fence_owner_key),
           "Promote it to no other cluster meanwhile.");
-    if (request.is_switch) return;
+    if (is_switch) return;  // the replicas keep the producers from meeting the fence
     for (const auto& id : topic_.fence.transactional_ids)
       findings_.add(
           Kind::fence_risk, id,
@@ -317,12 +308,12 @@ class TopicRules {
   const std::optional<TopicRecord>& record_;
   Standing standing_;
   bool has_copies_;  // among the selected topics
-  Findings& findings_;
+  Collector& findings_;
 };
 
 }  // namespace
 
-void assess_topics(const Facts& facts, Findings& findings) {
+void assess_topics(const Facts& facts, Collector& findings) {
   const bool has_copies = std::ranges::any_of(
       facts.topics, [&](const TopicFacts& topic) { return is_copyable(standing_of(facts, topic)); });
   for (const auto& topic : facts.topics) TopicRules(facts, topic, has_copies, findings).run();

@@ -157,14 +157,14 @@ class Activation {
 
   Async<> release_access(std::set<std::string> topics, AccessStage stage) {
     const auto skipped = co_await release_write_access(destination_, records_, topics, stage);
-    for (const auto& line : skipped.meaningless) report_.warn(line);
+    for (const auto& line : skipped.meaningless) report_.warn(found::acls, {}, line);
     withheld_.insert(skipped.withheld.begin(), skipped.withheld.end());
   }
 
   Async<> release(std::string topic) {
     const auto record = claim_.owned(topic);
     for (const auto& entry : *record.unrestored)
-      report_.warn(topic + ": " + assessment::describe_unrestored(record, entry.first));
+      report_.warn(found::unrestored, {topic}, assessment::describe_unrestored(record, entry.first));
     co_await claim_.enter(topic, State::promoted);
     remaining_.erase(topic);
   }
@@ -187,7 +187,7 @@ Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Cl
                              [&] { return activation.attempt(); });
   co_await step;
   if (activation.withheld().empty()) co_return;
-  for (const auto& line : activation.withheld()) run.report.warn(line);
+  for (const auto& line : activation.withheld()) run.report.warn(found::acls, {}, line);
   fail_for_withheld_acls(run.report);
 }
 

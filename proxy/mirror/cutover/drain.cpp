@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/log_start_sync.hpp"
@@ -12,14 +13,14 @@ namespace proxy::cutover {
 
 using namespace std::chrono_literals;
 
-Async<> require_settable(kafka::Client& destination, const GroupComparison& compared) {
+Async<> require_settable(kafka::Client& destination, const GroupComparison& compared, config::Origin origin) {
   const auto listing = co_await destination.list_groups();
   for (const auto& difference : compared.differences) {
     const auto there = std::ranges::find(listing.groups, difference.group, &kafka::Group::id);
     if (difference.destination < difference.source && there != listing.groups.end() && !there->is_empty)
       throw RetriableError(
           "group " + difference.group +
-          " has members at the destination, so its offsets cannot be set: stop them, or leave it out of --groups");
+          " has members at the destination, so its offsets cannot be set: " + text_of(Remedy::stop_members, origin));
   }
 }
 
@@ -54,7 +55,8 @@ Async<std::int64_t> Drain::inspect(const TopicPartition& partition) {
     inspected_ends_[link.name] = end;
     co_return end;
   } catch (const DivergedError& error) {
-    throw FatalError(to_string(link.name) + " is not a copy: " + error.what());
+    throw FatalError(to_string(link.name) + " is not a copy: " + error.what() + ". " +
+                     text_of(Remedy::resolve_divergence, clusters_.config.origin));
   }
 }
 
@@ -149,14 +151,14 @@ Async<> Drain::sync_final_groups(Applications applications) {
   const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
   const auto active = co_await surveying;
   report_.active_groups = active.all();
-  co_await require_settable(clusters_.destination, compared);
+  co_await require_settable(clusters_.destination, compared, clusters_.config.origin);
   for (const auto& difference : compared.differences) {
     const auto& id = difference.group;
     if (difference.destination > difference.source) {
       if (applications == Applications::held)
         throw FatalError("group " + id + " has committed further at the destination, so its consumers would skip " +
                          "records of " + to_string(difference.partition) + ": delete the group there");
-      report_.warn("group " + id + " has committed further at the destination, and keeps those offsets");
+      report_.warn(found::group_ahead, {id}, "has committed further at the destination, and keeps those offsets");
       continue;
     }
     if (difference.destination >= inspected_ends_[difference.partition]) continue;
@@ -171,7 +173,7 @@ Async<> Drain::presync_groups() {
   co_await sync_groups();
   const auto topics = names();
   const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
-  co_await require_settable(clusters_.destination, compared);
+  co_await require_settable(clusters_.destination, compared, clusters_.config.origin);
 }
 
 }  // namespace proxy::cutover

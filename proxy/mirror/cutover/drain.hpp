@@ -52,6 +52,6 @@ class Drain {
 };
 
 // Throws RetriableError if a group that is behind at the destination has members there.
-Async<> require_settable(kafka::Client& destination, const GroupComparison& compared);
+Async<> require_settable(kafka::Client& destination, const GroupComparison& compared, config::Origin origin);
 
 }  // namespace proxy::cutover

@@ -36,7 +36,6 @@ class Failover final : public Operation {
     facts_ = co_await assess_for(context_, request_);
     for (const auto& topic : facts_.topics)
       if (needs_failover(facts_, topic)) pending_.push_back(topic.topic);
-    if (pending_.empty()) std::ranges::copy(report_.left_behind, std::back_inserter(report_.problems));
     if (pending_.empty() && facts_.held_access && !facts_.held_access->skipped.withheld.empty())
       fail_for_withheld_acls(report_);
     if (pending_.empty()) co_return;
@@ -44,9 +43,13 @@ class Failover final : public Operation {
                         " without waiting for the source. This cannot be cancelled",
                     "append one marker to each partition, which shuts out late writes of mirrors",
                     "restore the real settings and write access"};
-    for (const auto& line : report_.left_behind) report_.warn(line);
-    report_.warn("records that were not copied are missing, and transactions may have arrived in part");
-    report_.warn("the source is not fenced: keep producers away from it when it returns");
+    defer_left_out();
+    report_.warn(found::data_loss, {},
+                 "records that were not copied are missing, and transactions may have arrived in part");
+    // The replicas of a switch fence it when it returns.
+    if (!context_.config.is_of_switch())
+      report_.warn(found::unfenced_source, {}, "the source is not fenced",
+                   "keep producers away from it when it returns");
   }
 
   Async<> execute() override {
@@ -68,11 +71,21 @@ class Failover final : public Operation {
     co_await activate(context_.run, destination_, records_, claim, pending_);
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
-    if (!report_.left_behind.empty())
-      throw FatalError("not all topics have failed over: " + report_.left_behind.front());
+    if (!left_out_.empty()) throw FatalError("not all topics have failed over: " + left_out_.front().text());
   }
 
  private:
+  // A topic that cannot fail over must not hold up the others, so the command fails for it only at the end.
+  void defer_left_out() {
+    for (auto& problem : report_.findings.take(Severity::problem)) {
+      if (problem.is_left_out) {
+        left_out_.push_back(problem);
+        problem.severity = Severity::warning;
+      }
+      report_.findings.add(std::move(problem));
+    }
+  }
+
   void describe() {
     report_records(report_, records_, pending_);
     for (const auto& topic : facts_.topics) {
@@ -92,6 +105,7 @@ class Failover final : public Operation {
   TopicRecords records_;
   assessment::Facts facts_{request_};
   Topics pending_;
+  std::vector<Finding> left_out_;
 };
 
 }  // namespace

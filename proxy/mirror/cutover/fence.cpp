@@ -292,8 +292,10 @@ Async<> Fence::find_check_order(const Target& target, TopicPartition partition, 
 void Fence::report_unconfirmed(Report& report) const {
   if (std::ranges::count(check_orders_ | std::views::values, CheckOrder::crc_first) > 0)
     report.warn(
+        found::fence_unconfirmed, {},
         "the source's brokers report the fence, but no probe can confirm it, because they check a batch's CRC before "
-        "its size. A trial with that cluster as the destination shows whether they enforce it");
+        "its size",
+        "A trial with that cluster as the destination shows whether they enforce it");
 }
 
 // ---- Lifting
@@ -413,8 +415,9 @@ Async<> Fence::report_unfinished(const Targets& targets, Report& report) {
   const auto transactions = co_await client_.transactions(unfinished);
   for (const auto& transaction : transactions)
     if (involves(transaction, targets))
-      report.warn("transactional id " + transaction.id +
-                  " began a transaction at the old source that the fence keeps from ending. See \"Transactional "
+      report.warn(found::transaction_hangs, {transaction.id},
+                  "began a transaction at the old source that the fence keeps from ending",
+                  "See \"Transactional "
                   "producers\" in the manual's failover page");
 }
 

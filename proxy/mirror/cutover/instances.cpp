@@ -28,7 +28,7 @@ Async<> StandIn::start_if_needed(const Topics& topics) {
   if (mirror_) {
     for (const auto& [partition, status] : mirror_().partitions)
       if (status.state == PartitionStatus::State::stopped)
-        throw FatalError(to_string(partition) + " cannot be copied: " + status.reason);
+        throw FatalError(to_string(partition) + " cannot be copied: " + status.explanation());
     co_return;
   }
   const auto members = co_await clusters_.source.members(clusters_.group);
@@ -57,7 +57,7 @@ void StandIn::start(const Topics& topics, bool is_once) {
   for (const auto& topic : topics)  // a mirror that starts replaces the recorded options
     if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
   config.groups = options.groups;
-  config.pipelining = config.pipelining && config.is_from_file;  // a command line does not say what the mirror's was
+  config.pipelining = config.pipelining && config.is_from_file();  // a command line does not say what the mirror's was
   config.topics.clear();
   for (const auto& topic : topics) config.topics.push_back(config::escape_dots(topic.name));
   mirror_ = start_(std::move(config), is_once);

@@ -68,7 +68,6 @@ std::unique_ptr<Operation> make_failover(Context& context, bool is_forced);
 struct ReversalOptions {
   bool recopies = false;
   std::string diverged_file;  // empty: none
-  bool is_switch = false;
 };
 std::unique_ptr<Operation> make_reversal(Context& context, ReversalOptions options);
 // Whether the context's destination, rather than its source, has the latest promotion of the selected topics.

@@ -8,24 +8,8 @@
 namespace proxy::cutover {
 namespace {
 
-using assessment::Effect;
 using assessment::Kind;
 using assessment::Purpose;
-
-void report_findings(Report& report, const assessment::Findings& findings) {
-  report.problems.clear();
-  report.left_behind.clear();
-  for (const auto& finding : findings.all()) {
-    const auto left_out = finding.text(finding.subjects.size() > 1 ? " are left out: " : " is left out: ");
-    switch (findings.effect_of(finding)) {
-      case Effect::stop: report.problems.push_back(finding.text()); break;
-      case Effect::fail: report.left_behind.push_back(left_out); break;
-      case Effect::skip: report.warn(left_out); break;
-      case Effect::warn: report.warn(finding.text()); break;
-      case Effect::none: break;
-    }
-  }
-}
 
 void report_topic(Report& report, const assessment::Facts& facts, const assessment::TopicFacts& topic) {
   const auto& record = topic.destination.record;
@@ -58,18 +42,19 @@ Async<assessment::Facts> assess_for(Context& context, assessment::Request reques
   }
   const auto findings = assess(*facts);
   // Without the records, every copy would pass for unrecorded.
-  if (!findings.has(Kind::own_topic_unavailable)) {
+  if (!findings.has(type_of(Kind::own_topic_unavailable))) {
     TopicRecords records(context.destination, context.config.name);
     co_await read_records(records);
   }
-  if (!is_failover && findings.has(Kind::unmatched) && !findings.has(Kind::replaced_source) &&
+  if (!is_failover && findings.has(type_of(Kind::unmatched)) && !findings.has(type_of(Kind::replaced_source)) &&
       facts->selection.left_out.empty())
     throw FatalError(facts->selection.unmatched_message());
-  const auto is_passing = [](const assessment::Finding& one) { return one.kind == Kind::retriable_error; };
-  if (const auto stops = findings.with(Effect::stop); !stops.empty() && std::ranges::all_of(stops, is_passing))
+  const auto is_passing = [](const Finding& one) { return one.is(type_of(Kind::retriable_error)); };
+  if (const auto stops = findings.with(Severity::problem); !stops.empty() && std::ranges::all_of(stops, is_passing))
     throw RetriableError(stops.front().text());
 
-  report_findings(report, findings);
+  report.findings.take(Severity::problem);  // of an earlier survey
+  for (const auto& finding : findings.all()) report.findings.add(finding);
   report.topics.clear();
   for (const auto& topic : facts->topics)
     if (is_failover ? topic.destination.record.has_value() : topic.source.exists()) report_topic(report, *facts, topic);

@@ -49,7 +49,7 @@ class Promotion final : public StagedPromotion {
         }) {}
 
   Async<> plan() override {
-    report_.advice = "Nothing was changed. If the source is lost, use `mirrorpid failover`.";
+    report_.advice = "Nothing was changed. " + text_of(Remedy::fail_over_if_lost, context_.config.origin);
     co_await source_.connect(kafka::Use::read);
     report_.advice.clear();
     co_await connect();
@@ -120,8 +120,7 @@ class Promotion final : public StagedPromotion {
     for (const auto& record : copies)
       for (const auto& pattern : record.mirror.groups)
         if (std::ranges::count(config.groups, pattern) + std::ranges::count(config.groups, ".*") == 0)
-          report_.warn("the mirror syncs the groups " + pattern +
-                       ", but only those of --groups get their final offsets");
+          report_.warn(found::groups_left_out, {pattern}, "but only those of --groups get their final offsets");
     if (config.group.empty() && !copies.empty()) config.group = copies.front().mirror.group;
     clusters_.emplace(config, source_, destination_, [] { return std::nullopt; }, run_.id);
     stand_in_.emplace(*clusters_, context_.start_mirror);
@@ -134,8 +133,7 @@ class Promotion final : public StagedPromotion {
     const assessment::Request request{.config = context_.config,
                                       .purpose = assessment::Purpose::promote,
                                       .prepares = options_.prepares,
-                                      .fences = options_.fences,
-                                      .is_switch = applications_ == Applications::held};
+                                      .fences = options_.fences};
     facts_ = co_await assess_for(context_, request);
     moving_.clear();
     committed_.clear();
@@ -147,7 +145,7 @@ class Promotion final : public StagedPromotion {
         committed_.push_back(topic.topic);
     }
     report_.active_groups = facts_->active_groups.all();
-    for (const auto& line : facts_->active_groups.unchecked) report_.warn(line);
+    for (const auto& line : facts_->active_groups.unchecked) report_.warn(found::unchecked, {}, line);
   }
 
   Async<> preflight() {
@@ -158,16 +156,18 @@ class Promotion final : public StagedPromotion {
                                " at the source refuse writes, and wait for open transactions");
       report_.plan.push_back("copy the remaining records and the offsets of " +
                              count_of(facts_->groups.groups.size(), "group") + ", and compare the log ends");
-      if (context_.config.groups.empty()) report_.warn("no group offsets are copied: name the groups with --groups");
+      if (context_.config.groups.empty())
+        report_.warn(found::no_groups, {}, "no group offsets are copied", "name the groups with --groups");
     }
     if (const auto count = moving_.size() + committed_.size(); count > 0 && options_.commits)
       report_.plan.push_back(
           "end the mirroring of " + count_of(count, "topic") +
           ", and restore the real settings and write access at the destination. This cannot be cancelled");
+    if (applications_ == Applications::held) co_return;  // the switch refuses groups with members at the destination
     try {
-      co_await require_settable(destination_, facts_->groups);
+      co_await require_settable(destination_, facts_->groups, context_.config.origin);
     } catch (const RetriableError& error) {
-      report_.warn(std::string(error.what()) + ". The promotion waits for that");
+      report_.warn(found::group_active, {}, error.what(), "The promotion waits for that");
     }
   }
 
@@ -190,7 +190,7 @@ class Promotion final : public StagedPromotion {
     const auto earlier = moving_;
     co_await survey();
     co_await read_records(records());
-    if (!report_.problems.empty()) throw FatalError("the topics have changed since the plan");
+    if (report_.is_refused()) throw FatalError("the topics have changed since the plan");
     for (auto* topics : {&moving_, &committed_})
       std::erase_if(*topics, [this](const SelectedTopic& topic) { return !planned_.contains(topic.name); });
     for (const auto& topic : earlier)

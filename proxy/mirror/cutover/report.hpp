@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/cutover/finding_types.hpp"
 
 namespace proxy::cutover {
 
@@ -24,19 +25,21 @@ struct TopicReport {
 
 // What a command has found and done.
 struct Report {
-  std::vector<std::string> plan;         // empty: there is nothing to do
-  std::vector<std::string> problems;     // with any, the plan is not carried out
-  std::vector<std::string> left_behind;  // topics that make the command fail after it has dealt with the others
-  std::vector<std::string> warnings;
+  std::vector<std::string> plan;              // empty: there is nothing to do
+  Findings findings;                          // with a problem, the plan is not carried out
   std::map<std::string, TopicReport> topics;  // by the name at the destination
   std::vector<std::string> active_groups;     // at the source
   std::optional<std::int64_t> writes_blocked_ms;
   std::string diverged_file;  // empty: none was written
   std::string advice;         // what to do next
 
-  void warn(std::string text) {
-    if (std::ranges::find(warnings, text) == warnings.end()) warnings.push_back(std::move(text));
+  void warn(const FindingType& type, Finding::Subjects subjects, std::string message, std::string remedy = {}) {
+    findings.add(type, Severity::warning, std::move(subjects), std::move(message), std::move(remedy));
   }
+  void refuse(const FindingType& type, Finding::Subjects subjects, std::string message, std::string remedy = {}) {
+    findings.add(type, Severity::problem, std::move(subjects), std::move(message), std::move(remedy));
+  }
+  bool is_refused() const { return findings.has(Severity::problem); }
   bool has_diverged() const {
     return std::ranges::any_of(topics, [](const auto& entry) {
       return std::ranges::any_of(entry.second.partitions,

@@ -89,7 +89,7 @@ class Reversal final : public Operation {
     std::map<std::string, std::int64_t> announced;
     for (const auto* topic : with(Action::recopy)) announced[topic->topic.name] = diverged_records(*topic);
     co_await step("survey", "checking that the plan still holds", &Reversal::survey);
-    if (!report_.problems.empty()) throw FatalError("the topics have changed since the plan");
+    if (report_.is_refused()) throw FatalError("the topics have changed since the plan");
     for (const auto* topic : with(Action::recopy))
       if (const auto found = announced.find(topic->topic.name);
           options_.recopies && (found == announced.end() || found->second < diverged_records(*topic)))
@@ -154,10 +154,8 @@ class Reversal final : public Operation {
   // ---- The plan
 
   Async<> survey() {
-    const assessment::Request request{.config = context_.config,
-                                      .purpose = assessment::Purpose::reverse,
-                                      .recopies = options_.recopies,
-                                      .is_switch = options_.is_switch};
+    const assessment::Request request{
+        .config = context_.config, .purpose = assessment::Purpose::reverse, .recopies = options_.recopies};
     facts_ = co_await assess_for(context_, request);
     std::vector<TopicRecord> promoted;
     for (const auto& topic : facts_->topics)
@@ -167,7 +165,7 @@ class Reversal final : public Operation {
     changes_.clear();
     for (const auto& topic : facts_->topics) {
       const auto action = actions_[topic.topic.name] =
-          report_.problems.empty() || topic.has_diverged_range() ? action_for(*facts_, topic) : Action::none;
+          !report_.is_refused() || topic.has_diverged_range() ? action_for(*facts_, topic) : Action::none;
       if (action == Action::convert || action == Action::recopy) describe(topic);
       if (action == Action::remove) changes_[topic.topic.name] = {topic.stored, *topic.stored};
       if (action == Action::convert || (action == Action::recopy && options_.recopies))
@@ -199,10 +197,11 @@ class Reversal final : public Operation {
       report_.plan.push_back("copy " + count_of(count, "missing or incomplete topic") + " to " +
                              context_.destination_address());
     if (options_.recopies && diverged > 0 && options_.diverged_file.empty())
-      report_.warn("without --save-diverged, the diverged records are lost");
+      report_.warn(found::data_loss, {}, "without --save-diverged, the diverged records are lost");
     for (const auto* topic : options_.diverged_file.empty() ? Selected() : with(Action::remove))
-      report_.warn("topic " + topic->topic.name + " is not saved now, because an earlier run has begun to delete it");
-    if (report_.problems.empty() && (report_.plan.empty() || (!options_.recopies && diverged > 0))) advise();
+      report_.warn(found::not_saved, {topic->topic.name},
+                   "is not saved now, because an earlier run has begun to delete it");
+    if (!report_.is_refused() && (report_.plan.empty() || (!options_.recopies && diverged > 0))) advise();
   }
 
   void advise() {
@@ -210,6 +209,8 @@ class Reversal final : public Operation {
       report_.advice = std::string("The diverged topics are unchanged. ") +
                        (options_.diverged_file.empty() ? "--save-diverged FILE saves their diverged records. " : "") +
                        "--recopy deletes them and copies them again.";
+    else if (context_.config.is_of_switch())
+      report_.advice.clear();  // the replicas mirror once the journal names the new standby
     else
       report_.advice = "Run a mirror to " + context_.destination_address() +
                        ", unless one is running, and keep producers away from there.";

@@ -27,7 +27,7 @@ class Rollback {
     co_await step;
     if (!is_decided) throw FatalError("the destination does not respond, so the cancellation is not recorded");
     for (const auto& name : foreign_)
-      run_.report.warn("topic " + name + " stays fenced by a promotion to another cluster");
+      run_.report.warn(found::stays_fenced, {name}, "stays fenced by a promotion to another cluster");
     co_return foreign_.empty() && std::ranges::all_of(topics_, [this](const SelectedTopic& topic) {
       return records_.find(topic.destination_name).value_or(TopicRecord()).is_synced();
     });
@@ -84,9 +84,10 @@ class Rollback {
     const auto configs = co_await source_.describe_config_at_leaders(target.name);
     if (std::ranges::any_of(configs, [](const auto& entry) { return entry.second.value(fence_key) == "0"; }))
       co_return run_.report.warn(
-          fmt::format("topic {} stays fenced. If nobody else has promoted it, run `promote --cancel` when the "
+          found::stays_fenced, {target.name}, "stays fenced",
+          fmt::format("If nobody else has promoted it, run `promote --cancel` when the "
                       "destination is back, or lift the fence by hand as the manual describes: {} was {}",
-                      target.name, fence_key, target.original->value));
+                      fence_key, target.original->value));
     Fence fence(source_, [&](const std::string&) { return is_recent; });
     const Fence::Targets one{target};
     co_await fence.lift(one);
@@ -118,16 +119,16 @@ class Cancellation final : public Operation {
       if (!record || record->is_synced()) continue;
       const bool is_final = co_await is_past_commit(topic, *record);
       if (is_final && record->is_promoted())
-        promoted.push_back("topic " + topic.name +
-                           " is past the commit point. To go back, run `reverse` and promote in the other direction");
+        promoted.push_back(topic.name);
       else if (record->source_cluster_id != context_.source.metadata().cluster_id)
-        report_.problems.push_back("topic " + topic.name + " is the copy of cluster " + record->source_cluster_id +
-                                   ": check --from");
+        report_.refuse(found::other_source, {topic.name}, "is the copy of cluster " + record->source_cluster_id,
+                       "check --from");
       else if (record->phase() != TopicRecord::Phase::reversing)
         cancelled_.push_back(topic);
     }
-    auto& list = cancelled_.empty() ? report_.problems : report_.warnings;
-    list.insert(list.end(), promoted.begin(), promoted.end());
+    for (const auto& name : promoted)
+      report_.findings.add(found::past_commit, cancelled_.empty() ? Severity::problem : Severity::warning, {name},
+                           "is past the commit point", "To go back, run `reverse` and promote in the other direction");
     if (!cancelled_.empty())
       report_.plan = {"let " + count_of(cancelled_.size(), "topic") +
                       " at the source accept writes again, and resume mirroring"};

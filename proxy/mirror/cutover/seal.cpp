@@ -54,7 +54,8 @@ Async<> delete_padding(kafka::Client& destination, TopicPartition partition, std
     co_await destination.delete_records(partition, leader, end, guard);
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
-    report.warn(fmt::format("{} has null records before offset {}: {}", to_string(partition), end, error.what()));
+    report.warn(found::padding_left, {to_string(partition)},
+                fmt::format("has null records before offset {}: {}", end, error.what()));
   }
 }
 
@@ -79,7 +80,8 @@ Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, c
     const kafka::Markers marker{id.producer_id(), seal_epoch, INT32_MAX, 0, 1};
     const auto weakness = co_await write_seal(destination, partition, leader, marker, guard);
     if (!weakness.empty())
-      report.warn("a mirror's write that is delayed in the network could still be appended: " + weakness);
+      report.warn(found::unsealed, {},
+                  "a mirror's write that is delayed in the network could still be appended: " + weakness);
     high = co_await log.list_offset(leader, kafka::OffsetSpec::high_watermark);
   }
   // If another tool began the copy, its producer ids cannot be told from those of applications.
@@ -90,7 +92,7 @@ Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, c
     const auto middle = std::max(high - stride, low + (high - low) / 2);
     const auto writer = co_await writer_at(view, middle);
     const bool is_foreign = writer == Writer::application && first != Writer::application;
-    if (is_foreign) report.warn("topic " + partition.topic + " already has records that no mirror wrote");
+    if (is_foreign) report.warn(found::foreign_records, {partition.topic}, "already has records that no mirror wrote");
     if (is_foreign || writer == Writer::seal)
       high = middle;
     else

@@ -4,6 +4,7 @@
 
 #include "proxy/mirror/lifecycle/copy_target.hpp"
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 
 namespace proxy {
 namespace {
@@ -91,7 +92,9 @@ Async<> CatchUp::wait_for(TopicPartition partition) {
     } catch (const FatalError&) {
       break;  // the replicator or the topic task has logged it
     } catch (const DivergedError& error) {
-      log::error("stopped " + to_string(partition) + ": " + error.what(), {{"mirror", clusters_.config.name}});
+      log::error("stopped " + to_string(partition) + ": " + error.what() + ". " +
+                     text_of(Remedy::resolve_divergence, clusters_.config.origin),
+                 {{"mirror", clusters_.config.name}});
       break;
     } catch (const std::runtime_error& error) {
       last_error_ = to_string(partition) + ": " + error.what();

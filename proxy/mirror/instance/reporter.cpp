@@ -50,6 +50,7 @@ void Reporter::observe_partitions(bool renews) {
       known.source_end = std::max(status.source_end, status.position);
     known.reached_timestamp = status.reached_timestamp;
     known.problem = status.reason;
+    known.remedy = status.remedy;
     known.holes = status.holes;
     known.is_stopped = status.state == PartitionStatus::State::stopped;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.

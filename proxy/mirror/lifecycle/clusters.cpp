@@ -94,9 +94,9 @@ MirrorClusters::MirrorClusters(const config::Mirror& mirror, kafka::Client& sour
       records(destination, mirror.name, std::move(owner)),
       source_records_(source, mirror.name),
       comparisons_(scheduler, mirror.memory_max),
-      context_{scheduler,    mirror.name,      region_of(source.metadata().cluster_id),
-               comparisons_, std::move(lease), [this] { return scheduler.random(); },
-               write_log,    mirror.pipelining},
+      context_{scheduler,    mirror.name,       region_of(source.metadata().cluster_id),
+               comparisons_, std::move(lease),  [this] { return scheduler.random(); },
+               write_log,    mirror.pipelining, mirror.origin},
       subscriptions_(scheduler, [this] { return fetch_subscriptions(); }, std::chrono::milliseconds(20)) {}
 
 PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings) {
@@ -106,7 +106,7 @@ PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_
 
 TopicRecord::MirrorOptions MirrorClusters::options() const {
   TopicRecord::MirrorOptions options{group, config.groups, config.acls, config.quotas};
-  if (config.is_from_file) options.name = config.name;
+  if (config.is_from_file()) options.name = config.name;
   for (const auto& server : config.source.bootstrap_servers) options.source.push_back(to_string(server));
   return options;
 }

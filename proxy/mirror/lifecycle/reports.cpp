@@ -6,12 +6,20 @@
 #include <boost/json/serialize.hpp>
 
 #include "proxy/base/log.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {
 
 constexpr std::int64_t report_version = 1;
+
+// Releases up to 0.3 stored the remedy for a divergence at the end of `problem`, beginning with one of these.
+void separate_released_remedy(LastKnown& known) {
+  const auto at = std::min(known.problem.find(". The destination may have the only copy"),
+                           known.problem.find(". To copy the topic again"));
+  if (at == std::string::npos) return;
+  known.remedy = known.problem.substr(at + 2);
+  known.problem.resize(at);
+}
 
 std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& values, const std::string& key,
                                       mapping::TopicId copy) {
@@ -26,6 +34,7 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
       if (name == "source_end") known.source_end = value.as_int64();
       if (name == "reached_timestamp") known.reached_timestamp = value.as_int64();
       if (name == "problem") known.problem = value.as_string();
+      if (name == "remedy") known.remedy = value.as_string();
       if (name == "stopped") known.is_stopped = value.as_bool();
       if (name == "holes")
         known.holes = {value.at("source").to_number<double>(), value.at("destination").to_number<double>(),
@@ -34,6 +43,7 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
         for (const auto& instance : value.as_array()) known.older_instances.emplace_back(instance.as_string());
     }
     if (known.timestamp < 0 || known.reached_timestamp < 0 || known.source_end < -1) return std::nullopt;
+    if (known.remedy.empty()) separate_released_remedy(known);
     return known;
   } catch (const std::exception&) {
     return std::nullopt;
@@ -41,11 +51,6 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
 }
 
 }  // namespace
-
-std::string LastKnown::finding() const {
-  constexpr std::string_view earlier_advice = ". To copy the topic again";
-  return problem.substr(0, std::min(problem.find(DivergedError::advice), problem.find(earlier_advice)));
-}
 
 std::string report_key(const TopicPartition& partition) {
   return fmt::format("{}:{}", partition.topic, partition.partition);
@@ -60,6 +65,7 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   json["source_end"] = known.source_end;
   json["reached_timestamp"] = known.reached_timestamp;
   if (!known.problem.empty()) json["problem"] = log::printable(known.problem.substr(0, problem_size_max));
+  if (!known.remedy.empty()) json["remedy"] = known.remedy;
   if (known.is_stopped) json["stopped"] = true;
   if (const auto& holes = known.holes)
     json["holes"] = {{"source", rounded_rate(holes->source)},

@@ -13,9 +13,8 @@ struct LastKnown {
   std::string problem = {};                       // why the partition was blocked or stopped
   std::optional<HoleRates> holes = {};
   bool is_stopped = false;  // the instance does not try again
+  std::string remedy = {};  // for the problem, as long as the source is alive
 
-  // The problem without the advice for a mirror whose source is alive.
-  std::string finding() const;
   bool operator==(const LastKnown&) const = default;
 };
 

@@ -6,6 +6,7 @@
 
 #include "config/patterns.hpp"
 #include "proxy/base/log.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 
 namespace proxy {
 namespace {
@@ -75,10 +76,9 @@ std::string same_cluster_problem(const config::Mirror& config, const kafka::Meta
                                  const kafka::Metadata& destination) {
   if (source.cluster_id != destination.cluster_id || !config.topic_prefix.empty()) return "";
   return fmt::format(
-      "the source and the destination both have the cluster id {}. If they are the same cluster, check the addresses "
-      "or "
-      "give the topics a prefix. If two clusters were formatted with one id, format the new one with another",
-      source.cluster_id);
+      "the source and the destination both have the cluster id {}. {}. If two clusters were formatted with one id, "
+      "format the new one with another",
+      source.cluster_id, text_of(Remedy::separate_clusters, config.origin));
 }
 
 Selection select_topics(const config::Mirror& config, const kafka::Metadata& source,

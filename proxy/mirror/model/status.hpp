@@ -40,6 +40,7 @@ struct PartitionStatus : Copied {
 
   State state = State::starting;
   std::string reason = {};         // why the partition waits or has stopped
+  std::string remedy = {};         // only if it has stopped
   std::int64_t position = -1;      // the next offset to copy; -1: unknown, or the destination is not a copy
   mapping::TopicId copy = {};      // the destination topic that `position` refers to
   std::int32_t leader_epoch = -1;  // of a merge: the source had the records before `position` in this epoch
@@ -51,6 +52,7 @@ struct PartitionStatus : Copied {
   bool is_stuck = false;  // it waits for a change that will not come soon
   std::optional<HoleRates> holes = {};
 
+  std::string explanation() const { return remedy.empty() ? reason : reason + ". " + remedy; }
   bool has_diverged() const { return state == State::stopped && position < 0; }
   bool falls_behind() const { return holes && holes->falls_behind; }
   std::optional<std::int64_t> lag() const {

@@ -52,13 +52,18 @@ void MissingAcls::report(const kafka::Client& client, Report& report) const {
     std::vector<std::string_view> names(need.operations.size());
     std::ranges::transform(need.operations, names.begin(), name_of);
     const kafka::Grant grant{names, {resources.begin(), resources.end()}};
-    report.add(need.severity, fmt::format("not authorized at the {}: {}, needed {}: {}", client.cluster().role(),
-                                          fmt::join(names, ", "), need.purpose, client.cluster().grant_advice(grant)));
+    report.add(found::missing_acl, need.severity, {},
+               fmt::format("not authorized at the {}: {}, needed {}", client.cluster().role(), fmt::join(names, ", "),
+                           need.purpose),
+               client.cluster().grant_advice(grant));
+    report.names_admin_file = report.names_admin_file || client.cluster().advises_admin_file();
   }
-  for (const auto& reason : inconclusive_) report.add(Severity::warning, "an ACL was not checked: " + reason);
+  for (const auto& reason : inconclusive_)
+    report.add(found::unchecked, Severity::warning, {}, "an ACL was not checked: " + reason);
   if (is_incomplete_)
-    report.add(Severity::warning, "the " + client.cluster().role() +
-                                      " does not report authorized operations, so not all ACLs were checked");
+    report.add(
+        found::unchecked, Severity::warning, {},
+        "the " + client.cluster().role() + " does not report authorized operations, so not all ACLs were checked");
 }
 
 std::string topic_resource(const std::string& topic) {

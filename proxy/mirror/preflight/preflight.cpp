@@ -32,9 +32,11 @@ Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std:
       co_await probe.second;
     } catch (const kafka::Error& error) {
       unusable.insert(probe.first);
-      const auto* hint = error.code() == kafka::Code::no_response ? "; check its advertised.listeners" : "";
-      report.add(problem, fmt::format("cannot connect to broker {} of the {}: {}{}", probe.first,
-                                      client.cluster().role(), error.what(), hint));
+      const auto* hint = error.code() == kafka::Code::no_response ? "check its advertised.listeners" : "";
+      report.add(
+          found::unreachable, problem, {},
+          fmt::format("cannot connect to broker {} of the {}: {}", probe.first, client.cluster().role(), error.what()),
+          hint);
     }
   }
   co_return unusable;
@@ -45,7 +47,7 @@ Async<> report_failure(Async<T> check, Report& report) {
   try {
     co_await check;
   } catch (const std::runtime_error& error) {
-    report.add(failure, error.what());
+    report.add(found::unchecked, failure, {}, error.what());
   }
 }
 
@@ -106,8 +108,9 @@ class MirrorCheck {
     report_.selection = select_topics(config_, source_.client.metadata(), destination_.client.metadata());
     for (const auto& topic : report_.selection.topics) topic_names_.insert(topic.name);
     for (const auto& name : report_.selection.reserved)
-      report_.add(problem, "its name at the destination is reserved: choose another prefix", name);
-    if (!same_cluster().empty()) report_.add(problem, same_cluster());
+      report_.add(found::reserved, problem, {name}, "its name at the destination is reserved",
+                  text_of(Remedy::avoid_name, config_.origin));
+    if (!same_cluster().empty()) report_.add(found::same_cluster, problem, {}, same_cluster());
   }
 
   // Brokers do not list a topic that may not be described.
@@ -148,17 +151,18 @@ class MirrorCheck {
 
   void check_leaders(const kafka::Client& client, const SelectedTopic& topic) {
     const auto& metadata = client.metadata();
-    const auto found = metadata.topics.find(topic.name);
-    if (found == metadata.topics.end()) return;
+    const auto listed = metadata.topics.find(topic.name);
+    if (listed == metadata.topics.end()) return;
     const auto offline = std::ranges::count_if(
-        found->second.leaders, [&](const auto& leader) { return !metadata.brokers.contains(leader.node); });
+        listed->second.leaders, [&](const auto& leader) { return !metadata.brokers.contains(leader.node); });
     if (offline > 0)
-      report_.add(problem, fmt::format("partitions without a leader at the {}: {}", client.cluster().role(), offline),
-                  topic.name);
+      report_.add(found::unavailable, problem, {topic.name},
+                  fmt::format("partitions without a leader at the {}: {}", client.cluster().role(), offline));
   }
 
   Async<std::monostate> check_topic(const SelectedTopic& topic) {
-    if (topic.partitions == 0) report_.add(failure, "the source reports no partitions", topic.name);
+    if (topic.partitions == 0)
+      report_.add(found::unavailable, failure, {topic.name}, "the source reports no partitions");
     check_leaders(source_.client, topic);
     const auto permissions = co_await source_.client.topic_permissions(topic.name);
     require_at_source(topic.name, permissions);
@@ -196,9 +200,9 @@ class MirrorCheck {
         co_await topic.create(kafka::AdminMode::validate_only);
       } catch (const kafka::Error& error) {
         if (error.code() == kafka::Code::no_response) throw;
-        report_.add(problem, fmt::format("the destination refuses the mirror's topic {}: {}. Allow it in the cluster's "
-                                         "policy, or create it as the manual's page on formats describes",
-                                         topic.name(), error.what()));
+        report_.add(found::own_topic_refused, problem, {},
+                    fmt::format("the destination refuses the mirror's topic {}: {}", topic.name(), error.what()),
+                    "Allow it in the cluster's policy, or create it as the manual's page on formats describes");
       }
     }
   }
@@ -209,12 +213,9 @@ class MirrorCheck {
     const auto facts = co_await assessment::survey(request, source_.client, destination_.client);
     const auto findings = assess(facts);
     for (auto finding : findings.all()) {
-      const auto severity = findings.effect_of(finding) == assessment::Effect::stop ? problem : warning;
       for (const auto& subject : std::exchange(finding.subjects, {})) {
-        const auto topic = topic_names_.contains(subject) ? subject : subject.substr(0, subject.rfind('-'));
-        const bool is_selected = topic_names_.contains(topic);
-        report_.add(severity, (is_selected && topic == subject ? "" : subject + ": ") + finding.text(),
-                    is_selected ? topic : "");
+        finding.subjects = {subject};
+        report_.findings.add(finding);
       }
     }
   }
@@ -235,8 +236,8 @@ class MirrorCheck {
       if (error.is_authorization_failure())
         source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(group.id));
       else
-        report_.add(error.code() == kafka::Code::unsupported_api ? warning : problem,
-                    "group " + group.id + ": " + error.what());
+        report_.add(found::group_unchecked, error.code() == kafka::Code::unsupported_api ? warning : problem,
+                    {group.id}, error.what());
     }
     const auto is_selected = [this](const auto& entry) { return topic_names_.contains(entry.first.topic); };
     const bool is_named = std::ranges::any_of(
@@ -256,7 +257,7 @@ class MirrorCheck {
   Async<> check_unmatched_group(std::string pattern) {
     const auto name = config::as_topic_name(pattern);
     if (!name) {
-      report_.add(warning,
+      report_.add(found::no_groups, warning, {},
                   "the source lists no group that matches " + pattern + "; it lists only those with a Describe ACL");
       co_return;
     }
@@ -264,13 +265,13 @@ class MirrorCheck {
     if (denied)
       source_.acls.add({problem, "to sync group offsets", {Permission::describe}}, group_resource(*name));
     else
-      report_.add(warning, "the source lists no group that matches " + pattern);
+      report_.add(found::no_groups, warning, {}, "the source lists no group that matches " + pattern);
     co_await check_destination_group(*name);
   }
 
   Async<> check_groups() {
     const auto listing = co_await source_.client.list_groups();
-    for (const auto& error : listing.errors) report_.add(problem, error.what());
+    for (const auto& error : listing.errors) report_.add(found::unchecked, problem, {}, error.what());
     auto unmatched = config_.groups;
     std::vector<Async<>> checks;
     for (const auto& group : listing.groups) {
@@ -296,9 +297,10 @@ class MirrorCheck {
     const bool at_source = co_await check_authorizer(source_, Permission::describe);
     const bool at_destination = co_await check_authorizer(destination_, Permission::alter);
     if (!at_source)
-      report_.add(warning, "the source has no authorizer, so there are no ACLs to sync");
+      report_.add(found::no_authorizer, warning, {}, "the source has no authorizer, so there are no ACLs to sync");
     else if (!at_destination)
-      report_.add(problem, "the destination has no authorizer: set authorizer.class.name there, or do not sync ACLs");
+      report_.add(found::no_authorizer, problem, {}, "the destination has no authorizer",
+                  "set authorizer.class.name there, or do not sync ACLs");
   }
 
   Async<> check_source_quotas() {
@@ -309,7 +311,8 @@ class MirrorCheck {
   Async<> check_destination_cluster() {
     auto& client = destination_.client;
     const auto features = co_await client.platform_features();
-    for (const auto& line : assessment::describe_missing_apis(features)) report_.add(warning, line);
+    for (const auto& line : assessment::describe_missing_apis(features))
+      report_.add(found::missing_api, warning, {}, line);
     if (!features.has_markers) report_.marker_obstacle = "the destination takes no markers";
     report_.abilities = {features.has_delete_records, features.has_delete_records && features.has_markers};
     const auto permissions = co_await client.cluster_permissions();
@@ -358,6 +361,17 @@ Async<> check_state_topic(kafka::Client& destination, const std::string& topic, 
 }
 
 }  // namespace
+
+std::string MirrorReport::topic_of(const Finding& finding) const {
+  if (finding.subjects.size() != 1 || finding.is(found::group_unchecked)) return "";
+  const auto& subject = *finding.subjects.begin();
+  const auto is_selected = [this](const std::string& name) {
+    return std::ranges::binary_search(selection.topics, name, {}, &SelectedTopic::name);
+  };
+  if (is_selected(subject) || finding.is(found::reserved)) return subject;
+  const auto of_partition = subject.substr(0, subject.rfind('-'));
+  return is_selected(of_partition) ? of_partition : "";
+}
 
 Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& source, kafka::Client& destination) {
   MirrorCheck check(config, source, destination);

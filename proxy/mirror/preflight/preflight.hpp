@@ -12,6 +12,9 @@ struct MirrorReport : Report {
   bool has_source = false;      // the source has responded
   std::string marker_obstacle;  // why no markers can be written, or empty
   verification::Abilities abilities;
+
+  // The selected topic that the finding is about, as a whole or in one partition. Empty if there is none.
+  std::string topic_of(const Finding& finding) const;
 };
 
 struct ProxyReport : Report {

@@ -1,32 +1,44 @@
 #pragma once
-#include <algorithm>
 #include <string>
-#include <vector>
+#include <utility>
+
+#include "proxy/mirror/model/finding.hpp"
 
 namespace proxy::preflight {
 
-enum class Severity {
-  warning,  // the work can start, but something is unavailable or may block it later
-  problem,  // some of the work cannot be done
-  failure,  // a cluster cannot be used, so the checks are incomplete
-};
-
-struct Finding {
-  Severity severity;
-  std::string message;
-  std::string topic = {};  // at the source; empty unless the finding is about one topic
-
-  bool operator==(const Finding&) const = default;
-};
+// What the preflight finds, beyond the assessment.
+namespace found {
+inline constexpr FindingType unchecked{"unchecked"};
+inline constexpr FindingType unreachable{"unreachable", "{}: ", "; "};
+inline constexpr FindingType cannot_forward{"cannot_forward"};
+inline constexpr FindingType no_port{"no_port", "{}: ", ": "};
+inline constexpr FindingType advertised_listener{"advertised_listener"};
+inline constexpr FindingType journal_damaged{"journal_damaged"};
+inline constexpr FindingType same_cluster{"same_cluster"};
+inline constexpr FindingType unmatched{"unmatched"};
+inline constexpr FindingType reserved{"missing"};
+inline constexpr FindingType unavailable{"unavailable"};
+inline constexpr FindingType missing_acl{"not_permitted", "{}: ", ": "};
+inline constexpr FindingType missing_api{"missing_api"};
+inline constexpr FindingType own_topic_refused{"own_topic_refused"};
+inline constexpr FindingType group_unchecked{"unchecked", "group {}: "};
+inline constexpr FindingType no_groups{"no_groups"};
+inline constexpr FindingType no_authorizer{"acls", "{}: ", ": "};
+inline constexpr FindingType estimate{"estimate"};
+inline constexpr FindingType markers{"markers"};
+inline constexpr FindingType falling_behind{"falling_behind"};
+inline constexpr FindingType unfillable{"unfillable"};
+}  // namespace found
 
 struct Report {
-  std::vector<Finding> findings;
+  Findings findings;
+  bool names_admin_file = false;  // a remedy has a command with a placeholder for an administrator's properties
 
-  void add(Severity severity, std::string message, std::string topic = {}) {
-    Finding finding{severity, std::move(message), std::move(topic)};
-    if (std::ranges::find(findings, finding) == findings.end()) findings.push_back(std::move(finding));
+  void add(const FindingType& type, Severity severity, Finding::Subjects subjects, std::string message,
+           std::string remedy = {}) {
+    findings.add(type, severity, std::move(subjects), std::move(message), std::move(remedy));
   }
-  bool has(Severity severity) const { return std::ranges::count(findings, severity, &Finding::severity) > 0; }
+  bool has(Severity severity) const { return findings.has(severity); }
 };
 
 }  // namespace proxy::preflight

@@ -1,4 +1,5 @@
 #pragma once
+#include "config/config.hpp"
 #include "mapping/producer_id.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/scheduler.hpp"
@@ -92,7 +93,8 @@ struct ReplicationContext {
   std::function<std::optional<std::uint64_t>()> lease;
   std::function<std::uint32_t()> random;
   std::function<void(log::Level, std::string_view, log::Fields)> log;
-  bool may_pipeline = true;  // see DestinationWriter
+  bool may_pipeline = true;                              // see DestinationWriter
+  config::Origin origin = config::Origin::command_line;  // of the mirror, for remedies
   // Limits the padding records in flight, and with that their memory and their share of the brokers.
   mutable Semaphore padding{scheduler, 2'000'000};
 };

@@ -75,7 +75,7 @@ PartitionReplicator::State PartitionReplicator::handle(const kafka::Error& error
     return State::blocked;
   }
   if (verdict == Refusals::Verdict::lasting) {
-    progress_.stopped(refusals_.reason(error, status().position));
+    progress_.stopped(refusals_.reason(error, status().position), refusals_.remedy());
     return State::stopped;
   }
   const bool is_invalid = error.code() == Code::corrupt_message || error.code() == Code::invalid_record;

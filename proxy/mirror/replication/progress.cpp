@@ -156,17 +156,18 @@ void PartitionProgress::stuck(const std::string& reason) {
   blocked(reason);
 }
 
-void PartitionProgress::stopped(const std::string& reason) {
+void PartitionProgress::stopped(const std::string& reason, std::optional<Remedy> remedy) {
   if (status_.state == State::stopped) return;
   status_.state = State::stopped;
   status_.reason = reason;
-  link_.context.log(log::Level::error, "stopped " + to_string(link_.name) + ": " + reason,
+  if (remedy) status_.remedy = text_of(*remedy, link_.context.origin);
+  link_.context.log(log::Level::error, "stopped " + to_string(link_.name) + ": " + status_.explanation(),
                     {{"mirror", link_.context.mirror}});
 }
 
 void PartitionProgress::diverged(const std::string& reason) {
   status_.position = -1;
-  stopped(reason);
+  stopped(reason, Remedy::resolve_divergence);
 }
 
 void PartitionProgress::warn(std::string_view message, std::int64_t offsets) const {

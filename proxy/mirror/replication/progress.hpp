@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/tail_comparison.hpp"
 #include "proxy/mirror/replication/write_plan.hpp"
 
@@ -35,7 +36,7 @@ class PartitionProgress {
   void retrying(const std::string& reason);
   void blocked(const std::string& reason);
   void stuck(const std::string& reason);
-  void stopped(const std::string& reason);
+  void stopped(const std::string& reason, std::optional<Remedy> remedy = std::nullopt);
   void diverged(const std::string& reason);
   void warn(std::string_view message, std::int64_t offsets) const;
 

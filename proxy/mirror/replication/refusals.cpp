@@ -52,10 +52,11 @@ void Refusals::written(bool is_markers) {
 
 std::string Refusals::reason(const kafka::Error& error, std::int64_t offset) const {
   if (!marker_reason_.empty()) return marker_reason_;
-  return fmt::format(
-      "every attempt to copy offset {} was refused ({}). `mirrorpid mirror --dry-run --trial` shows what the "
-      "destination supports",
-      offset, error.what());
+  return fmt::format("every attempt to copy offset {} was refused ({})", offset, error.what());
+}
+
+std::optional<Remedy> Refusals::remedy() const {
+  return marker_reason_.empty() ? std::optional(Remedy::try_destination) : std::nullopt;
 }
 
 }  // namespace proxy

@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
@@ -25,6 +26,7 @@ class Refusals {
 
   // Why the partition stops at `offset` after this error. A broker that has forgotten a marker refuses the next batch.
   std::string reason(const kafka::Error& error, std::int64_t offset) const;
+  std::optional<Remedy> remedy() const;
 
  private:
   int count_ = 0;  // in a row

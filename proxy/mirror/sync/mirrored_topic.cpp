@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 
@@ -96,11 +97,11 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
   } catch (const DivergedError& error) {
     const bool is_of_other = seen_record_ && seen_record_->destination_topic_id == topic_.destination_id &&
                              seen_record_->source_cluster_id != clusters_.source.metadata().cluster_id;
-    enter(State::frozen, fmt::format("its partitions and configuration at the destination stay as they are: {}{}",
+    enter(State::frozen, fmt::format("its partitions and configuration at the destination stay as they are: {}{}. {}",
                                      is_of_other ? "it is the copy of cluster " + seen_record_->source_cluster_id +
                                                        ", and the source is a new or another cluster: "
                                                  : "",
-                                     error.what()));
+                                     error.what(), text_of(Remedy::resolve_divergence, clusters_.config.origin)));
   } catch (const FatalError& error) {
     enter(State::refused, std::string("not copied: ") + error.what());
   } catch (const kafka::Error& error) {
@@ -122,8 +123,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   if (stored && !stored->is_synced()) co_return co_await follow_command(*stored);
   if (topic_.partitions == 0) throw RetriableError("the source does not list its partitions");
   if (topic_.destination_partitions > topic_.partitions)
-    throw FatalError(fmt::format("it has {} partitions at the destination and {} at the source{}",
-                                 topic_.destination_partitions, topic_.partitions, DivergedError::advice));
+    throw FatalError(fmt::format("it has {} partitions at the destination and {} at the source. {}",
+                                 topic_.destination_partitions, topic_.partitions,
+                                 text_of(Remedy::resolve_divergence, clusters_.config.origin)));
   auto probing = clusters_.destination.topic_permissions(topic_.destination_name);
   auto asking = clusters_.destination.platform_features();
   const auto source = co_await describe_source();

@@ -258,7 +258,7 @@ Experiments::Restriction Experiments::seal() {
   auto sealing =
       client_.retry([&](Freshness) { return cutover::seal(client_, plain_.partition(), record, nullptr, report); });
   co_await sealing;
-  if (!report.warnings.empty()) throw FatalError(report.warnings.front());
+  if (!report.findings.all().empty()) throw FatalError(report.findings.all().front().text());
   co_await plain_.take_over();
   const bool is_open = co_await plain_.is_appended(late);
   if (is_open) throw FatalError("the broker appended a batch with an older producer epoch");

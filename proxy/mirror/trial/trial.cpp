@@ -62,14 +62,14 @@ Async<> require_permissions(kafka::Client& destination, std::string topic) {
   using enum kafka::Permission;
   preflight::MissingAcls acls;
   const auto permissions = co_await preflight::permissions_to_own(destination, acls, topic);
-  const preflight::MissingAcls::Need need{preflight::Severity::problem,
+  const preflight::MissingAcls::Need need{Severity::problem,
                                           "for the trial's topic",
                                           {create, read, write, remove, alter, describe_configs, alter_configs}};
   if (acls.require(need, fmt::format("--topic {} --resource-pattern-type prefixed", scratch_prefix), permissions))
     co_return;
   preflight::Report report;
   acls.report(destination, report);
-  throw BlockedError(report.findings.front().message);
+  throw BlockedError(report.findings.all().front().text());
 }
 
 // It goes by the name, because the response with the topic's id may have been lost.

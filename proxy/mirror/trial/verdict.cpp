@@ -7,8 +7,6 @@
 namespace proxy::trial {
 namespace {
 
-using preflight::Severity;
-
 constexpr std::array steps{
     StepInfo{"create", "create a topic with the settings of a copy", "mirroring", true},
     StepInfo{"records", "write under the mirror's producer ID, and read back", "mirroring", true},
@@ -59,20 +57,21 @@ bool Verdict::has_failed(Step step) const {
 }
 
 void report_failures(const Verdict& verdict, preflight::Report& report) {
-  if (verdict.is_interrupted) report.add(Severity::failure, "the trial was interrupted");
+  if (verdict.is_interrupted) report.add(found::incomplete, Severity::failure, {}, "the trial was interrupted");
   std::vector<const char*> optional;
   for (const auto& result : verdict.results) {
     if (result.outcome == Outcome::unknown)
-      report.add(Severity::failure, "a broker failed during the trial: repeat it");
+      report.add(found::incomplete, Severity::failure, {}, "a broker failed during the trial", "repeat it");
     if (result.outcome != Outcome::fails) continue;
     const auto& info = info_of(result.step);
     if (info.is_essential)
-      report.add(Severity::problem, fmt::format("the trial could not {}: {}", info.tries, result.detail));
+      report.add(found::essential_step, Severity::problem, {},
+                 fmt::format("the trial could not {}: {}", info.tries, result.detail));
     else
       optional.push_back(info.name);
   }
   if (!optional.empty())
-    report.add(Severity::warning,
+    report.add(found::optional_steps, Severity::warning, {},
                fmt::format("these steps of the trial failed, and its table says what that rules out: {}",
                            fmt::join(optional, ", ")));
 }

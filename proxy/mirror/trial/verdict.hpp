@@ -4,6 +4,13 @@
 // What a trial has found out about a destination. These functions do no I/O.
 namespace proxy::trial {
 
+namespace found {
+inline constexpr FindingType cannot_begin{"trial_not_run"};
+inline constexpr FindingType incomplete{"trial_incomplete", "", ": "};
+inline constexpr FindingType essential_step{"trial_failed"};
+inline constexpr FindingType optional_steps{"trial_limits"};
+}  // namespace found
+
 // In the order in which they are tried.
 enum class Step {
   create,

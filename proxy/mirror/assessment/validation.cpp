@@ -1,4 +1,4 @@
-#include "proxy/mirror/assessment/trials.hpp"
+#include "proxy/mirror/assessment/validation.hpp"
 
 #include "proxy/mirror/access/acl_matching.hpp"
 #include "proxy/mirror/access/owned_topics.hpp"

@@ -1,0 +1,127 @@
+#include "proxy/mirror/model/remedies.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace proxy {
+namespace {
+
+struct RemedyTexts {
+  Remedy remedy;
+  const char* for_mirror;
+  const char* for_switch;
+};
+
+constexpr auto replicas_mirror_it = "Wait for the replicas, which mirror it within 30 s or log why they cannot.";
+constexpr auto cancel_by_hand =
+    "The replicas end a switch. If none is under way, run `mirrorpid promote --cancel` for it, with --from and --to.";
+
+constexpr std::array remedies{
+    RemedyTexts{Remedy::check_source,
+                "Check its address and the network. If it is lost, `mirrorpid failover` promotes the remaining copies "
+                "as they are.",
+                "Check its address and the network. If it is lost, use `mirrorpid switch --failover`."},
+    RemedyTexts{Remedy::fail_over_if_lost, "If the source is lost, use `mirrorpid failover`.",
+                "If the active cluster is lost, use --failover."},
+    RemedyTexts{Remedy::move_without_loss, "`promote` would lose nothing", "without --failover, nothing would be lost"},
+    RemedyTexts{Remedy::separate_clusters,
+                "If they are the same cluster, check the addresses or give the topics a prefix",
+                "If they are the same cluster, check the addresses"},
+    RemedyTexts{Remedy::check_source_pattern, "Check the pattern, --exclude and the Describe ACL.",
+                "Check `switch.topics`, `switch.exclude` and the Describe ACL."},
+    RemedyTexts{Remedy::check_copy_pattern, "Check the pattern, --to, --prefix and the Read ACL on __mirrorpid_topics.",
+                "Check `switch.topics` and the Read ACL on __mirrorpid_topics."},
+    RemedyTexts{Remedy::avoid_name, "Exclude it, or use another prefix.", "Exclude it."},
+    RemedyTexts{
+        Remedy::start_mirror,
+        "Start `mirrorpid mirror`. A running one notices new topics and partitions within 30 s, or logs why it cannot.",
+        replicas_mirror_it},
+    RemedyTexts{Remedy::finish_first_copy, "Keep `mirrorpid mirror` running until the state is mirroring.",
+                "Wait until the replicas have brought it to the state mirroring."},
+    RemedyTexts{Remedy::record_copy,
+                "Run `mirrorpid mirror` of this release with access to __mirrorpid_topics, or `mirrorpid reverse` "
+                "after a failover.",
+                "Give the replicas access to __mirrorpid_topics, or run `mirrorpid reverse` after a failover."},
+    RemedyTexts{Remedy::try_destination, "`mirrorpid mirror --dry-run --trial` shows what the destination supports",
+                "`mirrorpid check --trial` shows what the destination supports"},
+    RemedyTexts{Remedy::resolve_divergence,
+                "The destination may have the only copy of some records. To keep them, exclude the topic or mirror it "
+                "under a prefix; `mirrorpid failover` makes the copy an ordinary topic. Only if nobody needs them, "
+                "remove the copy, and it is made again",
+                "The destination may have the only copy of some records. To keep them, exclude the topic. Only if "
+                "nobody needs them, delete the topic there, and it is copied again"},
+    RemedyTexts{Remedy::release_orphan,
+                "`mirrorpid failover` makes the copy an ordinary topic with the source's retention.",
+                "Delete it in the other cluster too."},
+    RemedyTexts{Remedy::check_replaced_source,
+                "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
+                "--from, or exclude the topic.",
+                "Check the clusters' addresses in the file. If they are right, exclude the topic, or save its records "
+                "and delete it at the destination."},
+    RemedyTexts{Remedy::check_foreign_copy, "Check --from, or let a mirror from this source take it over.",
+                "Check the clusters' addresses in the file, or wait for the replicas to take it over."},
+    RemedyTexts{Remedy::stop_older_instance,
+                "Stop or upgrade it. If that cannot be confirmed because the source is down, `failover` needs --force.",
+                "Stop or upgrade it."},
+    RemedyTexts{Remedy::swap_clusters, "Swap the source and the destination.",
+                "Exclude it, or move it to the active cluster with `mirrorpid promote`, naming the clusters with "
+                "--from and --to."},
+    RemedyTexts{Remedy::make_copy, "To make it a copy, run `mirrorpid reverse` to this destination.",
+                "To make it a copy, run `mirrorpid reverse` with this file."},
+    RemedyTexts{
+        Remedy::prepare_failback,
+        "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.",
+        "If the clients use the destination, run `mirrorpid reverse` with this file. Otherwise exclude it."},
+    RemedyTexts{Remedy::discard_promotion, "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.",
+                "Exclude it, or run `mirrorpid promote --cancel` for it, with --from and --to."},
+    RemedyTexts{
+        Remedy::finish_commit, "Unless it is still running, repeat `mirrorpid promote` or `mirrorpid failover`.",
+        "The replicas finish a switch. If none is under way, repeat `mirrorpid promote` for it, with --from and --to."},
+    RemedyTexts{Remedy::finish_cancellation, "Unless it is still running, repeat `mirrorpid promote --cancel`.",
+                cancel_by_hand},
+    RemedyTexts{Remedy::finish_promotion,
+                "Unless it is still running, repeat `mirrorpid promote`, or undo it with --cancel.", cancel_by_hand},
+    RemedyTexts{Remedy::finish_prepared,
+                "Unless it is still running, repeat `mirrorpid promote`, or undo it with --cancel. It is prepared, so "
+                "--commit finishes it.",
+                cancel_by_hand},
+    RemedyTexts{Remedy::sync_groups,
+                "Run `mirrorpid mirror` with --groups. It skips stopped partitions, and groups with members at the "
+                "destination.",
+                replicas_mirror_it},
+    RemedyTexts{Remedy::avoid_share_group, "Upgrade it, or leave the group out of --groups.",
+                "Upgrade it, or delete the group."},
+    RemedyTexts{Remedy::stop_members, "stop them, or leave it out of --groups", "stop them"},
+    RemedyTexts{Remedy::sync_acls, "Run `mirrorpid mirror` with --acls.", replicas_mirror_it},
+    RemedyTexts{Remedy::enable_acls, "Run `mirrorpid mirror` with --acls.",
+                "Set `switch.acls: true`, or create them there yourself."},
+    RemedyTexts{Remedy::create_acls,
+                "The mirror's log says why. Otherwise create them there yourself, and mirror without --acls.",
+                "The replicas' log says why. Otherwise create them there yourself, and set `switch.acls: false`."},
+    RemedyTexts{Remedy::sync_quotas, "Run `mirrorpid mirror` with --quotas.", replicas_mirror_it},
+    RemedyTexts{Remedy::enable_quotas, "Run `mirrorpid mirror` with --quotas.",
+                "Set `switch.quotas: true`, or set them there yourself."},
+    RemedyTexts{Remedy::stop_applications,
+                "Stop its applications there. If they are to stay, as after a failover test, delete the promoted topic "
+                "instead and run `promote --cancel`.",
+                "Stop the applications that bypass the proxy, or wait a minute for their sessions to expire."},
+    RemedyTexts{Remedy::check_direction, "Check the direction, and name only promoted topics",
+                "Exclude it, or delete it at the destination if nobody needs its records there"},
+    RemedyTexts{Remedy::repeat_promotion, "Repeat `promote` or `failover`",
+                "Repeat `mirrorpid promote` for it, with --from and --to"},
+    RemedyTexts{Remedy::swap_direction, "Swap --from and --to",
+                "Exclude it, or reverse it alone, with --from and --to"},
+    RemedyTexts{Remedy::check_destination, "Check --to", "Check the clusters' addresses in the file"},
+};
+
+static_assert(std::ranges::is_sorted(remedies, {}, &RemedyTexts::remedy) &&
+              remedies.size() == static_cast<std::size_t>(last_remedy) + 1);
+
+}  // namespace
+
+std::string text_of(Remedy remedy, config::Origin origin) {
+  const auto& texts = remedies.at(static_cast<std::size_t>(remedy));
+  return origin == config::Origin::switching ? texts.for_switch : texts.for_mirror;
+}
+
+}  // namespace proxy

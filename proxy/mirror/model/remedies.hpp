@@ -1,0 +1,53 @@
+#pragma once
+#include <string>
+
+#include "config/config.hpp"
+
+// The remedies that name commands, flags or keys. A file with `switch` has other ones: its replicas run the mirror, and
+// `promote` and `failover` refuse the file.
+namespace proxy {
+
+enum class Remedy {
+  check_source,
+  fail_over_if_lost,
+  move_without_loss,
+  separate_clusters,
+  check_source_pattern,
+  check_copy_pattern,
+  avoid_name,
+  start_mirror,
+  finish_first_copy,
+  record_copy,
+  try_destination,
+  resolve_divergence,
+  release_orphan,
+  check_replaced_source,
+  check_foreign_copy,
+  stop_older_instance,
+  swap_clusters,
+  make_copy,
+  prepare_failback,
+  discard_promotion,
+  finish_commit,
+  finish_cancellation,
+  finish_promotion,
+  finish_prepared,
+  sync_groups,
+  avoid_share_group,
+  stop_members,
+  sync_acls,
+  enable_acls,
+  create_acls,
+  sync_quotas,
+  enable_quotas,
+  stop_applications,
+  check_direction,
+  repeat_promotion,
+  swap_direction,
+  check_destination,
+};
+inline constexpr auto last_remedy = Remedy::check_destination;
+
+std::string text_of(Remedy remedy, config::Origin origin);
+
+}  // namespace proxy

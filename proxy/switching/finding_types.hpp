@@ -1,0 +1,61 @@
+#pragma once
+#include "proxy/mirror/model/finding.hpp"
+
+// What the switch's commands find, beyond a promotion.
+namespace proxy::switching::found {
+
+// The journal and the replicas
+inline constexpr FindingType under_way{"switch_under_way"};
+inline constexpr FindingType past_commit{"past_commit"};
+inline constexpr FindingType no_standby{"no_standby", "{} ", ": "};
+inline constexpr FindingType term_limit{"term_limit"};
+inline constexpr FindingType table_limit{"table_limit"};
+inline constexpr FindingType no_replicas{"no_replicas"};
+inline constexpr FindingType replica_count{"replica_count"};
+inline constexpr FindingType replica_problem{"replica_problem", "replica {}: "};
+inline constexpr FindingType other_standby{"other_standby", "replica {}: "};
+inline constexpr FindingType not_permitted{"not_permitted"};
+
+// Topics
+inline constexpr FindingType unselected{"unselected", "topic {}: "};
+inline constexpr FindingType excluded{"excluded", "topic {}: "};
+inline constexpr FindingType source_deleted{"source_deleted", "topic {}: "};
+inline constexpr FindingType promoted{"promoted", "topic {}: "};
+inline constexpr FindingType lagging{"lagging", "partition {}: "};
+inline constexpr FindingType under_replicated{"under_replicated", "partition {}: "};
+inline constexpr FindingType epoch_limit{"epoch_limit", "partition {}: "};
+
+// Groups
+inline constexpr FindingType share_group{"share_group", "share group {}: "};
+inline constexpr FindingType group_active{"group_active", "group {}: "};
+inline constexpr FindingType group_protocol{"group_protocol", "group {}: "};
+inline constexpr FindingType group_ahead{"group_ahead", "group {}: "};
+inline constexpr FindingType uncommitted{"uncommitted", "group {}: "};
+inline constexpr FindingType bypass{"bypass", "client {}: "};
+inline constexpr FindingType bypass_unchecked{"unchecked"};
+
+// Transactions
+inline constexpr FindingType open_transaction{"open_transaction", "transactional id {}: "};
+inline constexpr FindingType transaction_timeout{"transaction_timeout", "transactional id {}: "};
+inline constexpr FindingType transaction_active{"transaction_active", "transactional id {}: "};
+inline constexpr FindingType transaction_hangs{"transaction_hangs", "transactional id {}: "};
+inline constexpr FindingType transaction_version{"transaction_version"};
+
+// Logins
+inline constexpr FindingType sasl_differs{"sasl_differs"};
+inline constexpr FindingType login_refused{"login_refused"};
+inline constexpr FindingType scram_users{"scram_users", "user {}: "};
+inline constexpr FindingType login_untested{"login_untested", "user {}: "};
+
+// The outcome
+inline constexpr FindingType replica_late{"replica_late"};
+inline constexpr FindingType not_rejoined{"not_rejoined", "not all members of group {} "};
+inline constexpr FindingType step_failed{"step_failed"};
+
+// A failover
+inline constexpr FindingType no_copies{"missing", "{} "};
+inline constexpr FindingType data_loss{"data_loss"};
+inline constexpr FindingType stranded_replicas{"stranded_replicas"};
+inline constexpr FindingType not_exactly_once{"not_exactly_once"};
+
+}  // namespace proxy::switching::found
