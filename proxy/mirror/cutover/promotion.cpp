@@ -223,7 +223,7 @@ class Promotion final : public StagedPromotion {
       if (one.original && (one.original->is_override || !one.original->flush_ms.empty()))
         log::info("the fence replaces the topic's own settings",
                   {{"topic", one.name}, {fence_key, one.original->value}, {fence_owner_key, one.original->flush_ms}});
-    co_await fence_.claim(all);
+    co_await fence_.ownership().claim(all);
   }
 
   Async<> synchronise() override {
@@ -255,7 +255,7 @@ class Promotion final : public StagedPromotion {
     }
     if (applications_ == Applications::running && (!open.empty() || fenced.size() < all.size())) {
       task = run_.step("transactions", "waiting for writes and transactions to end",
-                       [&] { return fence_.require_quiet(all); });
+                       [&] { return fence_.transactions().require_quiet(all); });
       co_await task;
     }
     task = run_.step("drain", "copying the last records", [this] { return drain_->catch_up(); });
@@ -273,7 +273,7 @@ class Promotion final : public StagedPromotion {
 
   Async<> sync() {
     const auto all = targets();
-    co_await fence_.await_ownership(all);
+    co_await fence_.ownership().await_ownership(all);
     co_await each(moving_, &Promotion::sync_config);
     co_await drain_->add_partitions();
     co_await sync_access();
@@ -325,7 +325,7 @@ class Promotion final : public StagedPromotion {
   Async<> compare() {
     co_await drain_->add_partitions();
     const auto all = targets();
-    const auto ends = co_await fence_.stable_ends(all);
+    const auto ends = co_await fence_.transactions().stable_ends(all);
     co_await drain_->require_level(ends);
     // A running application that has deleted records, as Streams does, must not find them again.
     Async<> trimming;
@@ -334,15 +334,15 @@ class Promotion final : public StagedPromotion {
     if (applications_ == Applications::held) co_await trimming;
     auto checking = for_each(all, [this](const Fence::Target& target) { return fence_.require_closed(target); });
     auto members = require_no_older_instances(*clusters_, moving_);
-    const auto final_ends = co_await fence_.stable_ends(all);
+    const auto final_ends = co_await fence_.transactions().stable_ends(all);
     co_await checking;
     co_await members;
     if (final_ends != ends) throw RetriableError("the source still receives writes: stop its producers");
     const bool has_grown = co_await drain_->add_partitions();
     if (has_grown) throw RetriableError("a topic got more partitions meanwhile");
     co_await drain_->require_level(ends);
-    co_await fence_.report_unfinished(all, report_);
-    fence_.report_unconfirmed(report_);
+    co_await fence_.transactions().report_unfinished(all, report_);
+    fence_.probe().report_unconfirmed(report_);
     auto next = ends.begin();
     for (const auto& topic : moving_) {
       cutovers_[topic.name] = {{next, next + topic.partitions}, source_.scheduler().timestamp()};

@@ -172,7 +172,7 @@ class Reversal final : public Operation {
         changes_[topic.topic.name] = {topic.stored, reversing(*facts_, topic, clusters_->options())};
     }
     const auto intact = targets(with(Action::convert));
-    co_await fence_.report_unfinished(intact, report_);
+    co_await fence_.transactions().report_unfinished(intact, report_);
   }
 
   void describe(const TopicFacts& topic) {
@@ -225,7 +225,7 @@ class Reversal final : public Operation {
   Async<> claim() {
     co_await claim_->take(changes_);
     const auto all = targets(claimed_logs());
-    co_await fence_.claim(all);
+    co_await fence_.ownership().claim(all);
   }
 
   // ---- Topics that end at the cutover
@@ -261,7 +261,7 @@ class Reversal final : public Operation {
   Async<> fence_diverged() {
     const auto all = targets(with(Action::recopy));
     for (const auto& target : all) claim_->owned(target.name);
-    co_await fence_.await_ownership(all);
+    co_await fence_.ownership().await_ownership(all);
     co_await fence_.refuse_records(all);
     co_await fence_.refuse_markers(all);
     co_await each(with(Action::recopy), &Reversal::compare_again);

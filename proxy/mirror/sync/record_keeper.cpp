@@ -1,0 +1,145 @@
+#include "proxy/mirror/sync/record_keeper.hpp"
+
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/sync/first_copy.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::OffsetSpec;
+
+// A one-off run with fewer options must not make a later promotion skip groups or ACLs.
+void add_options(TopicRecord::MirrorOptions& options, const MirrorClusters& clusters) {
+  if (clusters.is_service) options = {};
+  options.add(clusters.options());
+}
+
+// An offline partition must not keep the others from starting.
+Async<std::int64_t> unless_offline(Async<std::int64_t> offset, std::int64_t otherwise) {
+  try {
+    co_return co_await offset;
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::leader_not_available) throw;
+    co_return otherwise;
+  }
+}
+
+}  // namespace
+
+bool RecordKeeper::has_changed() const {
+  const auto found = records_.all().find(topic_.destination_name);
+  return found == records_.all().end() ? seen_record_.has_value() : found->second != seen_record_;
+}
+
+kafka::SendGuard RecordKeeper::guard() const {
+  return [this, holds = records_.guard(topic_.destination_name)] { return holds() && !has_changed(); };
+}
+
+Async<std::optional<TopicRecord>> RecordKeeper::load() {
+  co_await records_.refresh();
+  seen_record_.reset();  // stays so if the record is not understood
+  seen_record_ = records_.find(topic_.destination_name);
+  co_return record_for_mirror(seen_record_, topic_, clusters_.source.metadata().cluster_id);
+}
+
+Async<bool> RecordKeeper::store(const TopicRecord& record) {
+  // The record that is replaced may be about a newer topic than the last listing showed.
+  if (seen_record_ && seen_record_->destination_topic_id != record.destination_topic_id) {
+    const auto current = co_await clusters_.destination.topic(topic_.destination_name, kafka::Freshness::refreshed);
+    if (current.id != record.destination_topic_id) throw RetriableError("the destination topic was recreated");
+  }
+  auto pending = records_.replace(topic_.destination_name, seen_record_, record);
+  const auto stored = co_await pending;
+  if (stored == TopicRecords::Stored::outdated) throw OutdatedRecord();
+  if (stored == TopicRecords::Stored::yes) seen_record_ = record;
+  co_return stored == TopicRecords::Stored::yes;
+}
+
+Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record,
+                            kafka::TopicConfig& destination) {
+  std::vector<Async<std::int64_t>> starts, ends;
+  for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
+    // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
+    starts.push_back(unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::log_start), 0));
+    if (copy.partition < topic_.destination_partitions)
+      ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
+  }
+  TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
+  record.follow_log_start = clusters_.config.follow_log_start;
+  add_options(record.mirror, clusters_);
+  // The applications' ACLs of a former source stay suspended, also when it is recreated or gets another source.
+  if (seen_record_ &&
+      (seen_record_->source_topic_id == topic_.id || seen_record_->destination_topic_id == topic_.destination_id))
+    record.generation = seen_record_->generation;
+  if (source_record && source_record->is_promoted()) record.generation = source_record->generation + 1;
+  record.is_chained = is_a_copy(source_record);
+  record.initial_offsets = co_await gather(std::move(starts));
+  const auto copied = co_await gather(std::move(ends));
+  for (std::size_t i = 0; i < copied.size(); ++i) {
+    if (copied[i] == 0) continue;
+    record.is_adopted = true;
+    record.initial_offsets[i] = 0;
+  }
+  while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
+  record.log_start_delay = clusters_.config.log_start_delay.value_or(0ms);
+  if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
+  if (is_compacted(source) && !record.initial_offsets.empty()) {
+    const bool can_pad = co_await can_pad_compacted(clusters_, topic_);
+    if (can_pad) record.state = TopicRecord::State::padding;
+  }
+  auto planned = record;
+  if (is_compacted(source) && !record.is_adopted) {
+    planned.seed_ends = co_await plan_seeding(clusters_, topic_, kafka::AdminMode::apply, guard());
+    destination = co_await clusters_.destination.describe_config(topic_.destination_name);  // settings were tried on it
+  }
+  if (!planned.seed_ends.empty()) planned.state = TopicRecord::State::seeding;
+  note_source_config(planned, source);
+
+  co_await records_.refresh();  // another instance stores its record before it writes
+  if (has_changed()) throw OutdatedRecord();
+  settled_record_.reset();
+  if (!record.is_adopted) {
+    const bool is_stored = co_await store(planned);
+    record.is_adopted = true;  // without a stored record, seeding could not be resumed either
+    settled_record_ = is_stored ? planned : record;
+    if (settled_record_->state == TopicRecord::State::seeding)
+      log::info("seeding", {{"mirror", clusters_.config.name}, {"topic", topic_.name}, {"phase", "writing"}});
+  }
+  record_ = settled_record_.value_or(record);
+}
+
+void RecordKeeper::note_options() {
+  add_options(record_->mirror, clusters_);
+}
+
+void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record) {
+  auto& record = *record_;
+  if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
+  record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
+  record.is_chained = is_a_copy(source_record);
+  // A failover within the delay must not restore the retention that was lowered by mistake.
+  const auto delayed = delayed_retention(record, source);
+  note_source_config(record, source);
+  const auto now = clusters_.scheduler.now();
+  retention_lowered_at_ = delayed.empty() ? std::nullopt : std::optional(retention_lowered_at_.value_or(now));
+  for (const auto& [key, value] : delayed)
+    if (now < *retention_lowered_at_ + record.log_start_delay) record.source_configs[key] = value;
+}
+
+Async<> RecordKeeper::note_retention(const kafka::TopicConfig& destination) {
+  auto noted = *record_;
+  if (has_retention(destination) == !noted.retained_from) co_return;
+  noted.retained_from.reset();
+  if (!has_retention(destination)) {
+    std::vector<Async<std::int64_t>> starts;
+    for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.destination_partitions;
+         ++copy.partition)
+      starts.push_back(clusters_.destination.offset(copy, OffsetSpec::log_start));
+    noted.retained_from = co_await gather(std::move(starts));
+  }
+  co_await store(noted);
+  settled_record_ = record_ = noted;
+}
+
+}  // namespace proxy

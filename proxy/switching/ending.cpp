@@ -1,0 +1,91 @@
+#include "proxy/switching/ending.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/conclusion.hpp"
+#include "proxy/switching/confirmation.hpp"
+
+namespace proxy::switching {
+
+using namespace std::chrono_literals;
+
+Ending::Ending(SwitchContext& context, Presence& presence, const Lead& lead, std::function<void()> release)
+    : run_(context.command.run),
+      report_(run_.report),
+      journals_(context.command.journals),
+      scheduler_(journals_.scheduler()),
+      source_(context.source),
+      target_(context.target),
+      presence_(presence),
+      lead_(lead),
+      release_(std::move(release)) {}
+
+Async<> Ending::conclude(std::string failure) {
+  if (!failure.empty()) log::warn("the switch cannot go on: " + failure);
+  Conclusion conclusion(journals_, presence_);
+  for (std::string last_error;;) {
+    state_ = *journals_.state();
+    if (state_.phase != Phase::commit) release_();
+    if (!is_mine(state_) || state_.phase == Phase::idle) co_return;
+    try {
+      if (state_.phase == Phase::commit && failure.empty())
+        co_await journals_.advance(opened(state_));
+      else if (state_.phase == Phase::open)
+        co_await reopen();
+      else
+        co_await conclusion.step(state_, failure);
+      continue;
+    } catch (const std::runtime_error& error) {
+      if (std::exchange(last_error, error.what()) != error.what()) log::info("waiting: " + last_error);
+    }
+    co_await scheduler_.sleep(100ms);
+  }
+}
+
+// A member that fetched before it has rejoined could not commit, and its records would be read again.
+Async<> Ending::reopen() {
+  log::info("waiting for the groups to rejoin", {{"step", "open"}});
+  const auto deadline = scheduler_.now() + rejoin_max;
+  const auto failure = co_await failure_of(scheduler_, lease, await_replicas(target_, state_));
+  if (!failure.empty()) report_.warn(found::replica_late, {}, "a replica has not followed yet: " + failure);
+  report_.writes_blocked_ms = (scheduler_.now() - lead_.held_since().value_or(scheduler_.now())) / 1ms;
+  auto rejoining =
+      cutover::for_each(lead_.groups(), [&](const ActiveGroup& group) { return await_members(group, deadline); });
+  co_await rejoining;
+  co_await journals_.advance(concluded(state_));
+}
+
+Async<> Ending::await_members(const ActiveGroup& before, Scheduler::Time deadline) {
+  while (scheduler_.now() < deadline) {
+    const auto members = co_await target_.site().client.all_members(before.group);
+    if (members.size() >= before.members.size()) co_return;
+    co_await scheduler_.sleep_until(scheduler_.next_tick(100ms));
+  }
+  report_.warn(found::not_rejoined, {before.group.id}, "have rejoined yet");
+}
+
+void Ending::report_outcome(const std::string& failure, bool is_concluded) {
+  const auto& state = *journals_.state();
+  const auto* rest = is_concluded ? "" : " The replicas finish the rest: see `mirrorpid switch status`.";
+  if (!is_mine(state)) throw FatalError(failure.empty() ? "another command has changed the journal" : failure);
+  if (state.active == target_.cluster_id()) {
+    if (!failure.empty()) report_.warn(found::step_failed, {}, failure);
+    report_.advice = fmt::format("The clients now use {}. `mirrorpid reverse` makes {} the standby.{}",
+                                 target_.address(), source_.address(), rest);
+    return;
+  }
+  report_.writes_blocked_ms.reset();
+  if (state.attempt.cancelled.empty()) {
+    report_.advice = rest + 1;
+    throw FatalError(
+        (state.phase == Phase::commit ? "the switch is committed, but not finished: " : "the switch is not decided: ") +
+        failure);
+  }
+  report_.advice = fmt::format("The clients stay at {}.{}", source_.address(), rest);
+  throw FatalError("the switch was cancelled: " + state.attempt.cancelled);
+}
+
+}  // namespace proxy::switching

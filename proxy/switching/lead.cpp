@@ -1,0 +1,173 @@
+#include "proxy/switching/lead.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/base/finally.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/confirmation.hpp"
+#include "proxy/switching/formats.hpp"
+
+namespace proxy::switching {
+
+using namespace std::chrono_literals;
+
+Lead::Lead(SwitchContext& context, Presence& presence, cutover::StagedPromotion& promotion)
+    : command_(context.command),
+      run_(command_.run),
+      journals_(command_.journals),
+      scheduler_(journals_.scheduler()),
+      source_(context.source),
+      target_(context.target),
+      options_(context.options),
+      context_(context.cutover),
+      presence_(presence),
+      promotion_(promotion) {}
+
+Async<> Lead::run() {
+  co_await decide();
+  co_await promotion_.commit();
+}
+
+Async<> Lead::step(const char* name, const char* description, Async<> (Lead::*attempt)()) {
+  run_.restart_timeout();
+  return run_.step(name, description, [this, attempt] { return (this->*attempt)(); });
+}
+
+Async<> Lead::decide() {
+  is_leading_ = true;
+  const Finally resign([this] { is_leading_ = false; });
+  co_await prepare();
+  co_await enter(Phase::settle);
+  settled_at_ = scheduler_.now() + options_.settle;
+  co_await step("settle", "waiting for the consumers to commit", &Lead::settle);
+
+  held_since_ = scheduler_.now();
+  while (!is_quiet_) {
+    co_await enter(Phase::drain);
+    co_await step("drain", "waiting for the open transactions to end", &Lead::drain);
+    co_await enter(Phase::hold);
+    co_await step("hold", "checking that no transaction has begun", &Lead::check_quiet);
+  }
+  co_await promotion_.close();
+  co_await step("tables", "moving the transactions and writing the tables", &Lead::write_tables);
+  next_ = in_phase(state_, Phase::commit);
+  next_.attempt.tables = tables_;
+  co_await step("commit", "recording the decision", &Lead::advance);
+}
+
+// Ends the current step if the switch cannot go on.
+void Lead::check() {
+  if (!is_leading_) return;
+  const auto& state = *journals_.state();
+  if (state.rank > state_.rank && state != next_)
+    throw FatalError(state.attempt.id == run_.id ? state.attempt.cancelled : "another command has changed the journal");
+  if (const auto damage = journals_.damage(); !damage.empty()) throw FatalError(damage);
+  if (held_since_ && scheduler_.now() > *held_since_ + options_.timeout)
+    throw FatalError("--timeout has passed while " + run_.activity());
+}
+
+Async<> Lead::advance() {
+  if (*journals_.state() != next_) co_await journals_.advance(next_);
+  check();
+  state_ = next_;
+}
+
+Async<> Lead::enter(Phase phase) {
+  next_ = in_phase(state_, phase);
+  next_.attempt.fence = fence_;
+  const auto description = fmt::format("waiting for the replicas to {}", to_string(phase));
+  auto entering = run_.step(std::string(to_string(phase)), description, [this] { return advance_and_confirm(); });
+  co_await entering;
+}
+
+Async<> Lead::advance_and_confirm() {
+  co_await advance();
+  co_await await_replicas(source_, state_);
+}
+
+Async<> Lead::prepare() {
+  state_ = co_await command_.load();
+  if (state_.phase != Phase::idle || state_.active != source_.cluster_id())
+    throw FatalError("another switch has begun since the plan");
+  next_ = begun(state_, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
+  run_.require([this] { check(); });
+  co_await step("prepare", "recording the switch in both journals", &Lead::announce);
+  leases_end_ = scheduler_.now() + lease;
+
+  co_await promotion_.take_over();
+  mover_.emplace(target_.site().client, state_.transaction_version >= 2, [this] { return may_write(); });
+  co_await step("rehearse", "preparing the transactional ids at the destination", &Lead::rehearse);
+  co_await promotion_.synchronise();
+  co_await step("replicas", "waiting for all replicas to report", &Lead::count_replicas);
+}
+
+// A replica cancels a switch unless its command has a heartbeat in the journal.
+Async<> Lead::announce() {
+  co_await source_.announce(command_.member());
+  co_await advance();
+  co_await journals_.copy_to(target_);
+  if (target_.state() != state_) throw RetriableError("the destination's journal is behind");
+}
+
+Async<> Lead::rehearse() {
+  const auto content = serialize(promotion_.targets());
+  fence_ = describe_blob({state_.rank.term.value + 1}, "fence-" + run_.id, content);
+  co_await source_.store(*fence_, content);
+  const auto transactions = co_await list_transactions(context_.source);
+  co_await mover_->move(transactions);
+}
+
+// By now, every lease from before the switch has ended.
+Async<> Lead::count_replicas() {
+  co_await scheduler_.sleep_until(leases_end_);
+  co_await source_.read();
+  co_await await_replicas(source_, state_);
+  cutover::Report judged;
+  judge_replicas(only_replicas(source_.members(lease)), target_.cluster_id(), options_, judged);
+  if (judged.is_refused()) throw FatalError(judged.findings.all().front().text());
+}
+
+Async<> Lead::settle() {
+  groups_ = co_await find_application_groups(context_.source);
+  std::vector<kafka::Group> groups;
+  groups.reserve(groups_.size());
+  for (const auto& one : groups_) groups.push_back(one.group);
+  const auto uncommitted = co_await find_uncommitted(context_.source, groups, promotion_.topics());
+  co_await commit_empty_partitions(context_.destination, uncommitted, presence_.guard(state_));
+  // This notes the producer ids shortly before the drain, in case an epoch overflows there.
+  co_await scheduler_.sleep_until(settled_at_ - 500ms);
+  const auto transactions = co_await list_transactions(context_.source);
+  co_await mover_->move(transactions);
+  co_await scheduler_.sleep_until(settled_at_);
+}
+
+Async<> Lead::check_quiet() {
+  const auto transactions = co_await list_transactions(context_.source, true);
+  is_quiet_ = unfinished_ids(transactions).empty();
+}
+
+Async<> Lead::write_tables() {
+  auto describing = describe_writers(context_.source, promotion_.topics());
+  auto listing = context_.source.refresh_metadata();
+  const auto transactions = co_await list_all_transactions(context_.source, mover_->ids());
+  if (const auto ids = unfinished_ids(transactions); !ids.empty())
+    throw FatalError("transactional id " + list_of(ids) + " does not connect through the proxy");
+  mapping::Handover handover{{state_.rank.term.value + 1}, scheduler_.timestamp()};
+  handover.transactions = co_await mover_->move(transactions);
+  co_await listing;
+  if (const auto added = topics_left_behind(context_.config, context_.source.metadata(), promotion_.topics());
+      !added.empty())
+    throw FatalError("topic " + list_of(added) + " was created meanwhile: repeat the switch");
+  handover.topics = co_await describing;
+
+  const auto tables = mapping::next_tables(*journals_.translation(), handover);
+  if (tables.rows() > mapping::Translation::rows_max)
+    throw FatalError(fmt::format("the tables would have {} rows, and the limit is {}", tables.rows(),
+                                 mapping::Translation::rows_max));
+  // In the order in which replicas hold them, so that one can restore a deleted journal.
+  const auto content = serialize(mapping::Translation(handover.term, tables).tables());
+  tables_ = describe_blob(handover.term, "tables-" + run_.id, content);
+  co_await target_.store(*tables_, content);
+}
+
+}  // namespace proxy::switching

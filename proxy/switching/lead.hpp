@@ -1,0 +1,75 @@
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "proxy/switching/commands.hpp"
+#include "proxy/switching/presence.hpp"
+#include "proxy/switching/transaction_listing.hpp"
+#include "proxy/switching/transaction_mover.hpp"
+
+namespace proxy::switching {
+
+// What the parts of a planned switch work on. It must outlive them.
+struct SwitchContext {
+  Command& command;
+  Journal& source;
+  Journal& target;
+  SwitchOptions options;
+  cutover::Context cutover;
+};
+
+// Takes a switch through its phases, from `prepare` to `commit`, and then promotes the topics.
+class Lead {
+ public:
+  Lead(SwitchContext& context, Presence& presence, cutover::StagedPromotion& promotion);
+  Lead(const Lead&) = delete;
+  Lead& operator=(const Lead&) = delete;
+  ~Lead() = default;
+
+  // Undoes nothing if it throws: the switch then has to be concluded.
+  Async<> run();
+
+  // Whether a request that changes the clusters for this switch may still be sent.
+  bool may_write() const { return is_leading_ && presence_.is_current(state_); }
+  // The groups that had members in `settle`.
+  const std::vector<ActiveGroup>& groups() const { return groups_; }
+  // Empty before `drain`.
+  std::optional<Scheduler::Time> held_since() const { return held_since_; }
+
+ private:
+  Async<> step(const char* name, const char* description, Async<> (Lead::*attempt)());
+  void check();
+  Async<> advance();
+  Async<> enter(Phase phase);
+  Async<> advance_and_confirm();
+
+  Async<> decide();
+  Async<> prepare();
+  Async<> announce();
+  Async<> rehearse();
+  Async<> count_replicas();
+  Async<> settle();
+  Async<> drain() { return await_no_transactions(context_.source); }
+  Async<> check_quiet();
+  Async<> write_tables();
+
+  Command& command_;
+  cutover::Run& run_;
+  Journals& journals_;
+  Scheduler& scheduler_;
+  Journal &source_, &target_;
+  const SwitchOptions& options_;
+  cutover::Context& context_;
+  Presence& presence_;
+  cutover::StagedPromotion& promotion_;
+  std::optional<TransactionMover> mover_;
+
+  State state_, next_;  // the last that has won, and the one that is being proposed
+  bool is_leading_ = false, is_quiet_ = false;
+  std::vector<ActiveGroup> groups_;
+  std::optional<Blob> fence_, tables_;
+  Scheduler::Time leases_end_, settled_at_;
+  std::optional<Scheduler::Time> held_since_;
+};
+
+}  // namespace proxy::switching

@@ -1,0 +1,22 @@
+#pragma once
+#include <set>
+#include <string>
+#include <vector>
+
+#include "proxy/clusters/client/client.hpp"
+
+// The transactional ids of the cluster that the clients leave.
+namespace proxy::switching {
+
+// A broker that has not learnt of its election as a coordinator lists nothing, and reports no error.
+Async<std::vector<kafka::Transaction>> list_transactions(kafka::Client& source, bool is_unfinished = false);
+
+// Leaves out none, or throws RetriableError. The `known` ids are described one by one if the listing lacks them.
+Async<std::vector<kafka::Transaction>> list_all_transactions(kafka::Client& source, std::set<std::string> known);
+
+std::set<std::string> unfinished_ids(const std::vector<kafka::Transaction>& transactions);
+
+// Waits for a second until all transactions are finished, and otherwise throws RetriableError.
+Async<> await_no_transactions(kafka::Client& source);
+
+}  // namespace proxy::switching
