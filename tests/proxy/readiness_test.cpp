@@ -46,6 +46,19 @@ TEST_CASE("older instances are reported for every partition, also those without 
   CHECK(all.at({"t", 1}) == LastKnown{700, -1, known.older_instances});
 }
 
+TEST_CASE("a report keeps its remedy apart from the problem, also if release 0.3 has stored both in one text") {
+  const LastKnown known{1000, -1, {}, 0, "offset 5 differs", {}, true, "Exclude the topic"};
+  CHECK(parse_reports({{"t:0", partition_report({}, known)}}, one_topic()).at({"t", 0}) == known);
+
+  const auto released = parse_reports(
+      {{"t:0",
+        R"({"version":1,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":-1,"stopped":true,)"
+        R"("problem":"offset 5 differs. The destination may have the only copy of some records. To keep them"})"}},
+      one_topic());
+  CHECK(released.at({"t", 0}).problem == "offset 5 differs");
+  CHECK(released.at({"t", 0}).remedy == "The destination may have the only copy of some records. To keep them");
+}
+
 TEST_CASE("reports of another version or topic, and malformed ones, are skipped") {
   const auto count = [](const char* text) { return parse_reports({{"t:0", text}}, one_topic()).size(); };
   CHECK(count(R"({"version":1,"topic_id":"AAAAAAAAAAAAAAAAAAAAAA","timestamp":1,"source_end":5,"new":0})") == 1);

@@ -1,0 +1,59 @@
+#include "proxy/mirror/model/finding.hpp"
+
+#include <regex>
+
+#include "proxy/commands/presentation.hpp"
+#include "proxy/mirror/model/remedies.hpp"
+#include "tests/support/catch.hpp"
+
+namespace proxy {
+namespace {
+
+constexpr FindingType plain{"plain"};
+constexpr FindingType of_group{"plain", "group {} ", ": "};
+
+}  // namespace
+
+TEST_CASE("a finding's text has its subjects, message and remedy as its type arranges them") {
+  CHECK(Finding{&plain, Severity::problem, {}, "it is late"}.text() == "it is late");
+  CHECK(Finding{&plain, Severity::problem, {"b", "a"}, "it is late", "Wait"}.text() == "a, b: it is late. Wait");
+  CHECK(Finding{&of_group, Severity::problem, {"{}"}, "is late", "wait"}.text() == "group {} is late: wait");
+  CHECK(Finding{&plain, Severity::warning, {"a"}, "it is late", "", true}.text() == "a is left out: it is late");
+}
+
+TEST_CASE("a finding's text names ten subjects, and its JSON all") {
+  Finding finding{&plain, Severity::failure, {}, "late", "Wait"};
+  for (const char name : std::string_view("abcdefghijkl")) finding.subjects.emplace(1, name);
+  CHECK(finding.text() == "a, b, c, d, e, f, g, h, i, j and 2 more: late. Wait");
+  const auto json = finding_json(finding);
+  CHECK(json.at("subjects").as_array().size() == 12);
+  CHECK(json.at("code").as_string() == "plain");
+  CHECK(json.at("severity").as_string() == "failure");
+  CHECK(json.at("message").as_string() == "late");
+  CHECK(json.at("remedy").as_string() == "Wait");
+}
+
+TEST_CASE("findings are kept once, and types that share a code stay apart") {
+  Findings findings;
+  for (int i = 0; i < 2; ++i) findings.add(plain, Severity::warning, {"a"}, "late");
+  CHECK_FALSE(findings.has(of_group));
+  findings.add(of_group, Severity::problem, {"a"}, "is late");
+  CHECK(findings.has(of_group));
+  CHECK(texts_of(findings.take(Severity::problem)) == std::vector<std::string>{"group a is late"});
+  CHECK(texts_of(findings.all()) == std::vector<std::string>{"a: late"});
+}
+
+TEST_CASE("no remedy for a switch names a command or flag that its file lacks") {
+  const std::regex lacking(
+      "mirrorpid (mirror|failover)|`(promote|failover)|prefix|--(groups|acls|quotas|exclude|force)");
+  for (int i = 0; i <= static_cast<int>(last_remedy); ++i) {
+    const auto text = text_of(static_cast<Remedy>(i), config::Origin::switching);
+    INFO(text);
+    CHECK_FALSE(std::regex_search(text, lacking));
+    // These work without the file.
+    if (text.find("mirrorpid promote") != std::string::npos) CHECK_THAT(text, mentions("--from and --to"));
+  }
+  CHECK_THAT(text_of(Remedy::start_mirror, config::Origin::mirrors), mentions("mirrorpid mirror"));
+}
+
+}  // namespace proxy
