@@ -1,25 +1,24 @@
 #!/bin/bash
-# Every kind of test, with all that it needs installed and built:
-#   ./test.sh          what CI runs; allow an hour on 2 cores
-#   ./test.sh --quick  one build (with sanitizers), the linters, and the tests that need no Kafka brokers
-#   ./test.sh --all    also what takes longer: all clients, tools and brokers, more kills, installation, the unit tests
-#                      as released, all but real Kafka under the thread sanitizer, and fuzzing
-#                      (FUZZ_SECONDS a target, 120 by default)
-# Each step's output is in build/test-logs/STEP.log. A step that fails does not stop the next ones. The last line is the
-# sum of all: N passed, N failed, N skipped. The status is 1 if anything failed.
+# The tests, with all that they need installed and built:
+#   ./test.sh          one build, the quick linters, unit tests, short simulations, and each job once on real Kafka
+#   ./test.sh --quick  the same without Kafka
+#   ./test.sh --rest   what CI runs after that: sanitizers, clang-tidy, planted bugs and the other tests on real Kafka
+#   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, the thread
+#                      sanitizer, and fuzzing (FUZZ_SECONDS a target, 120 by default)
+# Each step's output is in build/test-logs/SIZE/STEP.log. A step that fails does not stop the next ones. The last lines
+# name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 
-all=
-quick=
 case $#,${1:-} in
-  0,) ;;
-  1,--all) all=1 ;;
-  1,--quick) quick=1 ;;
+  0,) size=default ;;
+  1,--quick | 1,--rest | 1,--all) size=${1#--} ;;
   *) sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' "$0" >&2; exit 2 ;;
 esac
+all=
+[ "$size" != all ] || all=1
 
-logs=build/test-logs
+logs=build/test-logs/$size
 rm -rf "$logs"
 mkdir -p "$logs" || exit 1
 
@@ -30,7 +29,7 @@ step() {
   shift 3
   printf '[%4d s] %s\n' $SECONDS "$name"
   # INT first: it lets Python tests end what they started.
-  timeout --signal=INT --kill-after=60 "$limit" "$@" </dev/null >"$logs/$name.log" 2>&1 &
+  timeout --signal=INT --kill-after=60 "$limit" "${priority[@]}" "$@" </dev/null >"$logs/$name.log" 2>&1 &
   child=$!
   wait $child
   status=$?
@@ -44,6 +43,7 @@ step() {
   printf -- '---\n'
   return $status
 }
+priority=()
 child=
 background=
 interrupt() {
@@ -54,24 +54,24 @@ interrupt() {
 }
 trap interrupt INT TERM HUP
 
-# Runs a step at the lowest priority beside the following ones, until finish_background_step.
-background_step() {
-  (trap interrupt TERM HUP; step "${@:1:3}" nice -n 19 "${@:4}") &
+# Runs a function's steps at the lowest priority beside the following ones, until finish_background.
+in_background() {
+  (
+    trap interrupt TERM HUP
+    # Where the kernel groups processes by session, `nice` counts only within one.
+    priority=(setsid bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"' idle)
+    "$@"
+  ) &
   background=$!
 }
-finish_background_step() {
+finish_background() {
   wait "$background"
   background=
 }
 
-printf '[%4d s] packages\n' $SECONDS
-if ! scripts/install.sh build test lint ${all:+package all}; then
-  echo "0 passed, 1 failed, 0 skipped"
-  exit 1
-fi
-
 jobs=$(scripts/jobs.sh)
 export CMAKE_BUILD_PARALLEL_LEVEL=$jobs CTEST_PARALLEL_LEVEL=$jobs PYTHONDONTWRITEBYTECODE=1
+export AWS_EC2_METADATA_DISABLED=true  # tests of the instance metadata name a mock of their own
 
 # Configures a preset and builds its targets as far as they go.
 build() {  # NAME PRESET [TARGET...]
@@ -88,39 +88,58 @@ python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE.
     python3 scripts/run_python_tests.py --results "$logs/$name.xml" --jobs "$at_a_time" "$@"
 }
 
-step format check 1800 scripts/check_format.sh
-step install-linters build 3600 scripts/install_linters.sh
-for checker in ruff mypy shellcheck; do
-  step "$checker" check 1800 scripts/lint.py --only "$checker"
-done
-build build-dev dev
-# The last three targets are for the tests on real Kafka.
-[ "$quick" ] || build build-release release mirrorpid standby_simulation \
-  kafka_client librdkafka_job contract_tests
-# clang-tidy uses the dev build's precompiled headers, and the CPU time in which the tests wait.
-background_step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
-unit_tests unit-tests dev
-step planted-bugs check 3600 tests/simulation/planted_bugs.py replicator build/dev
-python_tests script-tests 1800 build/dev/mirrorpid "$jobs" tests/scripts tests/support
-python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
+install_packages() {  # GROUP...
+  step packages build 3600 scripts/install.sh "$@" && return
+  echo "0 passed, 1 failed, 0 skipped"
+  exit 1
+}
 
-if [ -z "$quick" ]; then
-  step standby-simulation check 3600 build/release/tests/standby/standby_simulation ${all:+1 20000}
-  step switch-simulation check 3600 build/release/tests/standby/standby_simulation switch ${all:+1 5000}
-  step standby-planted-bugs check 3600 tests/simulation/planted_bugs.py standby build/release
-  step demo check 900 build/release/mirrorpid demo
-  # With sanitizers memory tells nothing.
-  python_tests memory-tests 3600 build/release/mirrorpid "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
+program=build/release/mirrorpid
+simulation=build/release/tests/standby/standby_simulation
+first_scripts=(tests/scripts/test_{documents,findings,folders}.py)
+jobs_module=tests/end_to_end/test_jobs.py
+
+# ./demo.sh builds the program in the same folder and with the same flags.
+first_part() {
+  step format check 1800 scripts/check_format.sh
+  step install-linters build 3600 scripts/install_linters.sh
+  for checker in ruff mypy shellcheck; do
+    step "$checker" check 1800 scripts/lint.py --only "$checker"
+  done
+  build build-release release
+  unit_tests unit-tests release
+  step standby-simulation check 3600 $simulation ${all:+1 20000}
+  step switch-simulation check 3600 $simulation switch ${all:+1 5000}
+  step demo check 900 $program demo
+  python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
+  [ "$size" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
+}
+
+# These steps only compute, so they use the time in which the tests on real Kafka wait.
+checks_without_waits() {
+  build build-dev dev
+  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/dev
+  step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
+  # It uses the dev build's precompiled headers.
+  step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
+}
+
+rest() {
+  in_background checks_without_waits
   if [ "$all" ]; then export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"; fi
   # Two at a time: one waits for its brokers while the other works.
-  python_tests end-to-end "$([ "$all" ] && echo 21600 || echo 10800)" build/release/mirrorpid 2 tests/end_to_end
-fi
-finish_background_step
+  python_tests end-to-end "$([ "$all" ] && echo 21600 || echo 10800)" $program 2 --except $jobs_module tests/end_to_end
+  # With sanitizers memory tells nothing.
+  python_tests memory-tests 3600 $program "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
+  until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done
+  unit_tests unit-tests-sanitized dev
+  python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
+  python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
+  finish_background
+}
 
-if [ "$all" ]; then
-  python_tests installation 10800 build/release/mirrorpid 1 tests/installation
-  build build-release-tests release
-  unit_tests unit-tests-release release
+long_part() {
+  python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
   step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
   build build-tsan tsan
@@ -136,7 +155,31 @@ if [ "$all" ]; then
       -rss_limit_mb=2048 -print_final_stats=1 -artifact_prefix="$logs/fuzz-$name-" \
       "build/fuzz-corpus/$name" "$corpus"
   done
-fi
+}
+
+case $size in
+  default | quick)
+    install_packages build test lint
+    first_part
+    left_out="sanitizers, clang-tidy, planted bugs and most tests on real Kafka (--rest), and the long tests (--all)"
+    [ "$size" = default ] || left_out="Kafka (./test.sh), $left_out"
+    ;;
+  rest)
+    install_packages build test lint ci
+    step install-linters build 3600 scripts/install_linters.sh
+    build build-release release
+    rest
+    left_out="the long tests (--all)"
+    ;;
+  all)
+    install_packages build test lint ci package all
+    first_part
+    rest
+    long_part
+    left_out=
+    ;;
+esac
 
 printf '[%4d s] done\n' $SECONDS
+[ -z "$left_out" ] || echo "not in this run, for their time: $left_out"
 exec python3 scripts/summary.py "$logs"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs the missing packages of scripts/packages-GROUP.txt with apt; does nothing when all are installed.
-#   scripts/install.sh build [test] [lint] [package] [all]
+#   scripts/install.sh build [test] [lint] [ci] [package] [all]
 # A line of a list names one package, or alternatives in order of preference (A | B). It may also contain:
 #   (COMMAND)   the package is not needed if this command exists
 #   [optional]  it is left out where apt does not offer it
@@ -11,7 +11,7 @@ cd "$(dirname "$0")"
 say() { printf 'install.sh: %s\n' "$@" >&2; }
 fail() { say "$@"; exit 1; }
 
-[ $# -gt 0 ] || fail "which packages? build, test, lint, package, all"
+[ $# -gt 0 ] || fail "which packages? build, test, lint, ci, package, all"
 for group; do [ -f "packages-$group.txt" ] || fail "there is no list of packages called '$group'"; done
 
 if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then

@@ -10,6 +10,7 @@ failed as one test or none, it names no result for a test in a module that died,
 import argparse
 import os
 import re
+import resource
 import signal
 import subprocess
 import sys
@@ -139,6 +140,7 @@ class ModuleRun:
         self.module = module
         self.results = Path(folder) / f"{module}.xml"
         self.output = open(Path(folder) / f"{module}.log", "w+b")
+        self.began = time.monotonic()
         self.process = subprocess.Popen(
             [sys.executable, Path(__file__).resolve(), "--top", top, "--module", module, "--results", self.results],
             cwd=top, stdin=subprocess.DEVNULL, stdout=self.output, stderr=subprocess.STDOUT, start_new_session=True)
@@ -152,9 +154,10 @@ class ModuleRun:
             os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()
 
-    def print_output(self):
+    def print_output(self, cpu_seconds):
         self.output.seek(0)
-        sys.stdout.buffer.write(f"=== {self.module}\n".encode() + self.output.read())
+        took = f"{time.monotonic() - self.began:.0f} s, {cpu_seconds:.0f} s of CPU"
+        sys.stdout.buffer.write(f"=== {self.module} ({took})\n".encode() + self.output.read())
         sys.stdout.buffer.flush()
         self.output.close()
 
@@ -183,7 +186,7 @@ def run_modules(top, modules, jobs, folder, ended):
             ended(run)
 
 
-def modules_under(top, folders):
+def modules_under(top, folders, excepted):
     """Modules with the same `SHARES = "NAME"` come as one, joined by commas: they share a process, and its brokers."""
     groups = {}
     for folder in folders:
@@ -191,6 +194,8 @@ def modules_under(top, folders):
         if not found:
             sys.exit(f"there are no tests (test*.py) in {top / folder}")
         for path in found:
+            if path in excepted:
+                continue
             shares = re.search(r'^SHARES = "(.+)"$', path.read_text(), re.MULTILINE)
             module = ".".join(path.relative_to(top).with_suffix("").parts)
             groups.setdefault(shares[1] if shares else path, []).append(module)
@@ -200,9 +205,12 @@ def modules_under(top, folders):
 def run_all(top, modules, jobs, results):
     cases = {module: [failed_case(module, "not begun when the run was stopped")] for module in modules}
     failed = []
+    cpu_seconds = [0.0]  # of all modules that have ended, after each one
 
     def ended(run):
-        run.print_output()
+        usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+        cpu_seconds.append(usage.ru_utime + usage.ru_stime)
+        run.print_output(cpu_seconds[-1] - cpu_seconds[-2])
         cases[run.module] = run.cases()
         if run.process.returncode:
             failed.append(run.module)
@@ -225,13 +233,16 @@ def main():
     parser.add_argument("--results", required=True, help="file for the results, in JUnit's format")
     parser.add_argument("--jobs", type=int, default=1, help="modules at a time")
     parser.add_argument("--top", type=Path, default=Path(__file__).resolve().parent.parent, help="where imports start")
+    parser.add_argument("--except", dest="excepted", action="append", default=[], metavar="FILE",
+                        help="a module to leave out; may be repeated")
     parser.add_argument("--module", help=argparse.SUPPRESS)
     parser.add_argument("folders", nargs="*", help="where the modules are, or modules, from the top")
     args = parser.parse_args()
     sys.path.insert(0, str(args.top))
     if args.module:
         return run_module(args.module, args.results)
-    return run_all(args.top, modules_under(args.top, args.folders), max(args.jobs, 1), args.results)
+    modules = modules_under(args.top, args.folders, {args.top / name for name in args.excepted})
+    return run_all(args.top, modules, max(args.jobs, 1), args.results)
 
 
 if __name__ == "__main__":

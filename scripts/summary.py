@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Sums what the steps of ./test.sh left behind: scripts/summary.py build/test-logs
+"""Sums what the steps of ./test.sh left behind: scripts/summary.py build/test-logs/default [FOLDER...]
 
-The folder's file `steps` has a line a step, in order: NAME KIND STATUS. Kinds:
+A folder's file `steps` has a line a step, in order: NAME KIND STATUS. Kinds:
   tests  wrote NAME.xml (JUnit's format, as ctest and run_python_tests.py write it): each test counts
   check  one test, passed if the status is 0
   build  no test, unless it failed
@@ -10,6 +10,7 @@ A step that failed without a failed test in its results counts as one failed: no
 
 import re
 import sys
+import textwrap
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
@@ -63,12 +64,17 @@ def read_step(logs, name, kind, status):
     return step
 
 
+def brief(reason):
+    """A reason can quote whole logs, which would push the other tests' names out of the end of the output."""
+    return textwrap.shorten(reason[:1000], 200, placeholder=" ...")
+
+
 def main():
-    logs = Path(sys.argv[1])
     steps = []
-    for line in (logs / "steps").read_text().splitlines():
-        name, kind, status = line.split()
-        steps.append(read_step(logs, name, kind, int(status)))
+    for logs in map(Path, sys.argv[1:]):
+        for line in (logs / "steps").read_text().splitlines():
+            name, kind, status = line.split()
+            steps.append(read_step(logs, name, kind, int(status)))
 
     skips = {}  # of a reason that a whole class shares, one line
     for step in steps:
@@ -76,10 +82,10 @@ def main():
             skips.setdefault((step.name, reason), []).append(test)
     for (step, reason), tests in skips.items():
         which = tests[0] if len(tests) == 1 else f"{len(tests)} tests"
-        print(f"skipped in {step}: {which}: {reason}")
+        print(f"skipped in {step}: {which}: {brief(reason)}")
     for step in steps:
         for test, reason in step.failed:
-            print(f"failed in {step.name}: {test}" + (f": {reason}" if reason else ""))
+            print(f"failed in {step.name}: {test}" + (f": {brief(reason)}" if reason else ""))
 
     passed = sum(step.passed for step in steps)
     failed = sum(len(step.failed) for step in steps)

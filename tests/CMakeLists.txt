@@ -5,6 +5,8 @@ include(Catch)
 function(discover_tests program prefix)
   target_link_libraries(${program} PRIVATE Catch2::Catch2WithMain)
   target_compile_definitions(${program} PRIVATE TEST_VECTORS="${PROJECT_SOURCE_DIR}/tests/vectors")
+  # Optimising the test cases takes longer than it saves. The code under test is in libraries.
+  target_compile_options(${program} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
   # Catch2 2 splits a name at a semicolon, and succeeds if a name matches no test.
   catch_discover_tests(${program} TEST_PREFIX "${prefix}: "
                        PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "skipped: "

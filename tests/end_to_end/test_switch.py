@@ -2,16 +2,17 @@
 
 import unittest
 
-from tests.end_to_end.switching.case import SwitchCase
+from tests.end_to_end.switching.case import SwitchCase, franz_go, java_and_librdkafka
 from tests.end_to_end.switching.deployment import SwitchCluster
 from tests.end_to_end.versions import IS_LONG
 
 
 class Switch(SwitchCase):
-    def move_all_clients(self, version):
+    def move(self, clients, version):
+        programs = clients(has_new_protocols=version == "4.4.0")
         a, b = self.start_clusters(SwitchCluster(version), SwitchCluster("4.4.0", node_ids=[2]))
         deployment = self.deploy(a, b)
-        running = self.start_all_clients(deployment, a, has_new_protocols=version == "4.4.0")
+        running = self.start_clients(deployment, a, programs)
         self.there_and_back_and_there(deployment, running, a, b, "--settle", "3s")
         deployment.restart()
         running.wait_for_progress()
@@ -19,11 +20,18 @@ class Switch(SwitchCase):
         self.assertIn("mirrorpid_switch_term 3", deployment.get("/metrics"))
 
     def test_clients_move_three_times_between_two_clusters_of_kafka_4_4(self):
-        self.move_all_clients("4.4.0")
+        self.move(java_and_librdkafka, "4.4.0")
 
     @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
     def test_clients_move_three_times_between_kafka_3_9_and_4_4(self):
-        self.move_all_clients("3.9.2")
+        self.move(java_and_librdkafka, "3.9.2")
+
+    def test_franz_go_moves_three_times_between_two_clusters_of_kafka_4_4(self):
+        self.move(franz_go, "4.4.0")
+
+    @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
+    def test_franz_go_moves_three_times_between_kafka_3_9_and_4_4(self):
+        self.move(franz_go, "3.9.2")
 
 
 if __name__ == "__main__":

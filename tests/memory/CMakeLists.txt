@@ -14,4 +14,3 @@ target_precompile_headers(contract_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests/sup
   <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <boost/endian/arithmetic.hpp> <coroutine> <map> <set>)
 discover_tests(contract_tests contract)
 compile_together(memory_cluster contract_tests)
-optimise_lightly(contract_tests)

@@ -6,9 +6,5 @@ add_folder_tests(proxy ${sources}
   ${PROJECT_SOURCE_DIR}/proxy/commands/presentation.cpp
   ../support/encoder.cpp ../support/json.cpp ../support/trace.cpp ../support/vectors.cpp)
 target_compile_definitions(proxy_tests PRIVATE FUZZ_CORPUS="${PROJECT_SOURCE_DIR}/tests/fuzz/corpus")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  # With optimisation, g++ 12 sees overflows in std::string's own concatenation.
-  target_compile_options(proxy_tests PRIVATE -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow)
-endif()
 prepare_for_tsan(proxy_tests)
 add_subdirectory(steps)

@@ -76,6 +76,20 @@ class Summary(unittest.TestCase):
         status, lines = self.summary("make build 1\nformat check 123\n")
         self.assertEqual((status, lines[-1]), (1, "0 passed, 2 failed, 0 skipped"))
 
+    def test_every_failed_test_has_a_short_line_at_the_end(self):
+        case = '<testcase name="{}"><failure message="{}"/></testcase>'
+        results = "<testsuite>" + case.format("a", "log&#10;" * 5000) + case.format("b", "wrong") + "</testsuite>"
+        _, lines = self.summary("kafka tests 1\n", kafka=results)
+        self.assertRegex(lines[0], r"^failed in kafka: a: (log ){10,50}\.\.\.$")
+        self.assertEqual(lines[1:], ["failed in kafka: b: wrong", "0 passed, 2 failed, 0 skipped"])
+
+    def test_the_folders_of_several_runs_are_summed(self):
+        with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
+            Path(first, "steps").write_text("format check 1\n")
+            Path(second, "steps").write_text("lint check 0\n")
+            run = run_script("summary.py", first, second)
+        self.assertEqual((run.returncode, run.stdout.splitlines()[-1]), (1, "1 passed, 1 failed, 0 skipped"))
+
     def test_nothing_at_all_is_no_success(self):
         self.assertEqual(self.summary("make build 0\n"), (1, ["0 passed, 0 failed, 0 skipped"]))
 
@@ -204,6 +218,18 @@ class PythonTests(unittest.TestCase):
         self.assertEqual([(case.get("name"), len(case)) for case in cases],
                          [("suite.test_first.T.test_a", 0), ("suite.test_second.T.test_waits", 1),
                           ("suite.test_second.T.test_would_be_next", 1)])
+
+    def test_an_excepted_module_does_not_run(self):
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "suite").mkdir()
+            for name in ("one", "two"):
+                Path(folder, f"suite/test_{name}.py").write_text(
+                    "import unittest\nclass T(unittest.TestCase):\n    def test_a(self): pass\n")
+            results = Path(folder, "results.xml")
+            run_script("run_python_tests.py", "--top", folder, "--results", results, "--except", "suite/test_one.py",
+                       "suite")
+            names = [case.get("name") for case in ElementTree.parse(results).getroot()]
+        self.assertEqual(names, ["suite.test_two.T.test_a"])
 
     def test_a_folder_without_tests_is_an_error(self):
         with tempfile.TemporaryDirectory() as folder:

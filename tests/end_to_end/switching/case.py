@@ -10,6 +10,21 @@ from tests.end_to_end.switching.deployment import Deployment
 CLASSIC_ROLES = ("idempotent", "transactional", "classic", "static", "assign", "transform")
 
 
+def java_and_librdkafka(has_new_protocols):
+    """Java 3.9 and 4.4 and librdkafka, in every role that they and the clusters have."""
+    new = ("consumer",) * has_new_protocols
+    return {
+        "java39": (applications.java("3.9.2"), (*CLASSIC_ROLES, "streams")),
+        "java44": (applications.java("4.4.0"), (*CLASSIC_ROLES, "streams", *new, *("newstreams",) * has_new_protocols)),
+        "librdkafka": (applications.librdkafka(), (*CLASSIC_ROLES, *new)),
+    }
+
+
+def franz_go(has_new_protocols):
+    """Skips the test where Go is missing."""
+    return {"franz": (applications.franz_go(), (*CLASSIC_ROLES, *("consumer",) * has_new_protocols))}
+
+
 class SwitchCase(unittest.TestCase):
     def start_clusters(self, *clusters):
         kafka.start_all(clusters)
@@ -25,19 +40,9 @@ class SwitchCase(unittest.TestCase):
     def applications(self, deployment, **settings):
         return self.enterContext(contextlib.closing(applications.Applications(deployment, **settings)))
 
-    def start_all_clients(self, deployment, cluster, has_new_protocols):
-        """Java 3.9 and 4.4, librdkafka and franz-go, in every role that they and the clusters have."""
+    def start_clients(self, deployment, cluster, programs):
+        """`programs` has a command and its roles for each name."""
         running = self.applications(deployment)
-        new = ("consumer",) * has_new_protocols
-        programs = {
-            "java39": (applications.java("3.9.2"), (*CLASSIC_ROLES, "streams")),
-            "java44": (
-                applications.java("4.4.0"),
-                (*CLASSIC_ROLES, "streams", *new, *("newstreams",) * has_new_protocols),
-            ),
-            "librdkafka": (applications.librdkafka(), (*CLASSIC_ROLES, *new)),
-            "franz": (applications.franz_go(), (*CLASSIC_ROLES, *new)),
-        }
         for name, (program, roles) in programs.items():
             running.start(cluster, name, program, roles)
         running.wait_for_progress()

@@ -4,6 +4,7 @@ file(GLOB filters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/proxy/filters/*.cpp)
 add_library(counted_filters OBJECT ${filters} ${PROJECT_SOURCE_DIR}/codec/walker.cpp)
 target_compile_options(counted_filters PRIVATE -fsanitize-coverage=trace-pc)
 target_link_libraries(counted_filters PUBLIC codec mapping Boost::headers fmt::fmt)
+compile_together(counted_filters)
 
 add_executable(steps_tests steps_test.cpp)
 target_link_libraries(steps_tests PRIVATE counted_filters)

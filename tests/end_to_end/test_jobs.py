@@ -1,0 +1,160 @@
+"""One pass through each job of mirrorpid, on three brokers that the tests share. ./test.sh runs only this module on
+real Kafka, so it needs nothing but Java and Maven."""
+
+import json
+import subprocess
+import unittest
+
+from tests.end_to_end import admin, kafka, merging, programs
+from tests.end_to_end.direct_copy import copy_directly
+from tests.end_to_end.switching import applications
+from tests.end_to_end.switching.case import CLASSIC_ROLES, SwitchCase
+from tests.end_to_end.switching.deployment import SwitchCluster
+from tests.end_to_end.topic_reader import read_batches
+from tests.support import kafka_batch, mirrorpid
+from tests.support.process import wait_until
+
+VERSION = "4.4.0"
+TIMEOUT = 300  # seconds
+MESSAGE_TOO_LARGE = 10
+# The ids differ only in bits that the region leaves out, so equal producer IDs of the two collide even when mapped.
+EU = SwitchCluster(VERSION, cluster_id="4L6g3nShT-eMCtK--X86sw")
+US = SwitchCluster(VERSION, cluster_id="5L6g3nShT-eMCtK--X86sw")
+HUB = SwitchCluster(VERSION)
+SOURCES = {"eu": EU, "us": US}
+
+
+def setUpModule():
+    programs.check_built()
+    kafka.start_all([EU, US, HUB])
+    for cluster in (EU, US, HUB):
+        unittest.addModuleCleanup(cluster.close)
+
+
+def run(*words, exit_code=0):
+    """Returns the command's JSON."""
+    command = [mirrorpid.program(), *words, "--format", "json"]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=TIMEOUT)
+    if done.returncode != exit_code:
+        raise AssertionError(f"{words}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}")
+    return json.loads(done.stdout or "null")
+
+
+def produce(cluster, topic, values, **producer):
+    """Sends one batch to partition 0, and returns the error code."""
+    batch = kafka_batch.build([(None, value.encode()) for value in values], **producer)
+    request = {"topic_data": [{"name": topic, "partition_data": [{"index": 0, "records": batch}]}]}
+    with cluster.connect() as connection:
+        return connection.call("Produce", 9, request)["responses"][0]["partition_responses"][0]["error_code"]
+
+
+def load_transactions(cluster, topic, seed):
+    """Writes 240 compressed records to two partitions, and aborts every third transaction."""
+    options = {"transactional_id": f"{topic}-{seed}", "transaction_records": 40, "abort_every": 3}
+    programs.load(programs.load_command(cluster.address(), topic, "zstd", 240, 2, seed, **options))
+    # The coordinator writes the last markers after its response.
+    wait_until(lambda: is_stable(cluster, topic), TIMEOUT, "the last transaction's markers")
+
+
+def is_stable(cluster, topic):
+    return all(batches[-1].is_control for batches in read_batches(cluster, topic).values())
+
+
+def committed(cluster, topic):
+    """{partition: [(offset, value), ...]}"""
+    records = applications.committed_records(cluster, topic)
+    return {partition: [(one.offset, one.value) for one in some] for partition, some in records.items()}
+
+
+def values(cluster, topic, partition=0):
+    return [value for _, value in committed(cluster, topic)[partition]]
+
+
+class Proxy(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        listeners = [mirrorpid.Source(name, cluster.cluster_id) for name, cluster in SOURCES.items()]
+        state = {"state": {"replication_factor": 1}}
+        cls.proxy = cls.enterClassContext(mirrorpid.Mirrorpid(listeners, HUB.bootstrap, extra=state))
+
+    def merge_all(self, topic, into):
+        for name, cluster in SOURCES.items():
+            merging.once(cluster, self.proxy.address(name), topic, "--into", into)
+
+    def test_equal_producer_ids_lose_records_without_the_proxy_and_get_a_salt_with_it(self):
+        for name, cluster in SOURCES.items():
+            cluster.create_topic("payments")
+            producer = {"producer_id": 77_777, "producer_epoch": 0, "base_sequence": 0}
+            self.assertEqual(produce(cluster, "payments", [name], **producer), 0)
+        HUB.create_topic("direct-payments")
+        self.assertEqual(sum(copy_directly(one, HUB, "payments", "direct-payments") for one in SOURCES.values()), 2)
+        self.assertEqual(values(HUB, "direct-payments"), [b"eu"])
+
+        self.merge_all("payments", "all-payments")
+        self.assertEqual(values(HUB, "all-payments"), [b"eu", b"us"])
+        self.assertEqual(len({batch.producer_id for batch in read_batches(HUB, "all-payments")[0]}), 2)
+        state = run("state", "list", "--config", self.proxy.directory / "mirrorpid.yaml")
+        self.assertIn(("us", "77777"), [(salt["source"], salt["pid"]) for salt in state["assignments"]])
+
+    def test_merge_copies_the_committed_records_of_two_sources_once_and_in_order(self):
+        for seed, cluster in enumerate(SOURCES.values()):
+            cluster.create_topic("visits", 2)
+            load_transactions(cluster, "visits", seed)
+        for _ in range(2):  # the second run continues at the committed positions
+            self.merge_all("visits", "all-visits")
+        for partition in (0, 1):
+            expected = values(EU, "visits", partition) + values(US, "visits", partition)
+            self.assertEqual(len(expected), 160)
+            self.assertEqual(values(HUB, "all-visits", partition), expected)
+
+
+class Mirror(unittest.TestCase):
+    @staticmethod
+    def command(name, source, destination, topic, *options, exit_code=0):
+        clusters = ["--from", source.bootstrap[0], "--to", destination.bootstrap[0]]
+        return run(name, *clusters, topic, *options, exit_code=exit_code)
+
+    def copy_and_verify(self, source, destination, topic):
+        self.command("mirror", source, destination, topic, "--groups", "billing", "--once")
+        self.command("verify", source, destination, topic, "--groups", "billing")
+        self.assertEqual(committed(destination, topic), committed(source, topic))
+
+    def test_a_copy_has_the_committed_records_and_the_group_at_the_same_offsets(self):
+        EU.create_topic("events", 2)
+        load_transactions(EU, "events", 2)
+        admin.commit(EU, "billing", "events", {0: 30, 1: 5})
+        status = self.command("status", EU, HUB, "events", exit_code=3)
+        self.assertEqual([(one["code"], one["subjects"]) for one in status["reasons"]], [("missing", ["events"])])
+        self.copy_and_verify(EU, HUB, "events")
+        self.assertEqual(sum(map(len, committed(HUB, "events").values())), 160)
+        self.assertEqual(admin.committed(HUB, "billing", "events"), {0: 30, 1: 5})
+
+    def test_a_promotion_and_a_failback_lose_no_record_and_fence_the_other_side(self):
+        EU.create_topic("orders")
+        self.assertEqual(produce(EU, "orders", ["first"]), 0)
+        self.copy_and_verify(EU, HUB, "orders")
+        self.assertEqual(produce(EU, "orders", ["second"]), 0)
+        for old, new, value in ((EU, HUB, "promoted"), (HUB, EU, "back")):
+            self.assertEqual(self.command("promote", old, new, "orders", "--yes")["result"], "done")
+            self.assertEqual(produce(old, "orders", ["refused"]), MESSAGE_TOO_LARGE)
+            self.assertEqual(produce(new, "orders", [value]), 0)
+            self.assertEqual(self.command("reverse", new, old, "orders", "--yes")["result"], "done")
+            self.copy_and_verify(new, old, "orders")
+        self.assertEqual(values(EU, "orders"), [b"first", b"second", b"promoted", b"back"])
+
+
+class Switch(SwitchCase):
+    def test_java_clients_and_a_streams_application_move_with_nothing_lost_or_doubled(self):
+        programs = {"java": (applications.java(VERSION), (*CLASSIC_ROLES, "consumer", "streams"))}
+        deployment = self.deploy(US, HUB, switch={"exclude": ["payments", "visits"]})
+        running = self.start_clients(deployment, US, programs)
+
+        refused = deployment.run(*deployment.aimed_at(HUB), "--replicas", "3", "--dry-run", exit_codes=(3,))
+        self.assertIn(("replica_count", "problem"), [(one["code"], one["severity"]) for one in refused["findings"]])
+        deployment.switch(HUB, "--replicas", "2", "--settle", "3s", victims="idempotent")
+        running.wait_for_progress()
+        running.finish_and_check(self, HUB)
+
+
+if __name__ == "__main__":
+    unittest.main()
