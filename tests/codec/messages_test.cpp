@@ -2,23 +2,20 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <filesystem>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "tests/codec/kafka_definitions.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/encoder.hpp"
-#include "tests/support/json.hpp"
 
 namespace codec {
 namespace {
 
 using boost::json::array;
 using boost::json::object;
-
-const std::filesystem::path folder = TEST_VECTORS "/kafka-messages";
 
 std::string text(const object& definition, std::string_view name) {
   const auto* value = definition.if_contains(name);
@@ -48,16 +45,12 @@ bool is_producer_id(const object& field) {
 // The versions of each field of a message that is a producer id, at any depth; an inner field's count for all of it.
 std::vector<Versions> producer_id_versions(const object& definition) {
   std::vector<Versions> all;
-  for (const auto* list : {"fields", "commonStructs"}) {
-    const auto* fields = definition.if_contains(list);
-    if (fields == nullptr) continue;
-    for (const auto& value : fields->as_array()) {
-      const auto& field = value.as_object();
-      const auto versions = parse_versions(text(field, "versions"));
-      if (is_producer_id(field) && versions) all.push_back(*versions);
-      const auto inner = producer_id_versions(field);
-      all.insert(all.end(), inner.begin(), inner.end());
-    }
+  for (const auto& value : definition.at("fields").as_array()) {
+    const auto& field = value.as_object();
+    const auto versions = parse_versions(text(field, "versions"));
+    if (is_producer_id(field) && versions) all.push_back(*versions);
+    const auto inner = producer_id_versions(field);
+    all.insert(all.end(), inner.begin(), inner.end());
   }
   return all;
 }
@@ -71,9 +64,7 @@ bool has_role(std::span<const Field> fields, Role role, Version version) {
 // A definition of Kafka's and our table for it, held against each other in one version.
 class Comparison {
  public:
-  Comparison(const object& definition, Version version) : version_(version) {
-    if (const auto* common = definition.if_contains("commonStructs")) common_structs_ = &common->as_array();
-  }
+  explicit Comparison(Version version) : version_(version) {}
 
   void compare(const array& definitions, std::span<const Field> table, std::size_t definitions_skipped = 0) const {
     std::vector<const object*> there, there_tagged;
@@ -94,7 +85,7 @@ class Comparison {
     for (std::size_t i = 0; i < here.size(); ++i) compare(*there[i], *here[i]);
     REQUIRE(here_tagged.size() == there_tagged.size());
     for (std::size_t i = 0; i < here_tagged.size(); ++i) {
-      CHECK(here_tagged[i]->tag == there_tagged[i]->at("tag").to_number<int>());
+      CHECK(here_tagged[i]->tag == std::stoi(text(*there_tagged[i], "tag")));
       compare(*there_tagged[i], *here_tagged[i]);
     }
   }
@@ -116,9 +107,10 @@ class Comparison {
       CHECK(field.type == (is_classic ? Type::classic_string : *scalar));
       return;
     }
+    REQUIRE(type == "struct");
     const bool is_nullable = contains(definition, "nullableVersions", version_);
     REQUIRE(field.type == (is_nullable ? Type::nullable_structure : Type::structure));
-    compare(fields_of(definition, type), field.element);
+    compare(definition.at("fields").as_array(), field.element);
   }
 
   void compare_array(const object& definition, const std::string& element, const Field& field) const {
@@ -128,16 +120,9 @@ class Comparison {
       CHECK(field.element[0].type == *scalar);
       return;
     }
+    REQUIRE(element == "struct");
     REQUIRE(field.type == Type::structs);
-    compare(fields_of(definition, element), field.element);
-  }
-
-  const array& fields_of(const object& definition, const std::string& type) const {
-    if (const auto* fields = definition.if_contains("fields")) return fields->as_array();
-    for (const auto& common : *common_structs_)
-      if (text(common.as_object(), "name") == type) return common.as_object().at("fields").as_array();
-    FAIL("no struct " << type);
-    throw std::logic_error("not reached");
+    compare(definition.at("fields").as_array(), field.element);
   }
 
   static std::optional<Type> scalar_type(const std::string& name) {
@@ -154,25 +139,20 @@ class Comparison {
   }
 
   Version version_;
-  const array* common_structs_ = nullptr;
 };
 
 }  // namespace
 
 TEST_CASE("the tables are Kafka's own definitions, field by field in every version") {
-  if (!std::filesystem::exists(folder)) {
-    WARN("skipped: " << folder << " is not there, so the tables are not held against Kafka's definitions");
-    return;
-  }
+  const auto definitions = support::kafka_definitions();
   for (const auto* message : support::all_messages()) {
     CAPTURE(message->name);
-    const auto json = support::read_json(folder / (std::string(message->name) + ".json"));
-    const auto& definition = json.as_object();
-    CHECK(text(definition, "name") == message->name);
-    if (const auto* key = definition.if_contains("apiKey")) CHECK(key->to_number<int>() == message->api_key);
+    REQUIRE(definitions.contains(std::string(message->name)));
+    const auto& definition = definitions.at(std::string(message->name));
+    if (definition.contains("apiKey")) CHECK(std::stoi(text(definition, "apiKey")) == message->api_key);
 
     // Kafka's trunk has dropped versions that older brokers still speak.
-    const auto valid = parse_versions(text(definition, "validVersions"));
+    const auto valid = parse_versions(text(definition, "versions"));
     REQUIRE(valid);
     CHECK(message->versions.first <= valid->first);
     CHECK(message->versions.last == valid->last);
@@ -181,7 +161,7 @@ TEST_CASE("the tables are Kafka's own definitions, field by field in every versi
     for (auto version = valid->first; version <= valid->last; ++version) {
       CAPTURE(version);
       CHECK(message->is_flexible(version) == contains(definition, "flexibleVersions", version));
-      Comparison(definition, version).compare(definition.at("fields").as_array(), message->fields, fixed_fields);
+      Comparison(version).compare(definition.at("fields").as_array(), message->fields, fixed_fields);
     }
   }
 }
@@ -226,20 +206,14 @@ TEST_CASE("every version whose response names an address or tells a producer id 
 
 TEST_CASE(
     "every message of Kafka's that has a producer id is one that the proxy reads for it, Fetch answers excepted") {
-  if (!std::filesystem::exists(folder)) {
-    WARN("skipped: " << folder << " is not there, so nobody knows which messages have producer ids");
-    return;
-  }
   std::set<std::string> found;
-  for (const auto& file : std::filesystem::directory_iterator(folder)) {
-    if (file.path().extension() != ".json") continue;
-    const auto json = support::read_json(file.path());
-    const auto& definition = json.as_object();
-    const auto name = text(definition, "name");
+  for (const auto& entry : support::kafka_definitions()) {
+    const auto& name = entry.first;
+    const auto& definition = entry.second;
     if (producer_id_versions(definition).empty()) continue;
     CAPTURE(name);
     found.insert(name);
-    const auto* api = find_api(definition.at("apiKey").to_number<std::int16_t>());
+    const auto* api = find_api(static_cast<std::int16_t>(std::stoi(text(definition, "apiKey"))));
     REQUIRE(api != nullptr);
     const bool is_request = text(definition, "type") == "request";
     const auto* message = is_request ? api->request : api->response;
