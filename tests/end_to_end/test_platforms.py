@@ -9,6 +9,7 @@ import unittest
 
 from tests.end_to_end import admin, client_programs, copying, kafka, source_topics
 from tests.end_to_end.platforms import imitations
+from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid, ports
 from tests.support.process import Process, temporary_directory, wait_until
 
@@ -64,6 +65,7 @@ class Platforms(unittest.TestCase):
         self.create_topics(prefix)
         options = (f"{prefix}-.*", "--seeding", "always")
         exit_code, dry_run = self.run_json(*options, "--once", "--dry-run", "--trial")
+        assert_keeps(self, "mirror --dry-run --trial", dry_run)
         actual = {row["step"]: row["result"] for row in dry_run["trial"] if row["result"] != "works"}
         self.assertEqual(actual, shortfalls, dry_run["trial"])
         rows = {row["topic"].removeprefix(f"{prefix}-"): row for row in dry_run["topics"]}
@@ -133,6 +135,7 @@ class Platforms(unittest.TestCase):
         self.assertEqual((done.returncode, topics), (3, {"standby-transactional", "standby-compacted"}), result)
         self.assertEqual({row["result"] for row in result["trial"]}, {"works"})
         self.assertIn("fails", {row["result"] for row in result["peer_trial"]})
+        assert_keeps(self, "check --trial", result)
 
     def test_aiven_diskless_topics(self):
         self.imitate(imitations.AivenDiskless())

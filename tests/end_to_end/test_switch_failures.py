@@ -1,5 +1,6 @@
-"""Switches that fail, and the failover, under librdkafka's clients."""
+"""Switches that fail, and the failover, under librdkafka's clients. Their output is held to the released JSON."""
 
+import re
 import signal
 import unittest
 
@@ -7,12 +8,14 @@ from tests.end_to_end import admin, source_topics, topic_reader
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.case import SwitchCase
 from tests.end_to_end.switching.deployment import SwitchCluster
+from tests.proxy.test_released import assert_keeps
 
 
 class SwitchFailures(SwitchCase):
     def start(self, *roles):
         self.a, self.b = self.start_clusters(SwitchCluster("3.9.2"), SwitchCluster("4.4.0"))
         self.a.create_topic("batch-job")
+        admin.committed(self.a, "none", "none")  # loads the coordinator: librdkafka's committed() fails until then
         self.deployment = self.deploy(self.a, self.b)
         self.running = self.applications(self.deployment)
         self.running.start(self.a, "librdkafka", applications.librdkafka(), roles)
@@ -28,6 +31,12 @@ class SwitchFailures(SwitchCase):
         self.assertEqual(self.deployment.state()["active_cluster"], cluster.cluster_id)
         self.running.wait_for_progress()
 
+    def assert_released_journal_keys(self, cluster):
+        batches = topic_reader.read_batches(cluster, "__mirrorpid_switch")[0]
+        keys = [record.key.decode() for batch in batches for record in batch.read_records()]
+        for pattern in (r"state/1/0/\w+", r"member/\w+", r"blob/1/tables-\w+-[0-9a-f]{8}/0"):
+            self.assertTrue(any(re.fullmatch(pattern, key) for key in keys), pattern)
+
     def test_clients_notice_only_a_pause_when_switches_are_cancelled(self):
         self.start("idempotent", "transactional", "classic", "transform")
 
@@ -39,8 +48,12 @@ class SwitchFailures(SwitchCase):
         self.assertIn("both have the cluster id", str(wrong["problems"]))
 
         command = self.begin_until("replicas")
-        self.assertEqual(self.deployment.run("switch", "cancel", "--yes")["result"], "done")
-        self.assertIn("`switch cancel` was run", self.deployment.result(command, 1)["error"])
+        cancellation = self.deployment.run("switch", "cancel", "--yes")
+        self.assertEqual(cancellation["result"], "done")
+        assert_keeps(self, "switch cancel", cancellation)
+        cancelled = self.deployment.result(command, 1)
+        self.assertIn("`switch cancel` was run", cancelled["error"])
+        assert_keeps(self, "switch, cancelled", cancelled)
         self.expect_clients_at(self.a)
 
         command = self.begin_until("replicas", "--timeout", "12s")
@@ -59,6 +72,7 @@ class SwitchFailures(SwitchCase):
         self.deployment.switch(self.b, "--settle", "1s")
         self.expect_clients_at(self.b)
         self.running.finish_and_check(self, self.b)
+        self.assert_released_journal_keys(self.b)
 
         source_topics.produce(self.b, "__mirrorpid_switch", [(b"state/9/0", b'{"version": 2}')])
         self.deployment.wait(lambda: "later release" in self.deployment.state()["problem"], "the damage to be seen")
@@ -66,18 +80,25 @@ class SwitchFailures(SwitchCase):
 
     def test_a_failover_keeps_the_offsets_and_fences_the_cluster_that_returns(self):
         self.start("idempotent", "classic", "assign")
+        to_b = self.deployment.aimed_at(self.b)
         self.deployment.wait_until_switchable(self.b)
+        assert_keeps(self, "/api/v1/status with a standby", self.deployment.status())
+        refused = self.deployment.run(*to_b, "--dry-run", "--replicas", "3", exit_codes=(3,))
+        self.assertEqual(refused["result"], "refused")
+        assert_keeps(self, "switch --dry-run, refused", refused)
         self.a.kill(1)
-        self.deployment.run(*self.deployment.aimed_at(self.b), "--failover", "--accept-data-loss", "--yes")
+        assert_keeps(self, "switch --failover", self.deployment.run(*to_b, "--failover", "--accept-data-loss", "--yes"))
+        status = self.deployment.begin("switch", "status")
         self.expect_clients_at(self.b)
+        assert_keeps(self, "switch status", self.deployment.result(status, 3))
 
         self.a.start(1)
         self.deployment.wait(lambda: admin.configs(self.a, "librdkafka-in")["max.message.bytes"] == "0", "the fence")
         for old, new in zip(*(self.values(cluster) for cluster in (self.a, self.b)), strict=True):
             self.assertEqual(old[:10], new[:10])
         self.deployment.wait_until_reversible("--recopy")
-        self.deployment.reverse("--recopy")
-        self.deployment.switch(self.a, "--settle", "1s")
+        assert_keeps(self, "reverse with switch", self.deployment.reverse("--recopy"))
+        assert_keeps(self, "switch", self.deployment.switch(self.a, "--settle", "1s"))
         self.expect_clients_at(self.a)
 
     @staticmethod

@@ -1,8 +1,9 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what a1aca34, 480e56f and a1d5cd7 accept and print. The program may offer more, never less:
-add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
-tests/end_to_end/replication_cases/released_interface.py.
+The files in released/ hold what a1aca34, 480e56f, a1d5cd7 and 47118d9 accept and print. The program may offer more,
+never less: add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
+tests/end_to_end/replication_cases/released_interface.py, and that of `switch` and `--trial` within the runs of
+test_switch_failures.py and test_platforms.py. released_formats_test.cpp has stored records.
 """
 
 import contextlib
@@ -53,6 +54,12 @@ def missing(section, observed):
     return sorted(set(released.splitlines()) - observed)
 
 
+def assert_keeps(case, section, *documents):
+    """The JSON documents together have every key of the section."""
+    observed = set().union(*(json_shape(document, "$") for document in documents))
+    case.assertEqual([], missing(section, observed), f"released keys of `{section}`")
+
+
 @contextlib.contextmanager
 def unreachable_address():
     """A loopback port that refuses connections and that no other test can take."""
@@ -83,7 +90,7 @@ class ReleasedCase(SessionCase):
 
     def assert_json(self, section, *arguments, exit_code=0):
         document = json.loads(self.run_program(*arguments, "--format", "json", exit_code=exit_code).stdout)
-        self.assertEqual([], missing(section, json_shape(document, "$")))
+        assert_keeps(self, section, document)
         return document
 
     def write_config(self, proxy):
@@ -96,7 +103,8 @@ class Commands(ReleasedCase):
     def test_help_lists_every_flag(self):
         observed = set()
         proxy_commands = ("serve", "check", "map", "decode", "state list", "demo", "health")
-        for command in (*proxy_commands, "mirror", "verify", "status", "promote", "failover", "reverse"):
+        mirror_commands = ("mirror", "merge", "verify", "status", "promote", "failover", "reverse")
+        for command in (*proxy_commands, *mirror_commands, "switch", "switch status", "switch cancel"):
             options = self.run_program(*command.split(), "--help").stdout
             observed |= {f"{command} {flag}" for flag in re.findall(r"(?:^ +|, ?)(--?[a-z][a-z-]*)", options, re.M)}
         self.assertEqual([], missing("flags", observed))
@@ -129,6 +137,26 @@ class Commands(ReleasedCase):
         lines = [f"{command} {direct}" for command in mirrors + others]
         lines += [f"{command} --config absent --mirror m" for command in others]
         for line in lines:
+            with self.subTest(line=line):
+                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
+                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
+
+    def test_the_flags_of_47118d9_are_parsed(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        output = "--log-level warn --format text"
+        direct = (f"--from {source} --to {destination} --source-config absent --destination-config absent {output} "
+                  "--exclude a,b --group g --rate 10MB --memory 64MiB --session-timeout 10s --replication-factor 3 "
+                  "orders,payments")
+        copies = ("merge --into all --once", "mirror --log-start-delay 0 --pipelining on",
+                  "mirror --log-start-delay 6h --pipelining off --dry-run --trial")
+        planned = (f"switch --to {destination} --replicas 2 --settle 0s --timeout 1m --client-config one,two "
+                   "--accept-untested-logins --accept-uncommitted")
+        failover = f"switch --to {destination} --failover"
+        switches = (f"{planned} --yes", f"{planned} --dry-run", f"{failover} --accept-data-loss -y",
+                    f"{failover} --dry-run", "switch status", "switch cancel --yes")
+        lines = [f"{command} {direct}" for command in copies]
+        lines += [f"{command} --config absent {output}" for command in switches]
+        for line in (*lines, "check --config absent --trial"):
             with self.subTest(line=line):
                 result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
                 self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
@@ -175,16 +203,20 @@ class Commands(ReleasedCase):
         listed = self.assert_json("state list", "state", "list", "-c", config, *filters)
         self.assertEqual([salt["value"]["salt"]], [one["salt"] for one in listed["assignments"]])
 
-    def test_mirror_keeps_the_json_of_its_progress_and_last_lines(self):
+    def test_mirror_and_merge_keep_the_json_of_their_progress_and_last_lines(self):
         source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
-        command = [program(), "mirror", "--from", source, "--to", destination, "--format", "json", "orders"]
-        mirror = Process(command, temporary_directory("released-") / "log")
-        self.addCleanup(mirror.kill)
-        wait_until(lambda: '"copying"' in mirror.log(), 60, "a progress line")
-        mirror.terminate()
-        lines = [json.loads(line) for line in mirror.log().splitlines()]
-        observed = set().union(*(json_shape(line, line["message"]) for line in lines))
-        self.assertEqual([], missing("mirror", observed))
+        processes = {}
+        for name in ("mirror", "merge"):
+            command = [program(), name, "--from", source, "--to", destination, "--format", "json", "orders"]
+            processes[name] = Process(command, temporary_directory("released-") / "log")
+            self.addCleanup(processes[name].kill)
+        wait_until(lambda: all('"copying"' in one.log() for one in processes.values()), 60, "progress lines")
+        for name, process in processes.items():
+            process.terminate()
+            lines = [json.loads(line) for line in process.log().splitlines()]
+            observed = set().union(*(json_shape(line, line["message"]) for line in lines))
+            with self.subTest(command=name):
+                self.assertEqual([], missing("mirror", observed))
 
 
 class Configuration(ReleasedCase):
@@ -211,6 +243,13 @@ class Configuration(ReleasedCase):
     def test_every_key_of_a1d5cd7_is_accepted(self):
         (self.directory / "client.properties").write_text("security.protocol=PLAINTEXT\n")
         self.check((RELEASED / "a1d5cd7.yaml").read_text())
+
+    def test_every_key_of_47118d9_is_accepted(self):
+        self.check((RELEASED / "47118d9.yaml").read_text())
+        (self.directory / "client.properties").write_text("security.protocol=SSL\n")
+        text = (RELEASED / "47118d9-switch.yaml").read_text()
+        self.check(text)
+        self.check(re.sub(r"(?m)^switch:\n( .*\n)+", "switch: {}\n", text))
 
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
@@ -245,6 +284,21 @@ class AdminEndpoint(ReleasedCase):
         proxy.launch(fresh_ports=True)
         wait_until(lambda: status_key in request(port, "/api/v1/status")[1], 60, status_key)
         return port
+
+    def start_replica(self):
+        """A proxy with `switch` whose journal cannot be read. Returns its admin port."""
+        port = ports.free_ports()
+        extra = {"admin": {"listen": f"127.0.0.1:{port}"}, "switch": {}}
+        replica = proxy_for(self.enterContext(ScriptedBroker()), extra=extra)
+        self.addCleanup(replica.close)
+        replica.launch(fresh_ports=True)
+        wait_until(lambda: "has_lease" in request(port, "/api/v1/status")[1], 60, "the switch's status")
+        return port
+
+    def test_a_replica_of_a_switch_keeps_its_metrics_and_json(self):
+        port = self.start_replica()
+        self.assertEqual([], missing("/metrics with switch", metrics_shape(request(port, "/metrics")[1])))
+        assert_keeps(self, "/api/v1/status with switch", json.loads(request(port, "/api/v1/status")[1]))
 
     def test_every_route_responds(self):
         port = self.start_serving()

@@ -1,13 +1,21 @@
 """The released JSON that only real brokers bring out. tests/proxy/test_released.py has the rest."""
 
+import base64
+import concurrent.futures
 import json
 import subprocess
 
-from tests.end_to_end import admin, copying
+from tests.end_to_end import admin, copying, merging
 from tests.end_to_end.replication_cases import logs
 from tests.end_to_end.replication_cases.case import TIMEOUT, Case
+from tests.end_to_end.replication_cases.readiness import REPORTS_TOPIC
 from tests.proxy import test_released
-from tests.support.mirrorpid import Mirrorpid, program
+from tests.support.mirrorpid import Mirrorpid, Source, program
+from tests.support.process import wait_until
+
+
+def id_text(topic_id):
+    return base64.urlsafe_b64encode(topic_id).decode().rstrip("=")
 
 
 class Cases(Case):
@@ -23,17 +31,37 @@ class Cases(Case):
         return json.loads(done.stdout)
 
     def assert_keeps(self, section, *documents):
-        observed = set().union(*(test_released.json_shape(document, "$") for document in documents))
-        self.assertEqual(test_released.missing(section, observed), [])
+        test_released.assert_keeps(self, section, *documents)
 
     def create_copy(self):
         self.create_source()
         admin.commit(self.source, self.group, self.topic, {0: 40})
         self.once("--groups", self.group)
 
+    def write_transaction(self):
+        with admin.transaction(self.source, self.topic) as transaction:
+            logs.produce(self.source, self.topic, logs.numbered(1), **transaction)
+
+    def dry_run_with_holes(self):
+        """A dry run reports holes only if the source makes new ones while it looks. None if it has seen none."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            dry_run = pool.submit(self.output, "mirror", "--dry-run")
+            while not dry_run.done():
+                self.write_transaction()
+        rows = dry_run.result()
+        return rows if rows[0]["holes"] else None
+
+    def report_holes(self):
+        """Stores a progress report as a mirror does once it has measured a partition."""
+        copy = id_text(self.destination.metadata(self.topic)["topic_id"])
+        holes = {"source": 20, "destination": 900, "falls_behind": False, "pipelining": True}
+        report = {"version": 1, "topic_id": copy, "timestamp": logs.now(), "source_end": 100, "holes": holes}
+        logs.produce(self.destination, REPORTS_TOPIC, [(f"{self.topic}:0".encode(), json.dumps(report).encode())])
+
     def test_the_dry_run_keeps_its_json(self):
         self.create_source()
-        self.assert_keeps("mirror --dry-run", self.output("mirror", "--dry-run"))
+        self.write_transaction()  # loads the coordinator
+        self.assert_keeps("mirror --dry-run", wait_until(self.dry_run_with_holes, TIMEOUT, "holes in the dry run"))
 
     def test_check_keeps_the_json_of_its_preflight(self):
         self.create_source()
@@ -45,20 +73,39 @@ class Cases(Case):
         document = self.json_of([program(), "check", "--config", config, "--connect", "--format", "json"], 3)
         self.assert_keeps("check with mirrors", document)
 
-    def test_status_and_verify_keep_their_json(self):
+    def test_status_verify_and_progress_reports_keep_their_json(self):
         self.create_copy()
+        self.report_holes()
         ready = self.output("status")
         admin.commit(self.source, self.group, self.topic, {0: 50})
         logs.produce(self.source, self.topic, logs.numbered(5))
         self.assert_keeps("status", ready, self.output("status", exit_code=3))
         logs.produce(self.destination, self.topic, logs.numbered(5, "foreign"))
         self.assert_keeps("verify", self.output("verify", exit_code=3))
+        self.once(exit_code=1)
+        reports = {record.key: record.value for record in logs.read(self.destination, REPORTS_TOPIC)}
+        self.assert_keeps("progress report, stopped", json.loads(reports[f"{self.topic}:0".encode()]))
 
     def test_a_running_mirror_keeps_its_json(self):
         self.create_copy()
         self.serve(groups=[self.group])
         self.wait(lambda: self.status()["groups"] and self.status()["failover_ready"], "readiness")
         self.assert_keeps("/api/v1/status mirrors[]", self.status())
+
+    def test_merge_continues_at_a_released_commit_of_its_default_group(self):
+        self.create_source()
+        into = f"all-{self.topic}"
+        self.destination.create_topic(into)
+        ids = self.source.metadata(self.topic)["topic_id"], self.destination.metadata(into)["topic_id"]
+        metadata = id_text(bytes(one ^ other for one, other in zip(*ids, strict=True)))
+        group = f"mirrorpid-merge-{self.destination.cluster_id}-{into}"
+        admin.commit(self.source, group, self.topic, {0: 40}, metadata)
+        with Mirrorpid([Source("eu", self.source.cluster_id)], self.destination.bootstrap) as proxy:
+            log = merging.once(self.source, proxy.address("eu"), self.topic, "--into", into, "--format", "json")
+        self.assertEqual(logs.end_offset(self.destination, into), 60)
+        self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
+        self.assertEqual(admin.committed(self.source, group, self.topic, "metadata"), {0: metadata})
+        self.assert_keeps("merge --once", json.loads(log.splitlines()[-1]))
 
     def test_the_cutover_commands_keep_their_json(self):
         self.create_copy()

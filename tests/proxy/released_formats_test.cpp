@@ -1,0 +1,220 @@
+// What 47118d9 (version 0.3) stored in real clusters. CHANGELOG.md promises that it stays readable, so never change
+// these bytes.
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+#include <string>
+#include <string_view>
+
+#include "mapping/topic_id.hpp"
+#include "mapping/translation.hpp"
+#include "proxy/clusters/client/types.hpp"
+#include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/mirror/merge/context.hpp"
+#include "proxy/mirror/replication/context.hpp"
+#include "proxy/switching/formats.hpp"
+#include "proxy/switching/journal.hpp"
+#include "proxy/switching/state.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/hex.hpp"
+
+namespace proxy {
+namespace {
+
+constexpr std::string_view released_commit_state =
+    R"({"version":1,"term":0,"step":17,"first_cluster":"Sy8gAxHabo7Xuay95MhsGQ","active":"Sy8gAxHabo7Xuay95MhsGQ",)"
+    R"("phase":"commit","tables":null,"transaction_version":0,"former":"","former_fenced":true,)"
+    R"("attempt":{"id":"40017361bf28af45","from":"Sy8gAxHabo7Xuay95MhsGQ","to":"S1sL9sqfh8y61eN88v_x9A",)"
+    R"("began_at":1798316608720,"failover":false,"may_be_fenced":true,"fence":{"term":1,)"
+    R"("name":"fence-40017361bf28af45-d262f69b","chunks":1,"crc32c":3529701019},"tables":{"term":1,)"
+    R"("name":"tables-40017361bf28af45-39347cce","chunks":1,"crc32c":959741134},"cancelled":""}})";
+constexpr std::string_view released_failover_state =
+    R"({"version":1,"term":1,"step":0,"first_cluster":"S2KTeZuAl2Z-sN1KUHlbbw","active":"SxTVJvso5yXKCP3T2OfbdA",)"
+    R"("phase":"open","tables":{"term":1,"name":"tables-1583a24244313c58-f83f1823","chunks":1,"crc32c":4164884515},)"
+    R"("transaction_version":0,"former":"S2KTeZuAl2Z-sN1KUHlbbw","former_fenced":false,)"
+    R"("attempt":{"id":"1583a24244313c58","from":"S2KTeZuAl2Z-sN1KUHlbbw","to":"SxTVJvso5yXKCP3T2OfbdA",)"
+    R"("began_at":1798316676273,"failover":true,"may_be_fenced":false,"fence":null,"tables":{"term":1,)"
+    R"("name":"tables-1583a24244313c58-f83f1823","chunks":1,"crc32c":4164884515},"cancelled":""}})";
+constexpr std::string_view released_heartbeat =
+    R"({"version":1,"id":"aed2efe02c093baf","replica":true,"name":"vm/14630","heartbeat":49,"term":1,"step":1,)"
+    R"("standby":"S2KTeZuAl2Z-sN1KUHlbbw",)"
+    R"("problems":["cannot fetch destination metadata: 127.0.0.1:28481: cannot connect: Connection refused"],)"
+    R"("mechanisms":[],"transaction_version_2":false,"activity":""})";
+constexpr std::string_view released_fence =
+    R"({"version":1,"topics":[{"name":"batch-job","partitions":1,"owner":"7923209590375400047",)"
+    R"("max_message_bytes":"1048588","override":false,"flush_ms":"","has_owner":true,)"
+    R"("has_acl":false},{"name":"librdkafka-in","partitions":2,"owner":"7862784730669589237",)"
+    R"("max_message_bytes":"1048588","override":false,"flush_ms":"","has_owner":true,)"
+    R"("has_acl":false},{"name":"librdkafka-transform","partitions":2,"owner":"7878747738296633791",)"
+    R"("max_message_bytes":"1048588","override":false,"flush_ms":"","has_owner":true,"has_acl":false}]})";
+constexpr std::string_view released_switch_tables =
+    "000100000003000962617463682d6a6f6293bdb123d5454e5db044c528c5e8e360ac7d972068d54442894ed2a1d898fdf1000d6c69627264"
+    "6b61666b612d696e7aacb5150a4f4ab49e2626043c6853d64758ff51b9d9444ab4c3b3244e18656000146c696272646b61666b612d747261"
+    "6e73666f726d0a3630fb9d17446397fd6129d5ce1052d9b16819a65840e0a62267675f394be6000000034000000000000000000000000000"
+    "0000000000000000000640000000000000020000000000000001000000000000000540000000000000030000000000000002000000000000"
+    "0004000000064000000000000000000000010000000000000000000003637fffffffffffffff400000000000000000000001000000010000"
+    "0000000003637fffffffffffffff400000000000000100000001000000000000000000000421000001a2b40f227540000000000000010000"
+    "0001000000010000000000000421000001a2b40f22754000000000000002000000020000000000000000000006537fffffffffffffff4000"
+    "000000000002000000020000000100000000000006527fffffffffffffff00000000";
+constexpr std::string_view released_failover_tables =
+    "000100000002000962617463682d6a6f62ca82fbdfd3334a39890851d59add9355931c609ba5004f20b5f4c2bce603d49e000d6c69627264"
+    "6b61666b612d696e829be38f4cb34541b9678b35988464496364ae58615841878950aa649384f2a400000000000000000000000300000000"
+    "0000000000000001000000000000000000000001000000000000000100000000000000470000000100000001000000010000000000000047";
+constexpr std::string_view released_topic_record =
+    R"({"version":1,"state":"promoted","source_cluster_id":"Sy8gAxHabo7Xuay95MhsGQ",)"
+    R"("source_topic":"librdkafka-transform","source_topic_id":"CjYw-50XRGOX_WEp1c4QUg",)"
+    R"("destination_topic_id":"2bFoGaZYQOCmImdnXzlL5g","adopted":false,"follow_log_start":null,)"
+    R"("initial_offsets":[],"seed_ends":[],"original_configs":{},"source_configs":{"min.insync.replicas":"1",)"
+    R"("retention.bytes":"-1","retention.ms":"-1"},"mirror":{"group":"mirrorpid-S1sL9sqfh8y61eN88v_x9A",)"
+    R"("groups":[".*"],"acls":false,"quotas":false,"name":"switch","source":["127.0.0.1:19779"]},"generation":0,)"
+    R"("unfenced":{"value":"1048588","override":false,"flush_ms":"","owned":true,"acl":false},)"
+    R"("cutover":{"offsets":[2406,2405],"timestamp":1798316620367},"retained_from":[],"promoted_starts":[0,0],)"
+    R"("unrestored":{}})";
+constexpr std::string_view released_report =
+    R"({"version":1,"topic_id":"2bFoGaZYQOCmImdnXzlL5g","timestamp":1798316619982,"source_end":2406,)"
+    R"("reached_timestamp":1798316619982,"holes":{"source":4.3E0,"destination":5.84E2,"falls_behind":false,)"
+    R"("pipelining":true}})";
+
+mapping::TopicId released_id(std::string_view text) {
+  return mapping::TopicId::parse(text).value_or(mapping::TopicId());
+}
+
+std::string released_bytes(std::string_view hex) {
+  std::string bytes;
+  for (const auto byte : support::from_hex(hex)) bytes += static_cast<char>(byte);
+  return bytes;
+}
+
+// Objects may gain keys, at any depth.
+bool keeps_values(const boost::json::value& written, const boost::json::value& released) {
+  if (!written.is_object() || !released.is_object()) return written == released;
+  return std::ranges::all_of(released.get_object(), [&](const auto& entry) {
+    const auto* value = written.get_object().if_contains(entry.key());
+    return value != nullptr && keeps_values(*value, entry.value());
+  });
+}
+
+}  // namespace
+
+TEST_CASE("the states in a switch's journal of 0.3 are read whole") {
+  const std::string a = "Sy8gAxHabo7Xuay95MhsGQ";
+  const switching::Blob fence{{1}, "fence-40017361bf28af45-d262f69b", 1, 3529701019};
+  const switching::Blob tables{{1}, "tables-40017361bf28af45-39347cce", 1, 959741134};
+  const switching::State committed{.rank = {{0}, 17},
+                                   .first_cluster = a,
+                                   .active = a,
+                                   .phase = switching::Phase::commit,
+                                   .transaction_version = 0,
+                                   .attempt = {.id = "40017361bf28af45",
+                                               .from = a,
+                                               .to = "S1sL9sqfh8y61eN88v_x9A",
+                                               .began_at = 1798316608720,
+                                               .may_be_fenced = true,
+                                               .fence = fence,
+                                               .tables = tables}};
+  CHECK(switching::parse_switch_state(released_commit_state) == committed);
+  CHECK(switching::describe_blob({1}, "fence-40017361bf28af45", std::string(released_fence)) == fence);
+  CHECK(switching::describe_blob({1}, "tables-40017361bf28af45", released_bytes(released_switch_tables)) == tables);
+
+  const std::string lost = "S2KTeZuAl2Z-sN1KUHlbbw";
+  const std::string standby = "SxTVJvso5yXKCP3T2OfbdA";
+  const switching::Blob cutovers{{1}, "tables-1583a24244313c58-f83f1823", 1, 4164884515};
+  const switching::State failed_over{.rank = {{1}, 0},
+                                     .first_cluster = lost,
+                                     .active = standby,
+                                     .phase = switching::Phase::open,
+                                     .tables = cutovers,
+                                     .transaction_version = 0,
+                                     .attempt = {.id = "1583a24244313c58",
+                                                 .from = lost,
+                                                 .to = standby,
+                                                 .began_at = 1798316676273,
+                                                 .is_failover = true,
+                                                 .tables = cutovers},
+                                     .former = lost,
+                                     .is_former_fenced = false};
+  CHECK(switching::parse_switch_state(released_failover_state) == failed_over);
+}
+
+TEST_CASE("every phase of a switch of 0.3 is known") {
+  const std::string phase =
+      GENERATE("idle", "prepare", "settle", "drain", "hold", "commit", "open", "cancel", "cleanup");
+  std::string text(released_commit_state);
+  const std::string_view stored = "commit";
+  const auto state = switching::parse_switch_state(text.replace(text.find(stored), stored.size(), phase));
+  CHECK((state && to_string(state->phase) == phase));
+}
+
+TEST_CASE("a replica's heartbeat of 0.3 is read whole") {
+  const switching::Member replica{
+      .id = "aed2efe02c093baf",
+      .name = "vm/14630",
+      .heartbeat = 49,
+      .confirmed = {{1}, 1},
+      .standby = "S2KTeZuAl2Z-sN1KUHlbbw",
+      .problems = {"cannot fetch destination metadata: 127.0.0.1:28481: cannot connect: Connection refused"}};
+  CHECK(switching::parse_member(released_heartbeat) == replica);
+}
+
+TEST_CASE("the fenced topics of a switch of 0.3 are read whole") {
+  const auto targets = switching::parse_fence(released_fence).value_or(cutover::Fence::Targets());
+  REQUIRE(targets.size() == 3);
+  CHECK(targets[1].name == "librdkafka-in");
+  CHECK(targets[1].partitions == 2);
+  CHECK(targets[1].owner == "7862784730669589237");
+  CHECK(targets[1].original == TopicRecord::Unfenced{.value = "1048588", .has_owner = true});
+}
+
+TEST_CASE("the tables of a switch and of a failover of 0.3 are read whole") {
+  const mapping::Translation::Tables switched{
+      .topics = {{"batch-job", released_id("k72xI9VFTl2wRMUoxejjYA"), released_id("rH2XIGjVREKJTtKh2Jj98Q")},
+                 {"librdkafka-in", released_id("eqy1FQpPSrSeJiYEPGhT1g"), released_id("R1j_UbnZREq0w7MkThhlYA")},
+                 {"librdkafka-transform", released_id("CjYw-50XRGOX_WEp1c4QUg"),
+                  released_id("2bFoGaZYQOCmImdnXzlL5g")}},
+      .transactions = {{{0x4000000000000000}, {0}, 0, 6},
+                       {{0x4000000000000002}, {1}, 0, 5},
+                       {{0x4000000000000003}, {2}, 0, 4}},
+      .sequences = {{{0x4000000000000000}, {1, 0}, 0, 867, mapping::Translation::no_end},
+                    {{0x4000000000000000}, {1, 1}, 0, 867, mapping::Translation::no_end},
+                    {{0x4000000000000001}, {1, 0}, 0, 1057, 1798317220469},
+                    {{0x4000000000000001}, {1, 1}, 0, 1057, 1798317220469},
+                    {{0x4000000000000002}, {2, 0}, 0, 1619, mapping::Translation::no_end},
+                    {{0x4000000000000002}, {2, 1}, 0, 1618, mapping::Translation::no_end}}};
+  CHECK(switching::parse_tables(released_bytes(released_switch_tables)) == switched);
+
+  const mapping::Translation::Tables failed_over{
+      .topics = {{"batch-job", released_id("yoL739MzSjmJCFHVmt2TVQ"), released_id("kxxgm6UATyC19MK85gPUng")},
+                 {"librdkafka-in", released_id("gpvjj0yzRUG5Z4s1mIRkSQ"), released_id("Y2SuWGFYQYeJUKpkk4TypA")}},
+      .cutovers = {{{0, 0}, {1}, 0}, {{1, 0}, {1}, 71}, {{1, 1}, {1}, 71}}};
+  CHECK(switching::parse_tables(released_bytes(released_failover_tables)) == failed_over);
+}
+
+TEST_CASE("merge continues at a commit of 0.3, unless a topic has been recreated") {
+  const TopicPartition partition{"orders", 0};
+  const kafka::GroupOffsets commits{{partition, {100, "5CzrclmpAikwkumzY3YCFw"}}};
+  TopicSettings settings{.source_id = released_id("eIFowkXDQj2kccZYc4hAXg"),
+                         .destination_id = released_id("nK2DsBxqQBSU4y_rEP5CSQ")};
+  CHECK(resume_offset(commits, partition, settings) == 100);
+  settings.destination_id = released_id("AQAAAAAAAAAAAAAAAAAAAA");
+  CHECK_FALSE(resume_offset(commits, partition, settings));
+}
+
+TEST_CASE("a topic record of 0.3 keeps its values when it is written again") {
+  const auto written = serialize(parse_topic_record(released_topic_record).value_or(TopicRecord()));
+  CAPTURE(written);
+  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released_topic_record)));
+}
+
+TEST_CASE("a progress report of 0.3 keeps its values when it is written again") {
+  const auto copy = released_id("2bFoGaZYQOCmImdnXzlL5g");
+  kafka::Metadata destination;
+  destination.topics["orders"] = {.id = copy, .leaders = {{}}};
+  const auto reports = parse_reports({{"orders:0", std::string(released_report)}}, destination);
+  REQUIRE(reports.size() == 1);
+  const auto written = partition_report(copy, reports.begin()->second);
+  CAPTURE(written);
+  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released_report)));
+}
+
+}  // namespace proxy
