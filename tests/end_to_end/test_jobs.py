@@ -51,7 +51,7 @@ def produce(cluster, topic, values, **producer):
 def load_transactions(cluster, topic, seed):
     """Writes 240 compressed records to two partitions, and aborts every third transaction."""
     options = {"transactional_id": f"{topic}-{seed}", "transaction_records": 40, "abort_every": 3}
-    programs.load(programs.load_command(cluster.address(), topic, "zstd", 240, 2, seed, **options))
+    programs.load(programs.load_command(cluster.address(), topic, "gzip", 240, 2, seed, **options))
     # The coordinator writes the last markers after its response.
     wait_until(lambda: is_stable(cluster, topic), TIMEOUT, "the last transaction's markers")
 

@@ -15,7 +15,6 @@ class SwitchFailures(SwitchCase):
     def start(self, *roles):
         self.a, self.b = self.start_clusters(SwitchCluster("3.9.2"), SwitchCluster("4.4.0"))
         self.a.create_topic("batch-job")
-        admin.committed(self.a, "none", "none")  # loads the coordinator: librdkafka's committed() fails until then
         self.deployment = self.deploy(self.a, self.b)
         self.running = self.applications(self.deployment)
         self.running.start(self.a, "librdkafka", applications.librdkafka(), roles)

@@ -1,5 +1,6 @@
 #include "tests/support/encoder.hpp"
 
+#include <algorithm>
 #include <map>
 #include <random>
 #include <span>

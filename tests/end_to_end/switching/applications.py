@@ -17,7 +17,7 @@ import json
 import pathlib
 import re
 
-from tests.end_to_end import client_programs, kafka_jars, topic_reader
+from tests.end_to_end import admin, client_programs, kafka_jars, topic_reader
 from tests.support.process import Process, temporary_directory
 
 PRODUCERS = ("idempotent", "transactional")
@@ -82,6 +82,7 @@ class Applications:
     def start(self, cluster, name, program, roles):
         for topic in ("in", *(role for role in roles if role in ("transform", *COUNTERS))):
             cluster.create_topic(f"{name}-{topic}", 2, replication_factor=min(len(cluster.nodes), 3))
+        admin.committed(cluster, "none", "none")  # loads the coordinator: librdkafka's committed() fails until then
         self._roles[name] = roles
         self._processes[name] = Process([*program, self.directory, name, *roles], self.directory / f"{name}.log")
 
