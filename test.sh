@@ -20,7 +20,7 @@ all=
 
 logs=build/test-logs/$size
 rm -rf "$logs"
-mkdir -p "$logs" || exit 1
+mkdir -p "$logs" && : >"$logs/steps" || exit 1
 
 # Runs a command as a step: step NAME KIND SECONDS_MAX COMMAND... (kinds: see scripts/summary.py). The limits only catch
 # hangs, so they allow for a heavily loaded machine.
@@ -29,7 +29,7 @@ step() {
   shift 3
   printf '[%4d s] %s\n' $SECONDS "$name"
   # INT first: it lets Python tests end what they started.
-  timeout --signal=INT --kill-after=60 "$limit" "${priority[@]}" "$@" </dev/null >"$logs/$name.log" 2>&1 &
+  "${priority[@]}" timeout --signal=INT --kill-after=60 "$limit" "$@" </dev/null >"$logs/$name.log" 2>&1 &
   child=$!
   wait $child
   status=$?
@@ -88,8 +88,10 @@ python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE.
     python3 scripts/run_python_tests.py --results "$logs/$name.xml" --jobs "$at_a_time" "$@"
 }
 
+# Not a step, because sudo may ask for a password on the terminal.
 install_packages() {  # GROUP...
-  step packages build 3600 scripts/install.sh "$@" && return
+  printf '[%4d s] packages\n' $SECONDS
+  scripts/install.sh "$@" && return
   echo "0 passed, 1 failed, 0 skipped"
   exit 1
 }

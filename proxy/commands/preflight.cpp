@@ -64,7 +64,7 @@ std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const conf
     }
     return estimates;
   } catch (const std::runtime_error& error) {
-    report.add(found::unchecked, on_error, {}, std::string("cannot estimate the copy: ") + error.what());
+    report.add_error(error, on_error, std::string("cannot estimate the copy: ") + error.what());
     return std::nullopt;
   }
 }
@@ -83,7 +83,7 @@ void print_findings(const preflight::MirrorReport& report, const std::string& co
   for (const auto& [finding, topic] : rows)
     complain(fmt::format("{}: {}{}{}{}", finding->severity == Severity::warning ? "warning" : "error", context, topic,
                          topic.empty() ? "" : ": ", text_below(topic, *finding)));
-  if (report.names_admin_file)
+  if (report.names_admin_file && report.findings.has(found::missing_acl))
     complain("note: admin.properties stands for an administrator's client properties. A Deny ACL overrides any Allow");
 }
 

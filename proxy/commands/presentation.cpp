@@ -39,6 +39,7 @@ boost::json::object finding_json(const Finding& finding) {
   return {{"code", finding.type->code},
           {"severity", name_of(finding.severity)},
           {"subjects", std::move(subjects)},
+          {"left_out", finding.is_left_out},
           {"message", log::printable(finding.message)},
           {"remedy", log::printable(finding.remedy)}};
 }

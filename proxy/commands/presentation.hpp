@@ -15,7 +15,7 @@ std::string wrap_text(std::string_view lead, std::string_view text, std::size_t 
 // A count in at most `width` characters, from 4 on: 1234567, or 1234k.
 std::string count_text(std::uint64_t count, std::size_t width);
 
-// With the keys code, severity, subjects, message and remedy.
+// With the keys code, severity, subjects, left_out, message and remedy.
 boost::json::object finding_json(const Finding& finding);
 boost::json::array findings_json(const std::vector<Finding>& findings);
 

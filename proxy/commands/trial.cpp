@@ -24,8 +24,12 @@ trial::Verdict try_destination(const config::Mirror& mirror, const config::Clust
   try {
     EventLoop loop;
     kafka::WireClient client(loop, destination, "destination");
+    report.names_admin_file = report.names_admin_file || client.cluster().advises_admin_file();
     verdict = loop.run(trial::run_trial(mirror, client, is_interrupted));
     report_failures(verdict, report);
+  } catch (const trial::MissingPermissions& error) {
+    report.add(preflight::found::missing_acl, Severity::problem, {},
+               std::string("the trial cannot begin: ") + error.what());
   } catch (const BlockedError& error) {
     report.add(trial::found::cannot_begin, Severity::problem, {},
                std::string("the trial cannot begin: ") + error.what());

@@ -59,9 +59,9 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
   refuse(report, found::source_deleted, orphans, "deleted at the source, and would come back with its copy",
          "Delete the copy");
   refuse(report, found::source_deleted, survey.fenced_leftovers, "deleted at the source, and would come back fenced",
-         "Delete it at the destination");
+         "Delete it at the standby");
   refuse(report, found::promoted, promoted, "promoted by another command",
-         "Run `reverse`, or delete it at the destination");
+         "Exclude it, or delete it at the standby if nobody needs its records there");
   refuse(report, found::lagging, lagging, "the copy is more than 5 s behind",
          "Wait for the mirror; `mirrorpid status` shows its lag");
   Names excluded;
@@ -117,8 +117,7 @@ void judge_positions(const SwitchSurvey& survey, const SwitchOptions& options, c
   else if (!uncommitted.empty())
     report.warn(found::uncommitted, uncommitted, risk);
   refuse(report, found::group_ahead, survey.stale_groups,
-         "has offsets at the destination that are ahead of the source's, or deleted there",
-         "Delete it at the destination");
+         "has offsets at the destination that are ahead of the source's, or deleted there", "Delete it at the standby");
 }
 
 void judge_transactions(const State& state, const SwitchSurvey& survey, const std::vector<Member>& replicas,

@@ -29,6 +29,7 @@ TEST_CASE("a finding's text names ten subjects, and its JSON all") {
   CHECK(json.at("subjects").as_array().size() == 12);
   CHECK(json.at("code").as_string() == "plain");
   CHECK(json.at("severity").as_string() == "failure");
+  CHECK_FALSE(json.at("left_out").as_bool());
   CHECK(json.at("message").as_string() == "late");
   CHECK(json.at("remedy").as_string() == "Wait");
 }

@@ -55,8 +55,7 @@ class TopicRules {
   // The preflight prints a whole command for each topic, and the others one sentence for all.
   std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, Remedy otherwise) const {
     if (!facts_.request.config.topic_prefix.empty()) return facts_.remedy(Remedy::avoid_name);
-    if (facts_.request.purpose != Purpose::preflight || facts_.request.config.is_of_switch())
-      return facts_.remedy(otherwise);
+    if (facts_.request.purpose != Purpose::preflight) return facts_.remedy(otherwise);
     return fmt::format("Exclude it, or make the old source a copy with `mirrorpid reverse {} {} {}{}`",
                        connection_options(from, "--from", "--source-config"),
                        connection_options(to, "--to", "--destination-config"), name_.starts_with('-') ? "-- " : "",

@@ -48,30 +48,31 @@ constexpr std::array remedies{
                 "The destination may have the only copy of some records. To keep them, exclude the topic or mirror it "
                 "under a prefix; `mirrorpid failover` makes the copy an ordinary topic. Only if nobody needs them, "
                 "remove the copy, and it is made again",
-                "The destination may have the only copy of some records. To keep them, exclude the topic. Only if "
-                "nobody needs them, delete the topic there, and it is copied again"},
+                "The standby may have the only copy of some records. To keep them, exclude the topic. Only if nobody "
+                "needs them, delete the topic at the standby, and it is copied again"},
     RemedyTexts{Remedy::release_orphan,
                 "`mirrorpid failover` makes the copy an ordinary topic with the source's retention.",
-                "Delete it in the other cluster too."},
+                "Delete it at the standby too."},
     RemedyTexts{Remedy::check_replaced_source,
                 "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
                 "--from, or exclude the topic.",
                 "Check the clusters' addresses in the file. If they are right, exclude the topic, or save its records "
-                "and delete it at the destination."},
+                "and delete it at the standby."},
     RemedyTexts{Remedy::check_foreign_copy, "Check --from, or let a mirror from this source take it over.",
                 "Check the clusters' addresses in the file, or wait for the replicas to take it over."},
     RemedyTexts{Remedy::stop_older_instance,
                 "Stop or upgrade it. If that cannot be confirmed because the source is down, `failover` needs --force.",
                 "Stop or upgrade it."},
     RemedyTexts{Remedy::swap_clusters, "Swap the source and the destination.",
-                "Exclude it, or move it to the active cluster with `mirrorpid promote`, naming the clusters with "
-                "--from and --to."},
+                "Exclude it, or move it to the active cluster with `mirrorpid promote` and then `mirrorpid reverse`, "
+                "both with --from and --to."},
     RemedyTexts{Remedy::make_copy, "To make it a copy, run `mirrorpid reverse` to this destination.",
-                "To make it a copy, run `mirrorpid reverse` with this file."},
+                "To make it a copy, run `mirrorpid reverse`: with this file if a switch has fenced it, and otherwise "
+                "for this topic alone, with --from and --to."},
     RemedyTexts{
         Remedy::prepare_failback,
         "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.",
-        "If the clients use the destination, run `mirrorpid reverse` with this file. Otherwise exclude it."},
+        "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it."},
     RemedyTexts{Remedy::discard_promotion, "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.",
                 "Exclude it, or run `mirrorpid promote --cancel` for it, with --from and --to."},
     RemedyTexts{
@@ -90,7 +91,7 @@ constexpr std::array remedies{
                 "destination.",
                 replicas_mirror_it},
     RemedyTexts{Remedy::avoid_share_group, "Upgrade it, or leave the group out of --groups.",
-                "Upgrade it, or delete the group."},
+                "A switch cannot move a share group: stop its consumers and delete it."},
     RemedyTexts{Remedy::stop_members, "stop them, or leave it out of --groups", "stop them"},
     RemedyTexts{Remedy::sync_acls, "Run `mirrorpid mirror` with --acls.", replicas_mirror_it},
     RemedyTexts{Remedy::enable_acls, "Run `mirrorpid mirror` with --acls.",
@@ -106,7 +107,7 @@ constexpr std::array remedies{
                 "instead and run `promote --cancel`.",
                 "Stop the applications that bypass the proxy, or wait a minute for their sessions to expire."},
     RemedyTexts{Remedy::check_direction, "Check the direction, and name only promoted topics",
-                "Exclude it, or delete it at the destination if nobody needs its records there"},
+                "Exclude it, or delete it in the former cluster if nobody needs its records there"},
     RemedyTexts{Remedy::repeat_promotion, "Repeat `promote` or `failover`",
                 "Repeat `mirrorpid promote` for it, with --from and --to"},
     RemedyTexts{Remedy::swap_direction, "Swap --from and --to",

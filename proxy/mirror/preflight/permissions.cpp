@@ -56,7 +56,6 @@ void MissingAcls::report(const kafka::Client& client, Report& report) const {
                fmt::format("not authorized at the {}: {}, needed {}", client.cluster().role(), fmt::join(names, ", "),
                            need.purpose),
                client.cluster().grant_advice(grant));
-    report.names_admin_file = report.names_admin_file || client.cluster().advises_admin_file();
   }
   for (const auto& reason : inconclusive_)
     report.add(found::unchecked, Severity::warning, {}, "an ACL was not checked: " + reason);

@@ -47,7 +47,7 @@ Async<> report_failure(Async<T> check, Report& report) {
   try {
     co_await check;
   } catch (const std::runtime_error& error) {
-    report.add(found::unchecked, failure, {}, error.what());
+    report.add_error(error, failure, error.what());
   }
 }
 
@@ -60,6 +60,8 @@ class MirrorCheck {
     auto pending = report_failure(connect(destination_, Use::write), report_);
     co_await report_failure(connect(source_, Use::read), report_);
     co_await pending;
+    report_.names_admin_file =
+        source_.client.cluster().advises_admin_file() || destination_.client.cluster().advises_admin_file();
     report_.has_source = source_.is_usable;
     if (source_.is_usable) select();
     if (source_.is_usable && destination_.is_usable)
@@ -271,7 +273,7 @@ class MirrorCheck {
 
   Async<> check_groups() {
     const auto listing = co_await source_.client.list_groups();
-    for (const auto& error : listing.errors) report_.add(found::unchecked, problem, {}, error.what());
+    for (const auto& error : listing.errors) report_.add_error(error, problem, error.what());
     auto unmatched = config_.groups;
     std::vector<Async<>> checks;
     for (const auto& group : listing.groups) {
@@ -380,6 +382,7 @@ Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& so
 
 Async<ProxyReport> check_proxy(const config::Config& config, kafka::Client& destination) {
   ProxyReport report;
+  report.names_admin_file = destination.cluster().advises_admin_file();
   auto brokers = destination.metadata().brokers;
   for (const auto& source : config.sources)  // `check` reports these brokers itself
     std::erase_if(brokers, [&](const auto& broker) { return config::is_listener(source, broker.second); });

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "proxy/clusters/client/error.hpp"
 #include "proxy/mirror/model/finding.hpp"
 
 namespace proxy::preflight {
@@ -32,11 +33,17 @@ inline constexpr FindingType unfillable{"unfillable"};
 
 struct Report {
   Findings findings;
-  bool names_admin_file = false;  // a remedy has a command with a placeholder for an administrator's properties
+  bool names_admin_file = false;  // in the commands that grant a missing ACL, as a placeholder
 
   void add(const FindingType& type, Severity severity, Finding::Subjects subjects, std::string message,
            std::string remedy = {}) {
     findings.add(type, severity, std::move(subjects), std::move(message), std::move(remedy));
+  }
+  // `text` quotes the error.
+  void add_error(const std::exception& error, Severity severity, std::string text) {
+    const auto* refusal = dynamic_cast<const kafka::Error*>(&error);
+    const bool is_denied = refusal != nullptr && refusal->is_authorization_failure();
+    add(is_denied ? found::missing_acl : found::unchecked, severity, {}, std::move(text));
   }
   bool has(Severity severity) const { return findings.has(severity); }
 };

@@ -69,7 +69,7 @@ Async<> require_permissions(kafka::Client& destination, std::string topic) {
     co_return;
   preflight::Report report;
   acls.report(destination, report);
-  throw BlockedError(report.findings.all().front().text());
+  throw MissingPermissions(report.findings.all().front().text());
 }
 
 // It goes by the name, because the response with the topic's id may have been lost.

@@ -1,9 +1,14 @@
 #pragma once
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/trial/verdict.hpp"
 
 namespace proxy::trial {
 
 inline constexpr std::string_view scratch_prefix = "__mirrorpid_trial_";
+
+struct MissingPermissions : BlockedError {
+  using BlockedError::BlockedError;
+};
 
 // Does on a scratch topic what a mirror and a promotion need, and deletes the topic, also after `is_interrupted`. That
 // of a trial which was killed over an hour ago goes too. Of `config`, only the options for copies count.
