@@ -48,4 +48,14 @@ inline Traffic traffic_of(const InFlight& in_flight) {
   return traffic;
 }
 
+// What a connection does under Gate::holding, so that no request that could change the cluster stays in flight.
+enum class HoldStep { stay, wait, close };
+
+// `is_sending`: a part of a request has not reached the broker's socket yet.
+inline HoldStep hold_step(const InFlight& in_flight, bool is_sending, bool may_wait) {
+  const auto traffic = traffic_of(in_flight);
+  if (traffic == Traffic::quiet && !is_sending) return HoldStep::stay;
+  return traffic != Traffic::blocked && may_wait ? HoldStep::wait : HoldStep::close;
+}
+
 }  // namespace proxy::gate

@@ -4,6 +4,7 @@
 #include "codec/frame.hpp"
 #include "codec/translated_messages.hpp"
 #include "proxy/base/clock.hpp"
+#include "proxy/base/scheduler.hpp"
 #include "proxy/filters/producer_id_rewriters.hpp"
 #include "proxy/filters/translators.hpp"
 
@@ -117,11 +118,15 @@ void RequestTranslator::apply_sequence(codec::RecordBatchHeader& batch, const Ba
     batch.producer_epoch = transaction->to_broker(batch.producer_epoch);
     if (sequence != nullptr) batch.base_sequence = sequence->counted_from_here(batch.base_sequence);
     codec::replace_header(before, batch);
-  } else if (sequence != nullptr && sequence->is_appended(batch.base_sequence) &&
-             now().time_since_epoch() < std::chrono::milliseconds(sequence->expires_at)) {
+  } else if (sequence != nullptr && sequence->is_appended(batch.base_sequence) && !has_expired(*sequence)) {
     codec::make_refusable(batch);
     carry({place.key});
   }
+}
+
+bool RequestTranslator::has_expired(const mapping::Translation::Sequence& sequence) const {
+  if (setup_.clock != nullptr) return setup_.clock->timestamp() >= sequence.expires_at;
+  return now().time_since_epoch() >= std::chrono::milliseconds(sequence.expires_at);
 }
 
 void RequestTranslator::carry(CarriedPartition partition) {

@@ -12,6 +12,8 @@
 
 namespace proxy {
 
+class Scheduler;
+
 inline constexpr Gate no_gate = Gate::open;
 
 // What the streams and rewriters of one connection work with. All of it outlives them.
@@ -27,6 +29,7 @@ struct StreamSetup {
   std::string_view source_cluster_id = {};
   const codec::ApiTable& apis = codec::proxy_apis;
   const Gate& gate = no_gate;
+  const Scheduler* clock = nullptr;  // by which the rows of a switch's tables expire; null: the system's
 };
 
 }  // namespace proxy

@@ -37,6 +37,7 @@ class RequestTranslator final : public RequestRewriter {
   void enter_topic(const codec::Walker::Step& step);
   void translate_epoch(const codec::Walker::Step& step, const BatchPlace& place);
   void apply_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place);
+  bool has_expired(const mapping::Translation::Sequence& sequence) const;
   void carry(CarriedPartition partition);
 
   const StreamSetup& setup_;

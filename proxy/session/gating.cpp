@@ -46,12 +46,10 @@ void Session::tend_gate(Clock::time_point now) {
 
 bool Session::become_quiet(bool has_patience) {
   if (!to_broker_ || is_over()) return true;
-  auto traffic = gate::traffic_of(in_flight_);
-  if (traffic == gate::Traffic::quiet && (!requests_.is_at_frame_boundary() || !to_broker_->is_empty()))
-    traffic = gate::Traffic::ending;
-  if (traffic == gate::Traffic::ending && has_patience) return false;
-  if (traffic != gate::Traffic::quiet) close(Cause::switched);
-  return true;
+  const bool is_sending = !requests_.is_at_frame_boundary() || !to_broker_->is_empty();
+  const auto step = gate::hold_step(in_flight_, is_sending, has_patience);
+  if (step == gate::HoldStep::close) close(Cause::switched);
+  return step != gate::HoldStep::wait;
 }
 
 }  // namespace proxy
