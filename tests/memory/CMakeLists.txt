@@ -1,6 +1,7 @@
 add_library(memory_cluster STATIC
   admin_requests.cpp authorizer.cpp batch.cpp clock.cpp cluster.cpp connection.cpp coordinators.cpp group_requests.cpp
-  log.cpp log_requests.cpp network.cpp retention.cpp security_requests.cpp settings.cpp state.cpp)
+  log.cpp log_requests.cpp network.cpp retention.cpp security_requests.cpp settings.cpp state.cpp
+  wire/front.cpp wire/messages.cpp wire/socket.cpp)
 target_link_libraries(memory_cluster PUBLIC kafka_client_lib)
 target_precompile_headers(memory_cluster REUSE_FROM kafka_client_lib)
 
@@ -8,7 +9,7 @@ add_executable(contract_tests
   model_test.cpp
   contract/contract.cpp contract/memory_site.cpp contract/real_site.cpp
   contract/groups_test.cpp contract/logs_test.cpp contract/security_test.cpp contract/stopped_broker_test.cpp
-  contract/topics_test.cpp)
+  contract/producers_test.cpp contract/topics_test.cpp)
 target_link_libraries(contract_tests PRIVATE memory_cluster clusters)
 target_precompile_headers(contract_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests/support/catch.hpp
   <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <boost/endian/arithmetic.hpp> <coroutine> <map> <set>)

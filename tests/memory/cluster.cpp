@@ -80,6 +80,13 @@ const Options& Cluster::options() const {
   return state_->options;
 }
 
+std::vector<std::int32_t> Cluster::nodes() const {
+  std::vector<std::int32_t> ids;
+  ids.reserve(state_->nodes.size());
+  for (const auto& node : state_->nodes) ids.push_back(node.id);
+  return ids;
+}
+
 config::HostPort Cluster::address(std::int32_t node) const {
   return {options().name + "-" + std::to_string(node), 9092};
 }
@@ -242,6 +249,10 @@ std::vector<std::int32_t> Cluster::replicas(const Partition& partition) const {
   return state_->locate(partition).partition->replicas;
 }
 
+void Cluster::observe_first_batches(FirstBatchObserver observer) {
+  state_->on_first_batch = std::move(observer);
+}
+
 // ---- Transactions
 
 bool Cluster::add_to_transaction(const std::string& principal, const std::string& id, const Partition& partition) {
@@ -354,7 +365,7 @@ void Cluster::rebuild(std::string new_id) {
 void Cluster::set_broker_default(std::int32_t node, const std::string& key, const std::string& value) {
   state_->node(node).defaults[topic_key(key)] = value;
   for (auto& entry : state_->topics) {
-    auto& view = entry.second.views[static_cast<std::size_t>(node - 1)];
+    auto& view = entry.second.views[options().index_of(node)];
     view = {view.overrides};
   }
 }

@@ -25,7 +25,8 @@ class Cluster : public Policies {
   config::Cluster config() const;
   const std::string& id() const;
   const Options& options() const;
-  // Where the broker listens. Nodes count from 1.
+  std::vector<std::int32_t> nodes() const;
+  // Where the broker listens.
   config::HostPort address(std::int32_t node) const;
   // Lets every broker see the changes that are on their way.
   void propagate();
@@ -78,6 +79,7 @@ class Cluster : public Policies {
   std::int64_t size(const Partition& partition) const;    // bytes
   std::int32_t leader(const Partition& partition) const;  // -1 if it is offline
   std::vector<std::int32_t> replicas(const Partition& partition) const;
+  void observe_first_batches(FirstBatchObserver observer);
 
   // ---- Transactions
 

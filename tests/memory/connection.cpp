@@ -6,7 +6,7 @@ using namespace std::chrono_literals;
 
 bool Peer::is_running() const {
   if (!cluster) return false;
-  const auto& broker = cluster->nodes[static_cast<std::size_t>(node - 1)];
+  const auto& broker = cluster->nodes[cluster->options.index_of(node)];
   return broker.is_running && broker.stops == stops;
 }
 

@@ -54,6 +54,89 @@ bool Transactions::end(const std::string& id, bool commits) {
   return true;
 }
 
+void Transactions::fence(Transaction& transaction) const {
+  transaction.last_epoch = cluster_.options.has_transaction_version_2() ? transaction.epoch : std::int16_t{-1};
+  ++transaction.epoch;
+  transaction.sequences.clear();
+}
+
+Transactions::Transaction& Transactions::owned_by(const std::string& id, std::int64_t producer_id) {
+  const auto found = by_id.find(id);
+  if (found == by_id.end() || found->second.producer_id != producer_id) refuse(code::invalid_producer_id_mapping);
+  return found->second;
+}
+
+Transactions::Transaction& Transactions::ready_for(const std::string& id, kafka::ProducerEpoch producer) {
+  auto& transaction = owned_by(id, producer.producer_id);
+  if (transaction.epoch != producer.epoch) refuse(code::producer_fenced);
+  if (transaction.phase != Phase::complete && transaction.phase != Phase::ongoing)
+    refuse(code::concurrent_transactions);
+  return transaction;
+}
+
+kafka::ProducerEpoch Transactions::initialise(const std::string& id, std::int32_t timeout_ms,
+                                              kafka::ProducerEpoch current) {
+  if (!by_id.contains(id)) {
+    by_id.emplace(id, Transaction{next_producer_id(), -1});
+    current = {};
+  }
+  auto& transaction = by_id.at(id);
+  const bool is_new_producer = current.producer_id < 0;
+  if (!is_new_producer && current.producer_id != transaction.producer_id) refuse(code::producer_fenced);
+  // Kafka aborts an ongoing transaction before it looks at the epoch, so even a zombie's request has that effect.
+  if (transaction.phase == Phase::ongoing) {
+    fence(transaction);
+    end(id, false);
+    refuse(code::concurrent_transactions);
+  }
+  if (transaction.phase != Phase::complete) refuse(code::concurrent_transactions);
+
+  Transaction next{transaction.producer_id, transaction.epoch};
+  next.timeout_ms = timeout_ms;
+  next.last_epoch = current.epoch;
+  if (is_new_producer || current.epoch == transaction.epoch)
+    ++next.epoch;
+  else if (current.epoch != transaction.last_epoch)
+    refuse(code::producer_fenced);
+  transaction = std::move(next);
+  return {transaction.producer_id, transaction.epoch};
+}
+
+Transactions::Transaction& Transactions::extend(const std::string& id, kafka::ProducerEpoch producer) {
+  auto& transaction = ready_for(id, producer);
+  transaction.has_timed_out = false;
+  open(id);
+  return transaction;
+}
+
+void Transactions::verify(const std::string& id, kafka::ProducerEpoch producer,
+                          const kafka::TopicPartition& partition) {
+  if (!ready_for(id, producer).partitions.contains(partition)) refuse(code::transaction_abortable);
+}
+
+// Version 5 raises the epoch, so its retry has the epoch before the current one. A retry of an earlier version has the
+// current epoch, and finds the transaction ended.
+kafka::ProducerEpoch Transactions::finish(const std::string& id, const kafka::TransactionEnd& request) {
+  using kafka::TransactionOutcome;
+  auto& transaction = owned_by(id, request.producer.producer_id);
+  const bool has_ended = transaction.outcome != TransactionOutcome::none;
+  const bool is_current = request.producer.epoch == transaction.epoch;
+  const bool is_retry =
+      has_ended && (request.raises_epoch ? request.producer.epoch + 1 == transaction.epoch : is_current);
+  if (is_retry) {
+    if (transaction.outcome != request.outcome) refuse(code::invalid_txn_state);
+    if (transaction.phase != Phase::complete) refuse(code::concurrent_transactions);
+    return {transaction.producer_id, transaction.epoch};
+  }
+  if (!is_current || (has_ended && transaction.phase != Phase::complete)) refuse(code::producer_fenced);
+  // Version 5 may abort a transaction that has not begun.
+  if (request.raises_epoch && request.outcome == TransactionOutcome::abort) extend(id, request.producer);
+  if (transaction.phase != Phase::ongoing) refuse(code::invalid_txn_state);
+  if (request.raises_epoch) transaction.last_epoch = transaction.epoch++;
+  end(id, request.outcome == TransactionOutcome::commit);
+  return {transaction.producer_id, transaction.epoch};
+}
+
 // A coordinator repeats a marker after a retriable error. After any other, only its successor does.
 void Transactions::send_markers(const std::string& id, Transaction& transaction) {
   const auto* coordinator = cluster_.coordinator(transactions_topic, id).partition;
@@ -86,8 +169,7 @@ void Transactions::resume() {
         cluster_.coordinator(transactions_topic, id).partition != nullptr) {
       transaction.phase = Phase::prepare_abort;
       transaction.has_timed_out = true;
-      transaction.sequences.clear();
-      ++transaction.epoch;
+      fence(transaction);
     }
     if (transaction.phase == Phase::prepare_commit || transaction.phase == Phase::prepare_abort)
       send_markers(id, transaction);

@@ -40,7 +40,8 @@ class Transactions {
     kafka::TransactionOutcome outcome = kafka::TransactionOutcome::none;
     std::int32_t timeout_ms = 60'000;
     std::int64_t start_time = -1;
-    bool has_timed_out = false;  // and its producer does not know yet
+    bool has_timed_out = false;    // and its producer does not know yet
+    std::int16_t last_epoch = -1;  // InitProducerId with this epoch passes for a retry
   };
 
   explicit Transactions(State& cluster) : cluster_(cluster) {}
@@ -49,6 +50,18 @@ class Transactions {
   // The id's ongoing transaction, which begins now if there is none. Null if the coordinator refuses.
   Transaction* open(const std::string& id);
   bool end(const std::string& id, bool commits);
+
+  // ---- Requests of producers, once they are authorized and at the coordinator. These throw Kafka's errors
+
+  // InitProducerId. `current` is what a producer that raises its own epoch has; a new one has none.
+  kafka::ProducerEpoch initialise(const std::string& id, std::int32_t timeout_ms, kafka::ProducerEpoch current);
+  // AddPartitionsToTxn and AddOffsetsToTxn. Returns the ongoing transaction.
+  Transaction& extend(const std::string& id, kafka::ProducerEpoch producer);
+  // A leader's question whether the ongoing transaction has the partition.
+  void verify(const std::string& id, kafka::ProducerEpoch producer, const kafka::TopicPartition& partition);
+  // EndTxn.
+  kafka::ProducerEpoch finish(const std::string& id, const kafka::TransactionEnd& request);
+
   // Sends the markers again that a partition could not take.
   void resume();
   // Aborts transactions at their deadlines, and repeats markers.
@@ -58,6 +71,11 @@ class Transactions {
   std::map<std::string, Transaction> by_id;
 
  private:
+  Transaction& owned_by(const std::string& id, std::int64_t producer_id);
+  // Throws unless the producer has the current epoch, and no markers are outstanding.
+  Transaction& ready_for(const std::string& id, kafka::ProducerEpoch producer);
+  // Raises the epoch for an abort that the producer has not asked for.
+  void fence(Transaction& transaction) const;
   void send_markers(const std::string& id, Transaction& transaction);
   Time next_deadline() const;
 

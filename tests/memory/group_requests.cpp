@@ -153,54 +153,42 @@ kafka::Transaction Handler::describe_transaction(const std::string& id) const {
   return described;
 }
 
-kafka::ProducerEpoch Handler::init_producer_id(const std::string& id, std::int32_t timeout_ms) const {
+kafka::ProducerEpoch Handler::init_producer_id(const std::string& id, std::int32_t timeout_ms,
+                                               kafka::ProducerEpoch current) const {
   constexpr std::int32_t timeout_max_ms = 900'000;
+  if (id.empty()) return {cluster_.transactions.next_producer_id(), 0};
   require(Permission::write, Resource::transactional_id, id);
   if (timeout_ms <= 0 || timeout_ms > timeout_max_ms) refuse(Code::invalid_transaction_timeout);
-  if (!coordinates(transactions_topic, id)) refuse(code::not_coordinator);
-  auto& transactions = cluster_.transactions;
-  const auto [at, is_new] = transactions.by_id.try_emplace(id, Transactions::Transaction{-1});
-  auto& transaction = at->second;
-  if (transaction.phase != Transactions::Phase::complete) {
-    transactions.end(id, false);
-    refuse(code::concurrent_transactions);
-  }
-  const auto epoch = static_cast<std::int16_t>(is_new ? 0 : transaction.epoch + 1);
-  transaction = {is_new ? transactions.next_producer_id() : transaction.producer_id, epoch};
-  transaction.timeout_ms = timeout_ms;
-  return {transaction.producer_id, epoch};
+  return coordinator_of(id).initialise(id, timeout_ms, current);
 }
 
-Transactions::Transaction& Handler::transaction_of(const std::string& id, std::int64_t producer_id) const {
+Transactions& Handler::coordinator_of(const std::string& id) const {
   require(Permission::write, Resource::transactional_id, id);
   if (!coordinates(transactions_topic, id)) refuse(code::not_coordinator);
-  const auto found = cluster_.transactions.by_id.find(id);
-  if (found == cluster_.transactions.by_id.end() || found->second.producer_id != producer_id)
-    refuse(code::invalid_producer_id_mapping);
-  return found->second;
+  return cluster_.transactions;
+}
+
+kafka::Nothing Handler::add_partitions_to_transaction(const std::string& id, kafka::ProducerEpoch producer,
+                                                      const std::set<TopicPartition>& partitions) const {
+  auto& coordinator = coordinator_of(id);
+  for (const auto& partition : partitions) {
+    require(Permission::write, Resource::topic, partition.topic);
+    cluster_.locate(partition);
+  }
+  coordinator.extend(id, producer).partitions.insert(partitions.begin(), partitions.end());
+  return {};
 }
 
 kafka::Nothing Handler::add_offsets_to_transaction(const std::string& id, kafka::ProducerEpoch producer,
                                                    const std::string& group) const {
-  auto& transaction = transaction_of(id, producer.producer_id);
+  auto& coordinator = coordinator_of(id);
   require(Permission::read, Resource::group, group);
-  if (transaction.epoch != producer.epoch) refuse(code::producer_fenced);
-  if (cluster_.transactions.open(id) == nullptr) refuse(code::concurrent_transactions);
+  coordinator.extend(id, producer);
   return {};
 }
 
-// A retry of the request that has ended the transaction succeeds.
 kafka::ProducerEpoch Handler::end_transaction(const std::string& id, kafka::TransactionEnd end) const {
-  auto& transaction = transaction_of(id, end.producer.producer_id);
-  const bool is_ongoing = transaction.phase == Transactions::Phase::ongoing;
-  if (transaction.epoch != end.producer.epoch + (end.raises_epoch && !is_ongoing ? 1 : 0))
-    refuse(code::producer_fenced);
-  if (is_ongoing) {
-    if (end.raises_epoch) ++transaction.epoch;
-    cluster_.transactions.end(id, end.outcome == kafka::TransactionOutcome::commit);
-  }
-  if (transaction.outcome != end.outcome) refuse(code::invalid_txn_state);
-  return {transaction.producer_id, transaction.epoch};
+  return coordinator_of(id).finish(id, end);
 }
 
 }  // namespace memory

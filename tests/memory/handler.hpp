@@ -14,6 +14,8 @@ class Handler {
   Handler(State& cluster, std::int32_t node, const std::string& principal)
       : cluster_(cluster), node_(node), principal_(principal) {}
 
+  State& cluster() const { return cluster_; }
+
   // ---- log_requests.cpp
 
   std::int64_t list_offset(const TopicPartition& partition, kafka::Leader leader, kafka::OffsetSpec spec) const;
@@ -22,6 +24,9 @@ class Handler {
   std::vector<kafka::ProducerState> describe_producers(const TopicPartition& partition) const;
   std::int64_t log_size(const TopicPartition& partition) const;
   kafka::Produced produce(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const;
+  // `adds_partition`: from Produce version 12 on, the leader adds the partition to the transaction.
+  kafka::Produced produce_in_transaction(const std::string& id, const TopicPartition& partition, kafka::Leader leader,
+                                         const Bytes& batch, bool adds_partition) const;
   Nothing write_markers(const TopicPartition& partition, kafka::Markers markers) const;
   Nothing write_pipelined(const TopicPartition& partition, kafka::Leader leader, const std::vector<Bytes>& batches,
                           kafka::Markers markers) const;
@@ -54,7 +59,11 @@ class Handler {
   std::vector<kafka::GroupMember> describe_members(const kafka::Group& group) const;
   std::vector<std::string> list_transactions(const kafka::TransactionFilter& filter) const;
   kafka::Transaction describe_transaction(const std::string& id) const;
-  kafka::ProducerEpoch init_producer_id(const std::string& id, std::int32_t timeout_ms) const;
+  // An empty `id` stands for an idempotent producer.
+  kafka::ProducerEpoch init_producer_id(const std::string& id, std::int32_t timeout_ms,
+                                        kafka::ProducerEpoch current) const;
+  Nothing add_partitions_to_transaction(const std::string& id, kafka::ProducerEpoch producer,
+                                        const std::set<TopicPartition>& partitions) const;
   Nothing add_offsets_to_transaction(const std::string& id, kafka::ProducerEpoch producer,
                                      const std::string& group) const;
   kafka::ProducerEpoch end_transaction(const std::string& id, kafka::TransactionEnd end) const;
@@ -76,6 +85,10 @@ class Handler {
 
   kafka::Produced append(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch,
                          MinIsr min_isr) const;
+  State::Located writable(const TopicPartition& partition, kafka::Leader leader) const;
+  kafka::Produced write(State::Located at, const TopicPartition& partition, const Bytes& batch, MinIsr min_isr) const;
+  void ask_coordinator(const std::string& id, kafka::ProducerEpoch producer, const TopicPartition& partition,
+                       bool adds_partition) const;
   enum class Role { leader, replica };
 
   // By the ACLs that this broker has seen.
@@ -97,8 +110,8 @@ class Handler {
   // Checks Describe and that this broker is the coordinator. Null if the group does not exist.
   const Groups::Group* described_group(const std::string& id) const;
 
-  // Checks Write, that this broker is the coordinator, and that the id belongs to the producer.
-  Transactions::Transaction& transaction_of(const std::string& id, std::int64_t producer_id) const;
+  // Checks Write on the transactional id, and that this broker is its coordinator.
+  Transactions& coordinator_of(const std::string& id) const;
 
   State& cluster_;
   std::int32_t node_;

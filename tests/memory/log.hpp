@@ -35,6 +35,11 @@ class Log {
   kafka::Fetched fetch(const kafka::FetchRequest& request) const;
   std::vector<Stored> committed_records() const;
   std::vector<kafka::ProducerState> producers() const;
+  bool knows(std::int64_t producer_id) const { return producers_.contains(producer_id); }
+  bool has_open_transaction(kafka::ProducerEpoch producer) const {
+    return open_transactions_.contains(producer.producer_id) &&
+           producers_.at(producer.producer_id).epoch == producer.epoch;
+  }
 
   std::int32_t epoch() const { return epoch_; }
   void begin_epoch();

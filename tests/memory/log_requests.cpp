@@ -84,18 +84,59 @@ kafka::Produced Handler::append(const TopicPartition& partition, kafka::Leader l
                                 MinIsr min_isr) const {
   if (batch.size() >= sizeof(Header) && codec::load<Header>(batch).is_transactional())
     refuse(kafka::Code::transactional_id_authorization_failed);  // the request names no transactional id
+  return write(writable(partition, leader), partition, batch, min_isr);
+}
+
+kafka::Produced Handler::produce_in_transaction(const std::string& id, const TopicPartition& partition,
+                                                kafka::Leader leader, const Bytes& batch, bool adds_partition) const {
+  require(Permission::write, Resource::transactional_id, id);
+  const auto at = writable(partition, leader);
+  if (batch.size() < sizeof(Header)) refuse(Code::invalid_record);
+  const auto header = codec::load<Header>(batch);
+  const kafka::ProducerEpoch producer{header.producer_id, header.producer_epoch};
+  const auto& log = at.partition->log;
+  if (!log.has_open_transaction(producer)) ask_coordinator(id, producer, partition, adds_partition);
+  if (adds_partition && !log.knows(producer.producer_id) && header.base_sequence != 0)
+    refuse(code::out_of_order_sequence);
+  return write(at, partition, batch, MinIsr::required);
+}
+
+// The leader turns the coordinator's errors into those that producers expect in a Produce response.
+void Handler::ask_coordinator(const std::string& id, kafka::ProducerEpoch producer, const TopicPartition& partition,
+                              bool adds_partition) const {
+  if (cluster_.coordinator(transactions_topic, id).partition == nullptr) refuse(Code::not_enough_replicas);
+  try {
+    if (adds_partition)
+      cluster_.transactions.extend(id, producer).partitions.insert(partition);
+    else
+      cluster_.transactions.verify(id, producer, partition);
+  } catch (const kafka::Error& error) {
+    if (error.code() == code::producer_fenced) refuse(code::invalid_producer_epoch);
+    if (error.code() == code::concurrent_transactions && !adds_partition) refuse(Code::not_enough_replicas);
+    throw;
+  }
+}
+
+State::Located Handler::writable(const TopicPartition& partition, kafka::Leader leader) const {
   // Produce has topic ids since the release that brought TwoPhaseCommit.
   if (features().has_two_phase_commit_acls) require_topic_id(partition.topic, leader.topic_id);
   require(Permission::write, Resource::topic, partition.topic);
   if (partition.topic == offsets_topic || partition.topic == transactions_topic) refuse(Code::invalid_topic);
-  const auto at = hosted(partition, Role::leader);
+  return hosted(partition, Role::leader);
+}
+
+kafka::Produced Handler::write(State::Located at, const TopicPartition& partition, const Bytes& batch,
+                               MinIsr min_isr) const {
   require_api("Produce", true);
   if (cluster_.policies.checks_crc_first && !has_valid_crc(batch)) refuse(Code::corrupt_message);
   if (min_isr == MinIsr::required && !cluster_.has_min_isr(at)) refuse(Code::not_enough_replicas);
+  const bool is_observed = cluster_.on_first_batch && batch.size() >= sizeof(Header) &&
+                           !at.partition->log.knows(codec::load<Header>(batch).producer_id);
   const auto appended =
       at.partition->log.append(batch, cluster_.settings(*at.topic, node_), cluster_.clock.timestamp());
   check(appended.error);
   cluster_.replicate(at);
+  if (is_observed) cluster_.on_first_batch(partition, batch);
   return appended.produced;
 }
 

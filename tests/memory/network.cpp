@@ -193,7 +193,8 @@ class MemoryBroker final : public kafka::Broker {
   }
   Async<kafka::ProducerEpoch> init_producer_id(const std::string& id, std::int32_t timeout_ms,
                                                SendGuard guard) override {
-    return write("InitProducerId", std::move(guard), &Handler::init_producer_id, id, timeout_ms);
+    return write("InitProducerId", std::move(guard), &Handler::init_producer_id, id, timeout_ms,
+                 kafka::ProducerEpoch());
   }
   Async<Nothing> add_offsets_to_transaction(const std::string& id, kafka::ProducerEpoch producer, std::string group,
                                             SendGuard guard) override {

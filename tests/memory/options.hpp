@@ -2,6 +2,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 
 #include "proxy/clusters/client/security_types.hpp"
@@ -15,6 +16,8 @@ struct Options {
   std::string name = "kafka";  // the brokers are "NAME-1:9092" and so on
   std::string id = {};         // empty: the name
   int brokers = 3;
+  std::int32_t first_node = 1;         // node ids count from here
+  int leader_shift = 0;                // partition 0 of every topic is led by the node this far after the first
   kafka::Configs topic_defaults = {};  // of every broker, in place of Kafka's
   std::int16_t default_replication_factor = 1;
   bool has_authorizer = false;
@@ -31,6 +34,12 @@ struct Options {
   // As in Kafka 3.9: an offline partition reports the last member of its ISR, and the cleaner keeps the header of the
   // last batch that it has emptied.
   bool is_kafka_3 = false;  // it has no API for the offsets of share groups either
+
+  std::size_t index_of(std::int32_t node) const { return static_cast<std::size_t>(node - first_node); }
+  bool has_transaction_version_2() const {
+    const auto level = feature_levels.find("transaction.version");
+    return level != feature_levels.end() && level->second >= 2;
+  }
 };
 
 // The options with everything in which Kafka 3.9 differs from 4.4.
@@ -41,6 +50,9 @@ inline Options as_kafka_3_9(Options options) {
   options.is_kafka_3 = true;
   return options;
 }
+
+// Called when a leader has appended a Produce request's batch from a producer that the partition did not know.
+using FirstBatchObserver = std::function<void(const kafka::TopicPartition&, std::span<const std::byte> batch)>;
 
 // What the controller refuses to requests. The operations of Cluster are not subject to it.
 struct Policies {

@@ -36,12 +36,12 @@ State::State(Clock& simulated, Options given, const Policies& hooks)
   kafka::Configs defaults;
   for (const auto& [key, value] : options.topic_defaults) defaults[topic_key(key)] = value;
   nodes.reserve(static_cast<std::size_t>(options.brokers));
-  for (std::int32_t id = 1; id <= options.brokers; ++id)
+  for (std::int32_t id = options.first_node; id < options.first_node + options.brokers; ++id)
     nodes.push_back({id, {options.name + "-" + std::to_string(id), 9092}, defaults, acls});
 }
 
 Node& State::node(std::int32_t id) {
-  auto& broker = nodes.at(static_cast<std::size_t>(id - 1));
+  auto& broker = nodes.at(options.index_of(id));
   if (!broker.pending.empty()) apply(broker, clock.now());
   return broker;
 }
@@ -54,7 +54,7 @@ void State::apply(Node& broker, Time until) {
       continue;
     }
     auto& changed = topics.at(change.topic);
-    changed.views[static_cast<std::size_t>(broker.id - 1)] = {change.overrides};
+    changed.views[options.index_of(broker.id)] = {change.overrides};
   }
 }
 
@@ -90,14 +90,14 @@ State::Located State::locate(const kafka::TopicPartition& partition) {
 
 const Settings& State::settings(Topic& topic, std::int32_t node_id) {
   const auto& broker = node(node_id);
-  auto& view = topic.views[static_cast<std::size_t>(node_id - 1)];
+  auto& view = topic.views[options.index_of(node_id)];
   if (!view.settings) view.settings.emplace(broker.defaults, *view.overrides);
   return *view.settings;
 }
 
 const kafka::TopicConfig& State::described(Topic& topic, std::int32_t node_id) {
   const auto& broker = node(node_id);
-  auto& view = topic.views[static_cast<std::size_t>(node_id - 1)];
+  auto& view = topic.views[options.index_of(node_id)];
   if (!view.described) view.described = describe_topic_config(broker.defaults, *view.overrides);
   return *view.described;
 }
@@ -147,7 +147,9 @@ void State::add_partitions(Topic& topic, std::int32_t total, std::size_t replica
     std::vector<std::int32_t> replicas, isr;
     for (const bool takes_running : {true, false})
       for (std::int32_t i = 0; i < options.brokers && replicas.size() < replication_factor; ++i)
-        if (const auto id = (index + i) % options.brokers + 1; is_running(id) == takes_running) replicas.push_back(id);
+        if (const auto id = (index + i + options.leader_shift) % options.brokers + options.first_node;
+            is_running(id) == takes_running)
+          replicas.push_back(id);
     std::ranges::copy_if(replicas, std::back_inserter(isr), is_running);
     const auto leader = isr.empty() ? -1 : isr.front();
     if (isr.empty()) isr = {replicas.front()};

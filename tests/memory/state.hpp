@@ -28,7 +28,7 @@ struct Topic {
 
   mapping::TopicId id;
   Overrides overrides;      // at the controller
-  std::vector<View> views;  // by node, from 1 on
+  std::vector<View> views;  // in the order of the nodes
   std::deque<Partition> partitions = {};
 };
 
@@ -115,6 +115,7 @@ struct State {
   kafka::ScramUsers scram_users;
   Groups groups;
   Transactions transactions{*this};
+  FirstBatchObserver on_first_batch;
 
  private:
   void publish(Node::Change change);

@@ -1,5 +1,6 @@
 #include "tests/memory/cluster.hpp"
 #include "tests/memory/contract/site.hpp"
+#include "tests/memory/wire/front.hpp"
 
 namespace contract {
 namespace {
@@ -34,6 +35,14 @@ class MemorySite final : public Site {
   }
   proxy::Scheduler& scheduler() override { return clock_; }
   void run(proxy::Async<> task) override { clock_.run(std::move(task)); }
+
+  memory::Bytes exchange(const config::HostPort& address, const memory::Bytes& frame) override {
+    const auto socket = memory::wire::connect(network_, address, "User:admin");
+    require(socket != nullptr);
+    socket->add(frame);
+    clock_.run_for(2 * memory::wire::Socket::latency_max);
+    return socket->take_frame().value();
+  }
 
   void stop_broker() override { cluster_.stop_broker(stoppable_broker); }
   void start_broker() override { cluster_.start_broker(stoppable_broker); }

@@ -1,9 +1,13 @@
 // The real cluster that tests/end_to_end/test_contract.py describes in the environment.
+#include <arpa/inet.h>
 #include <librdkafka/rdkafka.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cstdlib>
 
+#include "codec/frame.hpp"
+#include "codec/writer.hpp"
 #include "proxy/clusters/wire/transport.hpp"
 #include "tests/memory/contract/site.hpp"
 
@@ -78,6 +82,46 @@ auto partition_list(const std::string& topic, std::int32_t partition) {
   return list;
 }
 
+using Frame = std::vector<std::byte>;
+
+// To an IPv4 address.
+class BlockingConnection {
+ public:
+  explicit BlockingConnection(const config::HostPort& address) : socket_(::socket(AF_INET, SOCK_STREAM, 0)) {
+    const timeval timeout{timeout_ms / 1000, 0};
+    sockaddr_in peer{};
+    peer.sin_family = AF_INET;
+    peer.sin_port = htons(address.port);
+    if (socket_ >= 0 && inet_pton(AF_INET, address.host.c_str(), &peer.sin_addr) == 1 &&
+        setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+        ::connect(socket_, reinterpret_cast<const sockaddr*>(&peer), sizeof peer) == 0)
+      return;
+    if (socket_ >= 0) ::close(socket_);
+    throw std::runtime_error("cannot connect to " + to_string(address));
+  }
+  BlockingConnection(const BlockingConnection&) = delete;
+  BlockingConnection& operator=(const BlockingConnection&) = delete;
+  ~BlockingConnection() { ::close(socket_); }
+
+  Frame exchange(const Frame& request) const {
+    if (::send(socket_, request.data(), request.size(), MSG_NOSIGNAL) != std::ssize(request))
+      throw std::runtime_error("cannot send a request");
+    Frame response(codec::frame_prefix_size);
+    read(response);
+    response.resize(response.size() + codec::load<boost::endian::big_uint32_t>(response));
+    read(std::span(response).subspan(codec::frame_prefix_size));
+    return response;
+  }
+
+ private:
+  void read(std::span<std::byte> bytes) const {
+    if (::recv(socket_, bytes.data(), bytes.size(), MSG_WAITALL) != std::ssize(bytes))
+      throw std::runtime_error("the broker has not responded");
+  }
+
+  int socket_;
+};
+
 class RealSite final : public Site {
  public:
   std::string cluster_id() const override { return variable("CONTRACT_CLUSTER_ID"); }
@@ -96,6 +140,20 @@ class RealSite final : public Site {
   }
   proxy::Scheduler& scheduler() override { return loop_; }
   void run(proxy::Async<> task) override { loop_.run(std::move(task)); }
+
+  Frame exchange(const config::HostPort& address, const Frame& frame) override {
+    constexpr std::int16_t sasl_handshake = 17, sasl_authenticate = 36;
+    const auto request = [](std::int16_t api_key) {
+      codec::Writer out(false);
+      out.integer(api_key).integer(std::int16_t{1}).integer(std::int32_t{0}).null_string();
+      return out;
+    };
+    const auto token = std::string("\0admin\0", 7) + variable("CONTRACT_PASSWORD");
+    const BlockingConnection connection(address);
+    connection.exchange(request(sasl_handshake).string("PLAIN").frame());
+    connection.exchange(request(sasl_authenticate).bytes(std::as_bytes(std::span(token))).frame());
+    return connection.exchange(frame);
+  }
 
   void stop_broker() override { command('0'); }
   void start_broker() override { command('1'); }

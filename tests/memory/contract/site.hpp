@@ -26,6 +26,9 @@ class Site {
   virtual proxy::Scheduler& scheduler() = 0;
   virtual void run(proxy::Async<> task) = 0;
 
+  // Sends one request frame as "admin" on a new connection, and returns the response frame.
+  virtual std::vector<std::byte> exchange(const config::HostPort& address, const std::vector<std::byte>& frame) = 0;
+
   virtual void stop_broker() = 0;
   virtual void start_broker() = 0;
 

@@ -1,0 +1,160 @@
+#include "tests/memory/wire/messages.hpp"
+
+#include "codec/frame.hpp"
+#include "codec/switch_apis.hpp"
+#include "codec/writer.hpp"
+
+namespace memory::wire {
+namespace {
+
+// The messages that the proxy passes on unread, so that the codec has no tables for them.
+namespace unread {
+using codec::Field;
+using codec::Type;
+
+constexpr Field software[] = {{"ClientSoftwareName", Type::string}, {"ClientSoftwareVersion", Type::string}};
+constexpr codec::Message api_versions{"ApiVersionsRequest", 18, {3, 3}, 3, software};
+
+constexpr Field coordinator_key[] = {{"Key", Type::string}, {"KeyType", Type::int8}};
+constexpr codec::Message find_coordinator{"FindCoordinatorRequest", 10, {3, 3}, 3, coordinator_key};
+
+constexpr Field partition[] = {{"PartitionIndex", Type::int32}, {"ErrorCode", Type::int16}};
+constexpr Field topic[] = {{"Name", Type::string}, {"PartitionResponses", Type::structs, {}, {}, partition}};
+constexpr Field added[] = {{"ThrottleTimeMs", Type::int32}, {"Responses", Type::structs, {}, {}, topic}};
+constexpr codec::Message add_partitions{"AddPartitionsToTxnResponse", 24, {3, 3}, 3, added};
+}  // namespace unread
+
+const codec::Api& api_of(ApiKey key) {
+  const auto* api = codec::switch_apis.find(static_cast<std::int16_t>(key));
+  if (api == nullptr) throw std::logic_error("the codec has no table for this API");
+  return *api;
+}
+
+const codec::Message& request_table(ApiKey key) {
+  if (key == ApiKey::api_versions) return unread::api_versions;
+  return key == ApiKey::find_coordinator ? unread::find_coordinator : *api_of(key).request;
+}
+
+codec::Writer begin_with(const std::string& transactional_id) {
+  codec::Writer out(true);
+  if (transactional_id.empty())
+    out.null_string();
+  else
+    out.string(transactional_id);
+  return out;
+}
+
+Request request_of(ApiKey key, codec::Version version, codec::Writer& body) {
+  return {key, version, std::move(body.no_tags().data())};
+}
+
+}  // namespace
+
+Bytes Request::frame(std::int32_t correlation_id) const {
+  codec::Writer out(true);
+  out.integer(static_cast<std::int16_t>(key)).integer(version).integer(correlation_id);
+  return out.classic_string("app").no_tags().raw(body).frame();
+}
+
+Request api_versions_request() {
+  return request_of(ApiKey::api_versions, 3, codec::Writer(true).string("simulation").string("1"));
+}
+
+Request metadata_request(const std::string& topic) {
+  codec::Writer out(true);
+  out.array(1).raw(mapping::TopicId().bytes).string(topic).no_tags();
+  return request_of(ApiKey::metadata, 12, out.integer(std::int8_t{0}).integer(std::int8_t{0}));
+}
+
+Request find_coordinator_request(const std::string& transactional_id) {
+  return request_of(ApiKey::find_coordinator, 3, begin_with(transactional_id).integer(std::int8_t{1}));
+}
+
+Request init_producer_id_request(const std::string& transactional_id, kafka::ProducerEpoch current) {
+  auto out = begin_with(transactional_id);
+  out.integer(std::int32_t{60'000}).integer(current.producer_id).integer(current.epoch);
+  return request_of(ApiKey::init_producer_id, 5, out);
+}
+
+Request add_partitions_request(const std::string& transactional_id, kafka::ProducerEpoch producer,
+                               const std::string& topic, const std::set<std::int32_t>& partitions) {
+  auto out = begin_with(transactional_id);
+  out.integer(producer.producer_id).integer(producer.epoch).array(1).string(topic).array(partitions.size());
+  for (const auto partition : partitions) out.integer(partition);
+  return request_of(ApiKey::add_partitions_to_txn, 3, out.no_tags());
+}
+
+Request end_txn_request(const std::string& transactional_id, const kafka::TransactionEnd& end) {
+  auto out = begin_with(transactional_id);
+  out.integer(end.producer.producer_id).integer(end.producer.epoch);
+  out.integer(static_cast<std::int8_t>(end.outcome == kafka::TransactionOutcome::commit));
+  return request_of(ApiKey::end_txn, end.raises_epoch ? 5 : 4, out);
+}
+
+Request produce_request(const ProduceRequest& request) {
+  constexpr std::int16_t acks_all = -1;
+  auto out = begin_with(request.transactional_id);
+  out.integer(acks_all).integer(std::int32_t{30'000}).array(1);
+  if (request.version >= produce_by_topic_id)
+    out.raw(request.topic_id.bytes);
+  else
+    out.string(request.topic);
+  out.array(request.batches.size());
+  for (const auto& [partition, batch] : request.batches) out.integer(partition).bytes(batch).no_tags();
+  return request_of(ApiKey::produce, request.version, out.no_tags());
+}
+
+Message Message::read_request(Bytes frame) {
+  Message message(std::move(frame));
+  codec::Cursor in(message.frame_);
+  in.take(codec::frame_prefix_size);
+  message.key = static_cast<ApiKey>(in.integer<std::int16_t>());
+  message.version = in.integer<std::int16_t>();
+  message.correlation_id = in.integer<std::int32_t>();
+  in.take(in.integer<std::uint16_t>());  // the client id
+  in.unsigned_varint();                  // no tagged fields
+  message.read(request_table(message.key), in);
+  return message;
+}
+
+Message Message::read_response(ApiKey key, codec::Version version, Bytes frame) {
+  Message message(std::move(frame));
+  codec::Cursor in(message.frame_);
+  in.take(codec::frame_prefix_size);
+  message.key = key;
+  message.version = version;
+  message.correlation_id = in.integer<std::int32_t>();
+  if (codec::response_header_version(api_of(key), version) > 0) in.unsigned_varint();
+  message.read(key == ApiKey::add_partitions_to_txn ? unread::add_partitions : *api_of(key).response, in);
+  return message;
+}
+
+void Message::read(const codec::Message& table, codec::Cursor& in) {
+  auto fields = codec::read_message(table, version, in);
+  if (!fields || in.remaining() > 0) throw std::logic_error("malformed " + std::string(table.name));
+  fields_ = std::move(*fields);
+}
+
+kafka::Code Message::error() const {
+  return error_in(fields_.declares("ErrorCode") ? fields_ : partitions().at(0));
+}
+
+const std::vector<codec::MessageValue>& Message::partitions() const {
+  return fields_["Responses"].elements.at(0)["PartitionResponses"].elements;
+}
+
+kafka::ProducerEpoch Message::producer() const {
+  return {fields_["ProducerId"].number, static_cast<std::int16_t>(fields_["ProducerEpoch"].number)};
+}
+
+kafka::Code error_in(const codec::MessageValue& fields) {
+  return static_cast<kafka::Code>(fields["ErrorCode"].number);
+}
+
+mapping::TopicId topic_id_in(const codec::MessageValue& fields) {
+  mapping::TopicId id;
+  std::ranges::copy(fields["TopicId"].bytes, id.bytes.begin());
+  return id;
+}
+
+}  // namespace memory::wire
