@@ -1,10 +1,10 @@
-add_library(standby OBJECT command.cpp deployment.cpp mirror_process.cpp oracle.cpp random_run.cpp random_switches.cpp world.cpp)
-target_link_libraries(standby PUBLIC memory_cluster switching)
+add_library(standby OBJECT command.cpp mirror_process.cpp oracle.cpp random_run.cpp world.cpp)
+target_link_libraries(standby PUBLIC memory_cluster mirror_trial)
 target_precompile_headers(standby REUSE_FROM kafka_client_lib)
 
 add_executable(standby_simulation main.cpp)
 target_link_libraries(standby_simulation PRIVATE standby)
 
 add_folder_tests(standby deletion_test.cpp holes_test.cpp operations_test.cpp ownership_test.cpp platforms_test.cpp
-  readiness_test.cpp records_test.cpp remedies_test.cpp merge_plan_test.cpp merge_test.cpp switch_test.cpp)
+  readiness_test.cpp records_test.cpp remedies_test.cpp merge_plan_test.cpp merge_test.cpp)
 compile_together(standby standby_tests)

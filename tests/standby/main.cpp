@@ -1,27 +1,16 @@
-// standby_simulation [switch] [FIRST_SEED [COUNT]]. With one seed it prints the log.
+// standby_simulation [FIRST_SEED [COUNT]]. With one seed it prints the log.
 #include <fmt/format.h>
 
-#include <cstdlib>
-#include <string_view>
-
-#include "tests/standby/random_switches.hpp"
+#include "tests/standby/random_run.hpp"
 
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
 int main(int count, char** arguments) {
-  const bool switches = count > 1 && std::string_view(arguments[1]) == "switch";
-  if (switches) {
-    --count;
-    ++arguments;
-  }
-  const std::uint64_t first = count > 1 ? std::strtoull(arguments[1], nullptr, 10) : 1;
-  const std::uint64_t runs = count > 2   ? std::strtoull(arguments[2], nullptr, 10)
-                             : count > 1 ? 1
-                             : switches  ? 200
-                                         : 600;
+  const std::uint64_t first = count > 1 ? std::stoull(arguments[1]) : 1;
+  const std::uint64_t runs = count > 2 ? std::stoull(arguments[2]) : count > 1 ? 1 : 600;
   std::map<std::string, int> totals;
   int failures = 0;
   for (auto seed = first; seed < first + runs && failures < 3; ++seed) {
-    const auto result = switches ? standby::run_random_switches(seed) : standby::run_random(seed);
+    const auto result = standby::run_random(seed);
     if (runs == 1) fmt::print("{}\n", fmt::join(result.log, "\n"));
     for (const auto& [name, number] : result.counts) totals[name] += number;
     if (result.violation.empty()) continue;

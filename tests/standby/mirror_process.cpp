@@ -14,8 +14,7 @@ using namespace std::chrono_literals;
 using proxy::MirrorOutcome;
 
 bool is_up(const Cluster& cluster) {
-  return std::ranges::any_of(std::views::iota(1, cluster.options().brokers + 1),
-                             [&](int node) { return cluster.is_running(node); });
+  return std::ranges::any_of(cluster.nodes(), [&](int node) { return cluster.is_running(node); });
 }
 
 // One life of a mirror, which ends when a cluster is replaced.

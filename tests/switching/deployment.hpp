@@ -1,89 +1,15 @@
 #pragma once
-#include <array>
+#include "tests/switching/applications.hpp"
+#include "tests/switching/command.hpp"
+#include "tests/switching/replica.hpp"
 
-#include "proxy/switching/commands.hpp"
-#include "proxy/switching/replica.hpp"
-#include "tests/standby/world.hpp"
+namespace switch_simulation {
 
-// Replicas with `switch`, their clients and the switch's commands, between two clusters in memory.
-namespace standby {
-
-namespace switching = proxy::switching;
-using Sites = std::array<Cluster*, 2>;  // the destination and the peer
-
-// A process with connections to both clusters.
-class SiteProcess : public Process {
- public:
-  // It can no longer reach these clusters.
-  void cut_off(std::vector<const Cluster*> clusters);
-
- protected:
-  SiteProcess(World& world, Sites clusters);
-  Route route_from(std::size_t site) const;
-
-  World& world_;
-  Sites clusters_;
-  std::list<kafka::Client> clients_;
-  std::vector<switching::Site> sites_;
-};
-
-// The real replica and its mirror, with a model of the sessions that it steers.
-class ModelReplica final : public SiteProcess, private switching::Host {
- public:
-  ModelReplica(World& world, Sites clusters);
-
-  // The orders under which it forwards at this moment, if it does.
-  const switching::Orders* forwarding() const;
-  // A frozen process neither forwards nor reaches a cluster. What it has in flight arrives when it thaws.
-  void set_frozen(bool is_frozen);
-  bool is_frozen() const { return is_frozen_; }
-  switching::ReplicaStatus status() { return replica_.status(); }
-
-  int in_flight = 0;
-
- private:
-  void apply(const switching::Orders& orders) override { orders_ = orders; }
-  bool has_obeyed() const override { return !is_frozen_ && (orders_->gate != proxy::Gate::holding || in_flight == 0); }
-  Async<std::vector<std::string>> check_route(std::size_t) override { co_return std::vector<std::string>(); }
-  void describe(switching::Member& member) const override { member.name = name_; }
-  Async<> run_mirror();
-
-  std::string name_;
-  std::optional<switching::Orders> orders_;
-  bool is_frozen_ = false;
-  switching::Replica replica_;
-  std::unique_ptr<MirrorProcess> mirror_;
-  Async<> mirroring_;
-};
-
-enum class SwitchVerb { move, failover, cancel, reverse };
-
-// As proxy/commands/switch.cpp runs it with --yes.
-class SwitchProcess final : public SiteProcess {
- public:
-  SwitchProcess(World& world, Sites clusters, SwitchVerb verb, std::size_t target, switching::SwitchOptions options);
-
-  const std::optional<Outcome>& outcome() const;
-
- private:
-  std::unique_ptr<proxy::cutover::Operation> make_operation(SwitchVerb verb, std::size_t target,
-                                                            const switching::SwitchOptions& options);
-  proxy::cutover::StartMirror mirror_starter(std::size_t source);
-  Async<> run();
-
-  proxy::cutover::Run run_;
-  switching::Journals journals_;
-  switching::Command command_;
-  std::optional<proxy::cutover::Context> reversal_;
-  std::unique_ptr<proxy::cutover::Operation> operation_;
-  std::optional<Outcome> outcome_;
-  mutable Async<> task_;
-};
-
-// Two replicas, and behind them a plain and a transactional producer of the topic `orders`.
+// Two clusters, two replicas with `switch` behind a load balancer, and the applications that connect to it.
 class Deployment : public World {
  public:
-  explicit Deployment(std::uint64_t seed = 1, memory::Options at_a = {}, memory::Options at_b = {});
+  explicit Deployment(std::uint64_t seed = 1, memory::Options at_a = {}, memory::Options at_b = {},
+                      const Workload& workload = {});
   Deployment(const Deployment&) = delete;
   Deployment& operator=(const Deployment&) = delete;
   ~Deployment();
@@ -99,39 +25,28 @@ class Deployment : public World {
   switching::State latest();
   std::size_t active() { return latest().active == a.id() ? 0 : 1; }
   bool reach(switching::Phase phase);
-  // Waits until the switch is over, all replicas forward, and both producers get acknowledgements.
+  // Waits until the switch is over, all replicas forward, and every application makes progress.
   bool recover();
-  // The first promise that was broken, or nothing.
+  // The first violation of an invariant that is no expected failure, or nothing.
   std::string violation();
 
   Cluster &a, &b;
   const Sites sites{&a, &b};
-  std::array<std::shared_ptr<ModelReplica>, 2> replicas;
+  Oracle oracle{*this};
+  ExpectedFailures expected_failures{oracle};
+  std::array<std::unique_ptr<SimulatedReplica>, 2> replicas;
+  const Dial dial = std::bind_front(&Deployment::connect, this);
   switching::SwitchOptions options{.settle = std::chrono::seconds(1), .timeout = std::chrono::seconds(20)};
-  bool may_lose_records = false;  // set for a failover
 
  private:
-  struct Acknowledged {
-    TopicPartition partition;
-    std::int64_t offset;
-    std::string key;
-  };
-
-  // Returns whether the broker has accepted the request.
-  using Request = std::function<bool(Cluster&)>;
-
-  Async<bool> forward(Request request);
-  Async<> produce();
-  Async<> transact();
+  std::unique_ptr<wire::Socket> connect(std::uint16_t port);
   Async<> watch();
-  void note_violation(const std::string& text);
+  void begin_term(const switching::Orders& orders);
 
-  std::vector<Acknowledged> acknowledged_;
-  std::array<int, 2> counts_{};  // of the two producers
-  mapping::Term acknowledged_term_;
-  std::string violation_;
-  int keys_ = 0;
-  std::vector<Async<>> tasks_;
+  Environment environment_{*this, dial, oracle, expected_failures};
+  std::vector<std::unique_ptr<Application>> applications_;
+  mapping::Term term_;
+  Async<> watching_;
 };
 
-}  // namespace standby
+}  // namespace switch_simulation

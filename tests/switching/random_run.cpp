@@ -1,8 +1,8 @@
-#include "tests/standby/random_switches.hpp"
+#include "tests/switching/random_run.hpp"
 
-#include "tests/standby/deployment.hpp"
+#include "tests/switching/deployment.hpp"
 
-namespace standby {
+namespace switch_simulation {
 namespace {
 
 using namespace std::chrono_literals;
@@ -66,7 +66,7 @@ class RandomSwitches {
         return static_cast<memory::Fault>(below(3) == 0 ? 1 + below(3) : 0);
       };
     if (kind == 8 && below(2) == 0) cluster->stop();
-    if (kind == 8 && cluster->is_running(1)) cluster->stop_broker(1);
+    if (kind == 8) cluster->stop_broker(cluster->nodes().at(below(3) % cluster->nodes().size()));
     if (kind == 9) canceller_ = world_.begin(SwitchVerb::cancel);
   }
 
@@ -90,7 +90,8 @@ class RandomSwitches {
     const auto violation = world_.violation();
     expect(violation.empty(), violation);
     if (!has_moved) return;
-    expect(!world_.sites.at(1 - target)->accepts_writes("User:app", {"orders", 0}), "the former cluster takes writes");
+    expect(!world_.sites.at(1 - target)->accepts_writes(proxied_user, {topic_name, 0}),
+           "the former cluster takes writes");
     const auto reversal = world_.command(SwitchVerb::reverse);
     expect(reversal.exit_code == 0, "reverse has failed: " + reversal.text());
     // A frozen replica's late request can begin a transaction behind the fence. The preflight names this remedy.
@@ -99,7 +100,7 @@ class RandomSwitches {
       former.stop();
       former.start();
       world_.run_for(5s);
-      former.delete_topic("orders");
+      former.delete_topic(topic_name);
       world_.run_for(2min);
     }
     world_.run_for(30s);
@@ -110,20 +111,32 @@ class RandomSwitches {
   std::unique_ptr<SwitchProcess> command_, canceller_;
 };
 
+// A cluster has one broker or three. The second one's node ids are the same, overlap or are disjoint.
+std::array<memory::Options, 2> clusters_of(std::uint64_t seed) {
+  memory::Options at_b{.has_authorizer = seed % 2 == 0};
+  at_b.propagation = seed % 5 == 0 ? 1000ms : 50ms;
+  auto at_a = seed % 7 < 3 ? memory::as_kafka_3_9(at_b) : at_b;
+  at_a.brokers = at_b.brokers = seed % 11 == 0 ? 1 : 3;
+  at_b.first_node = std::array{1, 2, 11}.at(seed % 3);
+  at_b.leader_shift = 1;
+  return {at_a, at_b};
+}
+
 }  // namespace
 
-RunResult run_random_switches(std::uint64_t seed) {
-  memory::Options options{.brokers = seed % 3 == 0 ? 1 : 3, .has_authorizer = seed % 2 == 0};
-  options.propagation = seed % 5 == 0 ? 1000ms : 50ms;
-  Deployment world(seed, seed % 7 < 3 ? memory::as_kafka_3_9(options) : options, options);
-  RunResult result;
+standby::RunResult run_random(std::uint64_t seed) {
+  const auto [at_a, at_b] = clusters_of(seed);
+  Deployment world(seed, at_a, at_b, {.partitions = 4, .idempotent_producers = 4, .has_zombies = true});
+  standby::RunResult result;
   try {
     RandomSwitches(world, result.counts).run();
   } catch (const std::runtime_error& error) {
     result.violation = error.what();
   }
+  for (const auto name : world.expected_failures.found()) ++result.counts[std::string(name)];
+  result.counts.insert(world.oracle.counts.begin(), world.oracle.counts.end());
   result.log = world.log();
   return result;
 }
 
-}  // namespace standby
+}  // namespace switch_simulation

@@ -1,9 +1,10 @@
 #pragma once
 #include "tests/standby/random_run.hpp"
 
-namespace standby {
+namespace switch_simulation {
 
-// Moves a deployment's clients several times, while replicas, brokers and the command fail at random moments.
-RunResult run_random_switches(std::uint64_t seed);
+// Moves a deployment's clients several times, while replicas, brokers and the command fail at random moments. The
+// counts have 1 for each expected failure that has occurred.
+standby::RunResult run_random(std::uint64_t seed);
 
-}  // namespace standby
+}  // namespace switch_simulation

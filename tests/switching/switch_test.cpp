@@ -1,18 +1,24 @@
 // One test for each way in which a switch can end.
 #include "proxy/switching/formats.hpp"
 #include "proxy/switching/transaction_mover.hpp"
-#include "tests/standby/deployment.hpp"
 #include "tests/standby/pair.hpp"
+#include "tests/switching/deployment.hpp"
 
-namespace standby {
+namespace switch_simulation {
 namespace {
 
+using namespace std::chrono_literals;
+using standby::app;
+using standby::orders;
+using standby::secured;
 using SwitchPhase = switching::Phase;
 
 void expect_clients_at(Deployment& world, std::size_t site) {
   REQUIRE(world.recover());
   CHECK(world.active() == site);
-  CHECK(world.violation().empty());
+  const auto violation = world.violation();
+  INFO(violation);
+  CHECK(violation.empty());
 }
 
 std::string expect_command(Deployment& world, int exit_code, SwitchVerb verb, std::size_t target = 0) {
@@ -25,7 +31,9 @@ std::string expect_command(Deployment& world, int exit_code, SwitchVerb verb, st
 }  // namespace
 
 TEST_CASE("clients move there, back and there again, with their group offsets and transactional ids") {
-  Deployment world(1, secured, secured);
+  auto renumbered = secured;
+  renumbered.first_node = 11;
+  Deployment world(1, secured, renumbered);
   world.a.commit("billing", orders, 7);
   for (const std::size_t target : {1U, 0U, 1U}) {
     const auto outcome = world.command(SwitchVerb::move, target);
@@ -43,15 +51,17 @@ TEST_CASE("clients move there, back and there again, with their group offsets an
     world.run_for(30s);
   }
   CHECK(world.latest().rank.term.value == 3);
+  CHECK(world.oracle.counts["producers restarted"] == 0);
 }
 
 TEST_CASE("records that a client deletes during a switch stay deleted, so reverse needs no recopy") {
   Deployment world;
   const auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(SwitchPhase::settle));
-  world.a.delete_records(orders, 50);
+  REQUIRE(world.a.last_stable(orders) > 10);
+  world.a.delete_records(orders, 10);
   REQUIRE(world.finish(*command).exit_code == 0);
-  CHECK(world.b.log_start(orders) == 50);
+  CHECK(world.b.log_start(orders) == 10);
   CHECK_THAT(expect_command(world, 0, SwitchVerb::reverse), mentions("without recopying"));
 }
 
@@ -127,8 +137,8 @@ TEST_CASE("switch --accept-uncommitted lets a group without a commit move, with 
 }
 
 TEST_CASE("a moved transactional id has room for the epochs of zombies, and is moved only once") {
-  Pair pair;
-  Clients clients(pair, pair.forth);
+  standby::Pair pair;
+  standby::Clients clients(pair, pair.forth);
   switching::TransactionMover mover(clients.destination, true, nullptr);
   pair.clock.run(clients.destination.connect(kafka::Use::write));
   const kafka::Transaction idle{.id = "flink", .producer = {7, 40}, .timeout_ms = 60'000};
@@ -183,7 +193,9 @@ TEST_CASE("switch cancel ends a switch before its decision, and refuses afterwar
 
 TEST_CASE("a frozen replica loses its lease, and follows the switch when it thaws") {
   Deployment world;
-  while (world.replicas[0]->in_flight == 0) world.run_for(1ms);
+  world.kill_replica(1);
+  while (!world.replicas[0]->has_request_in_flight()) world.run_for(1ms);
+  world.start_replica(1);
   world.replicas[0]->set_frozen(true);
   world.run_for(90s);  // for the mirror's session, and a transaction's timeout
   expect_command(world, 0, SwitchVerb::move, 1);
@@ -206,7 +218,7 @@ TEST_CASE("clients keep running while the standby is down, and a switch to it is
 
 TEST_CASE("a failover needs only the standby, and the former cluster is fenced when it returns") {
   Deployment world;
-  world.may_lose_records = true;
+  world.oracle.has_failed_over = true;
   world.a.stop();
   CHECK_THAT(expect_command(world, 1, SwitchVerb::move, 1), mentions("use --failover"));
   expect_command(world, 0, SwitchVerb::failover, 1);
@@ -324,4 +336,4 @@ TEST_CASE("the journal's values are read back as written, and damaged ones are r
   for (const auto* text : {"", "[]", "{}", R"({"version": 2})"}) CHECK_FALSE(switching::parse_switch_state(text));
 }
 
-}  // namespace standby
+}  // namespace switch_simulation

@@ -1,0 +1,51 @@
+#pragma once
+#include "tests/switching/expected_failures.hpp"
+#include "tests/switching/listener.hpp"
+
+namespace switch_simulation {
+
+struct Workload {
+  std::int32_t partitions = 2;
+  int idempotent_producers = 2;
+  bool has_transactions = true;  // the ids `pay` with Java 3.9 and `ship` with Java 4
+  bool has_zombies = false;      // their producers are replaced now and then, and the former ones wake up later
+};
+
+// Applications are busy around a switch, and slow otherwise, which keeps a run cheap.
+class Pace {
+ public:
+  explicit Pace(memory::Clock& clock) : clock_(clock) {}
+
+  // Makes the applications busy for the next second.
+  void hurry();
+  // The time between two actions of an application.
+  proxy::Async<> pause();
+
+ private:
+  memory::Clock& clock_;
+  memory::Time busy_until_;
+  proxy::Signal hurried_;
+};
+
+struct Environment {
+  standby::World& world;
+  const Dial& dial;
+  Oracle& oracle;
+  ExpectedFailures& expected_failures;
+  Pace pace{world.clock};
+};
+
+// A client of the deployment. It runs until it is destroyed.
+class Application {
+ public:
+  virtual ~Application() = default;
+
+  // The transactional id, while a transaction has its records and is not being ended.
+  virtual std::optional<std::string> open_transaction() const { return std::nullopt; }
+
+  bool has_progressed = false;  // set whenever a write succeeds
+};
+
+std::vector<std::unique_ptr<Application>> start_applications(Environment& environment, const Workload& workload);
+
+}  // namespace switch_simulation

@@ -1,0 +1,70 @@
+#include "tests/switching/command.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/cutover/operations.hpp"
+
+namespace switch_simulation {
+
+using namespace std::chrono_literals;
+
+SwitchProcess::SwitchProcess(World& world, Sites clusters, SwitchVerb verb, std::size_t target,
+                             switching::SwitchOptions options)
+    : SiteProcess(world, clusters),
+      run_(world.clock, verb == SwitchVerb::move ? options.timeout : 90s, [] { return false; }),
+      journals_(sites_),
+      command_{run_, journals_, fmt::format("command-{}", ++world.processes)},
+      operation_(make_operation(verb, target, options)),
+      task_(run()) {}
+
+const std::optional<Outcome>& SwitchProcess::outcome() const {
+  if (task_.is_done() && !outcome_) task_.result();  // anything but a runtime_error would end the program
+  return outcome_;
+}
+
+proxy::cutover::StartMirror SwitchProcess::mirror_starter(std::size_t source) {
+  return [this, source](config::Mirror config, bool is_once) -> proxy::cutover::RunningMirror {
+    auto path = route_from(source);
+    path.config = std::move(config);
+    const std::shared_ptr mirror = start_mirror(world_, path, is_once);
+    *mirror->faults = *faults;
+    return [mirror] { return mirror->status(); };
+  };
+}
+
+std::unique_ptr<proxy::cutover::Operation> SwitchProcess::make_operation(SwitchVerb verb, std::size_t target,
+                                                                         const switching::SwitchOptions& options) {
+  auto& journal = target == 0 ? journals_.all().front() : journals_.all().back();
+  switch (verb) {
+    case SwitchVerb::move: return make_switch(command_, journal, options, mirror_starter(1 - target));
+    case SwitchVerb::failover: return make_switch_failover(command_, journal);
+    case SwitchVerb::cancel: return make_switch_cancellation(command_);
+    case SwitchVerb::reverse: break;
+  }
+  return make_switch_reversal(command_, [this](switching::Journal& active, switching::Journal& former) {
+    reversal_.emplace(proxy::cutover::Context{run_, active.site().mirror, active.site().client, former.site().client,
+                                              mirror_starter(&active == &journals_.all().front() ? 0 : 1)});
+    return make_reversal(*reversal_, {true, ""});
+  });
+}
+
+Async<> SwitchProcess::run() {
+  world_.note(command_.name + " starts");
+  co_await world_.clock.yield();
+  const auto& report = run_.report;
+  Outcome outcome{3};
+  try {
+    co_await operation_->plan();
+    run_.restart_timeout();
+    if (!report.is_refused() && !report.plan.empty()) co_await operation_->execute();
+    if (!report.is_refused()) outcome.exit_code = 0;
+  } catch (const std::runtime_error& error) {
+    outcome = {1, {}, error.what()};
+  }
+  outcome.report = report;
+  world_.note(fmt::format("{} exits with {}: {}", command_.name, outcome.exit_code, outcome.text()));
+  operation_.reset();
+  outcome_ = std::move(outcome);
+}
+
+}  // namespace switch_simulation

@@ -1,0 +1,74 @@
+#pragma once
+#include "mapping/term.hpp"
+#include "tests/standby/world.hpp"
+
+namespace switch_simulation {
+
+inline constexpr const char* topic_name = "orders";
+
+using ProducerIndex = std::size_t;
+using RecordId = std::size_t;  // the record's key. Ids rise in the order in which applications send their records
+
+// What the producers have sent and were told, and the violations of the invariants in README.md.
+class Oracle {
+ public:
+  struct Producer {
+    std::string name, transactional_id;
+    bool is_zombie = false;
+  };
+  struct Record {
+    ProducerIndex producer;
+    std::int32_t partition;
+    bool is_from_zombie;       // it was sent after a successor had initialised
+    bool is_finished = false;  // its batch was acknowledged or has failed
+    bool is_promised = false;  // it was acknowledged, and its transaction committed
+    std::int64_t offset = -1;  // DUPLICATE_SEQUENCE_NUMBER acknowledges without one
+  };
+  struct Violation {
+    enum class Kind { lost, duplicated, reordered, refused_for_sequence, written_by_zombie, other };
+
+    Kind kind;
+    RecordId record;  // not for Kind::other
+    std::string text;
+  };
+
+  explicit Oracle(standby::World& world) : world_(world) {}
+
+  ProducerIndex add_producer(std::string name, std::string transactional_id);
+  // The producer has initialised, so all earlier ones with its transactional id are zombies.
+  void fence_predecessors(ProducerIndex producer);
+  RecordId add_record(ProducerIndex producer, std::int32_t partition);
+  void acknowledge(RecordId id, std::int64_t offset);
+  void commit(RecordId id) { records_.at(id).is_promised = true; }
+  // `error` is the last one that the batch has got, if any.
+  void fail(RecordId id, proxy::kafka::Code error);
+  // An error that a producer does not retry.
+  void note_error(proxy::kafka::Code error);
+  // A replica passes a Produce response on.
+  void note_produce_response(mapping::Term term);
+
+  // Compares the active cluster's log with what the producers were told.
+  void check_records(const memory::Cluster& cluster);
+  void report(const std::string& text) { add({Violation::Kind::other, 0, text}); }
+  void report_unless_failed_over(const std::string& text);
+
+  const std::vector<Producer>& producers() const { return producers_; }
+  const std::vector<Record>& records() const { return records_; }
+  const std::vector<Violation>& violations() const { return violations_; }
+
+  bool has_failed_over = false;       // a failover promises nothing about records
+  std::map<std::string, int> counts;  // of what has happened, to show what the runs cover
+
+ private:
+  void check_partition(const memory::Cluster& cluster, std::int32_t index);
+  void report(Violation::Kind kind, RecordId id, std::string_view what);
+  void add(Violation violation);
+
+  standby::World& world_;
+  std::vector<Producer> producers_;
+  std::vector<Record> records_;
+  std::vector<Violation> violations_;
+  mapping::Term newest_term_;
+};
+
+}  // namespace switch_simulation

@@ -1,0 +1,27 @@
+#include "tests/switching/process.hpp"
+
+namespace switch_simulation {
+
+SiteProcess::SiteProcess(World& world, Sites clusters) : world_(world), clusters_(clusters) {
+  for (std::size_t site = 0; site < clusters.size(); ++site) {
+    auto& client = clients_.emplace_back(world.network.transport(standby::mirror_user, faults),
+                                         clusters[site]->config(), "cluster " + clusters[site]->id());
+    sites_.push_back({client, route_from(site).config});
+  }
+}
+
+standby::Route SiteProcess::route_from(std::size_t site) const {
+  auto path = standby::route(*clusters_[site], *clusters_[1 - site]);
+  path.config.origin = config::Origin::switching;
+  path.config.name = "switch";
+  return path;
+}
+
+void SiteProcess::cut_off(std::vector<const Cluster*> clusters) {
+  faults->decide = [clusters = std::move(clusters)](const config::HostPort& address, std::string_view) {
+    const auto has_address = [&](const Cluster* one) { return address.host.starts_with(one->options().name + "-"); };
+    return std::ranges::any_of(clusters, has_address) ? memory::Fault::unreachable : memory::Fault::none;
+  };
+}
+
+}  // namespace switch_simulation

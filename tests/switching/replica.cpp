@@ -1,0 +1,86 @@
+#include "tests/switching/replica.hpp"
+
+#include <fmt/format.h>
+
+namespace switch_simulation {
+
+using namespace std::chrono_literals;
+
+SimulatedReplica::SimulatedReplica(World& world, Sites clusters, Oracle& oracle)
+    : SiteProcess(world, clusters),
+      name_(fmt::format("replica-{}", ++world.processes)),
+      context_{world, clusters, oracle, *faults, std::bind_front(&SimulatedReplica::advertise, this)},
+      replica_(sites_, *this),
+      mirroring_(run_mirror()) {}
+
+std::unique_ptr<wire::Socket> SimulatedReplica::accept(std::uint16_t port) {
+  if (!context_.orders || (!context_.has_lease() && !context_.is_frozen)) return nullptr;
+  sessions_.remove_if(std::mem_fn(&SimulatedSession::is_closed));
+  auto [near, far] = wire::Socket::pair(world_.clock);
+  sessions_.emplace_back(context_, std::move(far), port);
+  return std::move(near);
+}
+
+const switching::Orders* SimulatedReplica::forwarding() const {
+  return !context_.is_frozen && context_.has_lease() ? &*context_.orders : nullptr;
+}
+
+void SimulatedReplica::set_frozen(bool is_frozen) {
+  context_.is_frozen = is_frozen;
+  cut_off(is_frozen ? std::vector<const Cluster*>(clusters_.begin(), clusters_.end()) : std::vector<const Cluster*>());
+  for (auto& session : sessions_) session.follow_context();
+  if (!is_frozen) thawed_.notify();
+}
+
+bool SimulatedReplica::has_request_in_flight() const {
+  return std::ranges::any_of(sessions_, &SimulatedSession::has_request_in_flight);
+}
+
+void SimulatedReplica::apply(const switching::Orders& orders) {
+  const auto before = std::exchange(context_.orders, orders);
+  context_.gate = orders.gate;
+  const bool is_renewal =
+      before && before->gate == orders.gate && before->view.translation->term() == orders.view.translation->term();
+  if (is_renewal && context_.has_lease()) return;
+  for (auto& session : sessions_) session.follow_context();
+  obeying_ = await_quiet();
+}
+
+// As proxy::Worker does it.
+Async<> SimulatedReplica::await_quiet() {
+  while (context_.is_frozen) co_await world_.clock.wait(thawed_);
+  const auto deadline = world_.clock.now() + 3s;
+  for (bool is_quiet = false; !is_quiet;) {
+    co_await world_.clock.sleep(2ms);
+    while (context_.is_frozen) co_await world_.clock.wait(thawed_);
+    if (context_.gate != proxy::Gate::holding) co_return;
+    is_quiet = true;
+    for (auto& session : sessions_) is_quiet &= session.become_quiet(world_.clock.now() < deadline);
+  }
+}
+
+void SimulatedReplica::describe(switching::Member& member) const {
+  member.name = name_;
+  member.uses_transaction_version_2 = context_.usage.uses_transaction_version_2();
+}
+
+const codec::Endpoint* SimulatedReplica::advertise(std::int32_t node) {
+  return &endpoints_.try_emplace(node, codec::Endpoint{"balancer", port_of(node)}).first->second;
+}
+
+Async<> SimulatedReplica::run_mirror() {
+  for (std::optional<std::size_t> source;;) {
+    co_await world_.clock.sleep(250ms);
+    // The model of the mirror's group has no faults, so a frozen instance leaves it like a dead one.
+    const auto wanted = context_.is_frozen ? std::nullopt : replica_.status().mirrored_site;
+    if (std::exchange(source, wanted) == wanted) continue;
+    mirror_.reset();
+    if (!source) continue;
+    mirror_ = start_mirror(world_, route_from(*source));
+    mirror_->faults->decide = [this](const config::HostPort& address, std::string_view api) {
+      return faults->decide ? faults->decide(address, api) : memory::Fault::none;
+    };
+  }
+}
+
+}  // namespace switch_simulation

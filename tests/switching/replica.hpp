@@ -1,0 +1,40 @@
+#pragma once
+#include "tests/switching/session.hpp"
+
+namespace switch_simulation {
+
+// The real switching::Replica and its mirror, and the sessions that it steers.
+class SimulatedReplica final : public SiteProcess, private switching::Host {
+ public:
+  SimulatedReplica(World& world, Sites clusters, Oracle& oracle);
+
+  // Returns the client's end of a new connection. Null if the replica has no lease.
+  std::unique_ptr<wire::Socket> accept(std::uint16_t port);
+  // The orders under which it forwards at this moment, if it does.
+  const switching::Orders* forwarding() const;
+  // A frozen process neither forwards nor reaches a cluster. What it has in flight arrives when it thaws.
+  void set_frozen(bool is_frozen);
+  bool has_request_in_flight() const;
+  switching::ReplicaStatus status() { return replica_.status(); }
+
+ private:
+  void apply(const switching::Orders& orders) override;
+  bool has_obeyed() const override { return !context_.is_frozen && obeying_.is_done(); }
+  Async<std::vector<std::string>> check_route(std::size_t) override { co_return std::vector<std::string>(); }
+  void describe(switching::Member& member) const override;
+  const codec::Endpoint* advertise(std::int32_t node);
+  Async<> await_quiet();
+  Async<> run_mirror();
+
+  std::string name_;
+  std::map<std::int32_t, codec::Endpoint> endpoints_;
+  SessionContext context_;
+  std::list<SimulatedSession> sessions_;
+  proxy::Signal thawed_;
+  Async<> obeying_;
+  switching::Replica replica_;
+  std::unique_ptr<standby::MirrorProcess> mirror_;
+  Async<> mirroring_;
+};
+
+}  // namespace switch_simulation

@@ -1,0 +1,129 @@
+#include "tests/switching/session.hpp"
+
+#include "codec/api_names.hpp"
+#include "codec/frame.hpp"
+#include "codec/switch_apis.hpp"
+#include "proxy/filters/gate_rules.hpp"
+#include "tests/memory/wire/front.hpp"
+
+namespace switch_simulation {
+
+using namespace std::chrono_literals;
+
+SimulatedSession::SimulatedSession(SessionContext& context, std::unique_ptr<wire::Socket> client, std::uint16_t port)
+    : context_(context),
+      clock_(context.world.clock),
+      port_(port),
+      cluster_(*context.clusters.at(context.orders->site)),
+      view_(context.orders->view),
+      client_(std::move(client)),
+      pipeline_({.mapper = context.mapper,
+                 .advertise = context.advertise,
+                 .in_flight = in_flight_,
+                 .observer = *this,
+                 .frame_size_max = 1 << 20,
+                 .apis = codec::switch_apis,
+                 .gate = context.gate,
+                 .clock = &clock_},
+                &view_, &context.usage),
+      running_(run()) {}
+
+void SimulatedSession::follow_context() {
+  if (is_closed()) return;
+  // Requests that have passed the lease check reach the broker only when the process thaws, however late that is.
+  if (broker_) broker_->set_stalled(context_.is_frozen);
+  woken_.notify();
+}
+
+bool SimulatedSession::become_quiet(bool may_wait) {
+  if (is_closed() || !broker_) return true;
+  const auto step = proxy::gate::hold_step(in_flight_, !pipeline_.requests.is_at_frame_boundary(), may_wait);
+  if (step == proxy::gate::HoldStep::close) close();
+  return step != proxy::gate::HoldStep::wait;
+}
+
+Async<> SimulatedSession::run() {
+  client_->notify(woken_);
+  while (!is_closed()) {
+    co_await clock_.wait(woken_, next_event());
+    if (!is_closed() && !context_.is_frozen) relay();
+  }
+}
+
+memory::Time SimulatedSession::next_event() const {
+  if (context_.is_frozen) return memory::Time::max();
+  const auto lease_end = context_.has_lease() ? memory::Time(context_.orders->lease_end) : clock_.now();
+  const bool has_local = !in_flight_.empty() && in_flight_.front().is_local;
+  return std::min({lease_end, client_->next_arrival(), broker_ ? broker_->next_arrival() : memory::Time::max(),
+                   has_local ? next_tick_ : memory::Time::max()});
+}
+
+void SimulatedSession::relay() {
+  if (!context_.has_lease() || context_.orders->view.translation->term() != view_.translation->term()) return close();
+  if (!broker_ && client_->input().empty() && !client_->has_ended()) return;
+  if (!broker_ && !dial_broker()) return close();
+
+  const auto turn = pipeline_.responses.take(broker_->input(), *client_);
+  broker_->consume(turn.consumed);
+  check(turn, pipeline_.responses.fault());
+  if (broker_->has_ended() && turn.status != proxy::StreamStatus::full) return close();
+
+  using EmptyFetches = proxy::ResponseStream::EmptyFetches;
+  const bool is_tick = std::exchange(next_tick_, clock_.next_tick(250ms)) <= clock_.now();
+  pipeline_.responses.answer_local(*client_, is_tick ? EmptyFetches::due : EmptyFetches::delayed);
+  relay_requests();
+  if (!is_closed() && client_->has_ended()) close();
+}
+
+// After a switch, the port of a node that the active cluster lacks leads to a bootstrap server.
+bool SimulatedSession::dial_broker() {
+  auto nodes = cluster_.nodes();
+  if (const std::int32_t node = port_ - first_node_port; std::ranges::count(nodes, node) > 0)
+    nodes = {node};
+  else if (port_ != bootstrap_port && view_.translation->term() == mapping::Term())
+    return false;
+  for (const auto node : nodes) {
+    broker_address_ = cluster_.address(node);
+    broker_ = wire::connect(context_.world.network, broker_address_, proxied_user);
+    if (!broker_) continue;
+    broker_->notify(woken_);
+    return true;
+  }
+  return false;
+}
+
+void SimulatedSession::relay_requests() {
+  using memory::Fault;
+  const auto window = client_->input();
+  if (window.size() < sizeof(codec::RequestHead) || pipeline_.requests.is_held()) return;
+  const auto fault = draw_fault(codec::api_name(codec::load<codec::RequestHead>(window).api_key));
+  if (fault == Fault::unreachable || fault == Fault::lose_request) return close();
+  if (fault == Fault::delay) broker_->delay(1500ms);
+  const auto turn = pipeline_.requests.take(window, *broker_);
+  client_->consume(turn.consumed);
+  check(turn, pipeline_.requests.fault());
+  pipeline_.responses.answer_local(*client_);
+  if (fault == Fault::lose_response) close();
+}
+
+memory::Fault SimulatedSession::draw_fault(std::string_view api) const {
+  return context_.faults.decide ? context_.faults.decide(broker_address_, api) : memory::Fault::none;
+}
+
+void SimulatedSession::check(proxy::StreamTurn turn, const proxy::Fault& fault) {
+  if (turn.status == proxy::StreamStatus::fault)
+    context_.oracle.report("a stream has refused a frame: " + fault.reason);
+}
+
+void SimulatedSession::close() {
+  client_.reset();
+  broker_.reset();
+  woken_.notify();
+}
+
+void SimulatedSession::on_answer(const proxy::PendingResponse& request) {
+  if (request.api_key == codec::produce::request.api_key)
+    context_.oracle.note_produce_response(view_.translation->term());
+}
+
+}  // namespace switch_simulation

@@ -1,0 +1,65 @@
+#pragma once
+#include "proxy/filters/pipeline.hpp"
+#include "proxy/switching/replica.hpp"
+#include "tests/switching/listener.hpp"
+#include "tests/switching/oracle.hpp"
+#include "tests/switching/process.hpp"
+
+namespace switch_simulation {
+
+// What the sessions of one replica share.
+struct SessionContext {
+  World& world;
+  Sites clusters;
+  Oracle& oracle;
+  const memory::Faults& faults;
+  codec::Advertise advertise;
+  std::optional<switching::Orders> orders = {};
+  proxy::Gate gate = proxy::Gate::open;  // that of the orders, at an address that the streams can keep
+  bool is_frozen = false;
+  proxy::ClientUsage usage = {};
+  mapping::PidMapper mapper{{1}};
+
+  bool has_lease() const { return orders && world.clock.uptime() < orders->lease_end; }
+};
+
+// One client connection and its broker connection, with the real streams, translators and gate between them. It stands
+// for proxy::Session, which needs real sockets.
+class SimulatedSession final : private proxy::TrafficObserver {
+ public:
+  // The context must have orders.
+  SimulatedSession(SessionContext& context, std::unique_ptr<wire::Socket> client, std::uint16_t port);
+
+  // To be called when the orders have changed, and when the replica freezes or thaws.
+  void follow_context();
+  // Under Gate::holding: whether no request that could change the cluster is in flight.
+  bool become_quiet(bool may_wait);
+  bool is_closed() const { return client_ == nullptr; }
+  bool has_request_in_flight() const { return !is_closed() && !in_flight_.empty(); }
+
+ private:
+  Async<> run();
+  memory::Time next_event() const;
+  void relay();
+  bool dial_broker();
+  void relay_requests();
+  memory::Fault draw_fault(std::string_view api) const;
+  void check(proxy::StreamTurn turn, const proxy::Fault& fault);
+  void close();
+  void on_answer(const proxy::PendingResponse& request) override;
+
+  SessionContext& context_;
+  memory::Clock& clock_;
+  const std::uint16_t port_;
+  const Cluster& cluster_;
+  const proxy::ClientView view_;
+  proxy::Signal woken_;
+  std::unique_ptr<wire::Socket> client_, broker_;
+  config::HostPort broker_address_;
+  proxy::InFlight in_flight_{100};
+  proxy::Pipeline pipeline_;
+  memory::Time next_tick_;
+  Async<> running_;
+};
+
+}  // namespace switch_simulation

@@ -1,0 +1,98 @@
+#include "tests/switching/transactional_producer.hpp"
+
+namespace switch_simulation {
+
+using kafka::Code;
+using proxy::Async;
+
+TransactionalProducer::TransactionalProducer(memory::Clock& clock, const Dial& dial, Oracle& oracle,
+                                             ExpectedFailures& expected_failures, const std::string& id,
+                                             const std::string& name, Release release)
+    : oracle_(oracle),
+      expected_failures_(expected_failures),
+      id_(id),
+      release_(release),
+      sender_(clock, dial, oracle, name, id) {}
+
+Async<> TransactionalProducer::initialise() {
+  const kafka::ProducerEpoch none;
+  co_await init_producer_id(none);
+  if (has_fatal_error_) co_return;
+  sender_.adds_partitions = release_ == Release::java_4 && sender_.client.has_transaction_version_2();
+  oracle_.fence_predecessors(sender_.index);
+}
+
+Async<> TransactionalProducer::init_producer_id(kafka::ProducerEpoch current) {
+  auto calling = to_coordinator(wire::init_producer_id_request(id_, current));
+  const auto response = co_await calling;
+  has_fatal_error_ = response.error() != Code::none;
+  if (has_fatal_error_) co_return;
+  expected_failures_.note_initialised(sender_.index, current, response.producer());
+  sender_.reset(response.producer());
+}
+
+Async<> TransactionalProducer::send(std::vector<std::int32_t> partitions) {
+  if (!has_version_2()) {
+    const std::set<std::int32_t> added(partitions.begin(), partitions.end());
+    auto calling = to_coordinator(wire::add_partitions_request(id_, sender_.producer(), topic_name, added));
+    const auto response = co_await calling;
+    handle(response.error());
+    if (response.error() != Code::none) co_return;
+  }
+  is_started_ = true;
+  for (const auto partition : partitions) records_.push_back(sender_.send(partition));
+  is_before_commit_ = co_await sender_.flush();
+  must_abort_ = !is_before_commit_;
+}
+
+// With version 1, an abort after an error is followed by InitProducerId with the producer's epoch. That is the only
+// request if the transaction had not started, so nothing else tells a zombie that it is fenced.
+Async<bool> TransactionalProducer::end() {
+  using kafka::TransactionOutcome;
+  const auto records = std::exchange(records_, {});
+  is_before_commit_ = false;
+  if (std::exchange(is_started_, false)) {
+    const auto outcome = must_abort_ ? TransactionOutcome::abort : TransactionOutcome::commit;
+    auto calling = to_coordinator(wire::end_txn_request(id_, {sender_.producer(), outcome, has_version_2()}));
+    const auto response = co_await calling;
+    handle(response.error());
+    if (response.error() == Code::none && has_version_2()) sender_.reset(response.producer());
+  }
+  if (has_fatal_error_) co_return false;
+  if (!std::exchange(must_abort_, false)) {
+    for (const auto record : records) oracle_.commit(record);
+    co_return true;
+  }
+  if (!has_version_2()) co_await init_producer_id(sender_.producer());
+  co_return false;
+}
+
+void TransactionalProducer::handle(Code error) {
+  if (error == Code::none) return;
+  oracle_.note_error(error);
+  const bool is_abortable = error == Code::topic_authorization_failed ||
+                            (error == Code::invalid_producer_id_mapping && release_ == Release::java_3_9);
+  (is_abortable ? must_abort_ : has_fatal_error_) = true;
+}
+
+// Retries until the response is final.
+Async<wire::Message> TransactionalProducer::to_coordinator(wire::Request request) {
+  auto& client = sender_.client;
+  for (;; co_await client.clock.sleep(NetworkClient::retry_backoff)) {
+    if (!coordinator_) {
+      auto finding = client.call(std::nullopt, wire::find_coordinator_request(id_));
+      const auto found = co_await finding;
+      if (!found || found->error() != Code::none) continue;
+      coordinator_ = static_cast<std::uint16_t>((*found)["Port"].number);
+    }
+    auto calling = client.call(coordinator_, request);
+    auto response = co_await calling;
+    const auto error = response ? response->error() : memory::code::not_coordinator;
+    if (error == memory::code::not_coordinator || error == memory::code::coordinator_not_available)
+      coordinator_.reset();
+    else if (error != memory::code::concurrent_transactions && error != Code::unknown_topic_or_partition)
+      co_return std::move(*response);
+  }
+}
+
+}  // namespace switch_simulation
