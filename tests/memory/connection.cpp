@@ -56,8 +56,8 @@ Time Connection::respond() {
 }
 
 kafka::Error Connection::failure(Fault fault) const {
-  const std::string_view reason = fault == Fault::unreachable ? "Connection refused" : kafka::connection_closed;
-  return {kafka::Code::no_response, to_string(address_).append(": ").append(reason)};
+  if (fault == Fault::unreachable) return {kafka::Code::no_response, to_string(address_) + ": Connection refused"};
+  return {kafka::Code::no_response, to_string(address_) + ": the connection was closed", proxy::FailureCause::closed};
 }
 
 }  // namespace memory

@@ -160,7 +160,7 @@ kafka::Nothing Handler::write_pipelined(const TopicPartition& partition, kafka::
   try {
     for (const auto& batch : batches) append(partition, leader, batch, MinIsr::ignored);
   } catch (const kafka::Error&) {
-    throw kafka::Error(Code::no_response, std::string(kafka::connection_closed));
+    throw kafka::Error(Code::no_response, "the connection was closed", proxy::FailureCause::closed);
   }
   return write_markers(partition, markers);
 }
