@@ -18,6 +18,7 @@ int main(int count, char** arguments) {
     if (result.violation.empty()) continue;
     ++failures;
     fmt::print("seed {}: {}\n", seed, result.violation);
+    std::fflush(stdout);
   }
   for (const auto& [name, number] : totals) fmt::print("{}: {}\n", name, number);
   if (failures > 0) return 1;

@@ -31,6 +31,7 @@ class RandomSwitches {
   void attempt() {
     using enum switching::Phase;
     const auto target = 1 - world_.active();
+    if (below(3) == 0) world_.replicas.at(below(2))->lose_last_responses();
     command_ = world_.begin(SwitchVerb::move, target);
     const auto phase = std::array{idle, prepare, settle, drain, hold, hold, hold, commit, open}.at(below(9));
     while (world_.latest().phase < phase && !command_->outcome()) world_.run_for(2ms);

@@ -14,6 +14,8 @@ class SimulatedReplica final : public SiteProcess, private switching::Host {
   const switching::Orders* forwarding() const;
   // A frozen process neither forwards nor reaches a cluster. What it has in flight arrives when it thaws.
   void set_frozen(bool is_frozen);
+  // From now on, half of its Produce responses are lost during a drain, so that retries cross the switch.
+  void lose_last_responses() { context_.loses_last_responses = true; }
   bool has_request_in_flight() const;
   switching::ReplicaStatus status() { return replica_.status(); }
 

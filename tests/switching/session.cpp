@@ -96,7 +96,7 @@ void SimulatedSession::relay_requests() {
   using memory::Fault;
   const auto window = client_->input();
   if (window.size() < sizeof(codec::RequestHead) || pipeline_.requests.is_held()) return;
-  const auto fault = draw_fault(codec::api_name(codec::load<codec::RequestHead>(window).api_key));
+  const auto fault = draw_fault(codec::load<codec::RequestHead>(window).api_key);
   if (fault == Fault::unreachable || fault == Fault::lose_request) return close();
   if (fault == Fault::delay) broker_->delay(1500ms);
   const auto turn = pipeline_.requests.take(window, *broker_);
@@ -106,8 +106,11 @@ void SimulatedSession::relay_requests() {
   if (fault == Fault::lose_response) close();
 }
 
-memory::Fault SimulatedSession::draw_fault(std::string_view api) const {
-  return context_.faults.decide ? context_.faults.decide(broker_address_, api) : memory::Fault::none;
+memory::Fault SimulatedSession::draw_fault(std::int16_t api_key) const {
+  const bool is_last_produce = api_key == codec::produce::request.api_key && context_.gate == proxy::Gate::draining;
+  if (is_last_produce && context_.loses_last_responses && clock_.random() % 2 == 0) return memory::Fault::lose_response;
+  return context_.faults.decide ? context_.faults.decide(broker_address_, codec::api_name(api_key))
+                                : memory::Fault::none;
 }
 
 void SimulatedSession::check(proxy::StreamTurn turn, const proxy::Fault& fault) {

@@ -17,6 +17,7 @@ struct SessionContext {
   std::optional<switching::Orders> orders = {};
   proxy::Gate gate = proxy::Gate::open;  // that of the orders, at an address that the streams can keep
   bool is_frozen = false;
+  bool loses_last_responses = false;
   proxy::ClientUsage usage = {};
   mapping::PidMapper mapper{{1}};
 
@@ -43,7 +44,7 @@ class SimulatedSession final : private proxy::TrafficObserver {
   void relay();
   bool dial_broker();
   void relay_requests();
-  memory::Fault draw_fault(std::string_view api) const;
+  memory::Fault draw_fault(std::int16_t api_key) const;
   void check(proxy::StreamTurn turn, const proxy::Fault& fault);
   void close();
   void on_answer(const proxy::PendingResponse& request) override;
