@@ -97,7 +97,6 @@ install_packages() {  # GROUP...
 }
 
 program=build/release/mirrorpid
-simulation=build/release/tests/standby/standby_simulation
 first_scripts=(tests/scripts/test_{documents,findings,folders}.py)
 jobs_module=tests/end_to_end/test_jobs.py
 
@@ -110,8 +109,8 @@ first_part() {
   done
   build build-release release
   unit_tests unit-tests release
-  step standby-simulation check 3600 $simulation ${all:+1 20000}
-  step switch-simulation check 3600 $simulation switch ${all:+1 5000}
+  step standby-simulation check 3600 build/release/tests/standby/standby_simulation ${all:+1 20000}
+  step switch-simulation check 3600 build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
   python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
   [ "$size" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
@@ -129,8 +128,8 @@ checks_without_waits() {
 rest() {
   in_background checks_without_waits
   if [ "$all" ]; then export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"; fi
-  # Two at a time: one waits for its brokers while the other works.
-  python_tests end-to-end "$([ "$all" ] && echo 21600 || echo 10800)" $program 2 --except $jobs_module tests/end_to_end
+  # Three at a time, because a module waits for its brokers for most of its time.
+  python_tests end-to-end "$([ "$all" ] && echo 21600 || echo 10800)" $program 3 --except $jobs_module tests/end_to_end
   # With sanitizers memory tells nothing.
   python_tests memory-tests 3600 $program "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
   until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done

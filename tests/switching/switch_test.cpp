@@ -28,6 +28,12 @@ std::string expect_command(Deployment& world, int exit_code, SwitchVerb verb, st
   return outcome.text();
 }
 
+std::set<std::string> codes_of(const Outcome& outcome, proxy::Severity severity) {
+  std::set<std::string> codes;
+  for (const auto& finding : outcome.report.findings.with(severity)) codes.insert(finding.type->code);
+  return codes;
+}
+
 }  // namespace
 
 TEST_CASE("clients move there, back and there again, with their group offsets and transactional ids") {
@@ -270,51 +276,92 @@ TEST_CASE("a journal record of a later release stops the replicas, until that jo
 TEST_CASE("the preflight names what a switch cannot carry") {
   Deployment world(1, {}, memory::as_kafka_3_9({}));
   const kafka::GroupMember proxied{"app-1", "/127.0.0.1", {}}, direct{"app-2", "/10.0.0.7", {}};
-  std::string expected;
+  std::string code, expected;
   SECTION("a missing replica") {
     world.options.replicas = 3;
+    code = "replica_count";
     expected = "--replicas is 3";
   }
   SECTION("a share group") {
     world.a.set_members("jobs", {proxied}, kafka::GroupType::share);
+    code = "share_group";
     expected = "share group jobs";
   }
   SECTION("a protocol that the destination lacks") {
     world.a.set_members("billing", {proxied}, kafka::GroupType::consumer);
+    code = "group_protocol";
     expected = "group billing: the destination lacks its protocol";
   }
   SECTION("a client that bypasses the proxy") {
     world.a.set_members("billing", {direct});
+    code = "bypass";
     expected = "client app-2 at /10.0.0.7 in group billing";
   }
   SECTION("members at the destination") {
     world.a.commit("billing", orders, 1);
     world.b.set_members("billing", {proxied});
+    code = "group_active";
     expected = "group billing: has members at the destination";
   }
   SECTION("a partition with records and without a commit") {
     world.a.commit("billing", orders, 1);
     world.a.set_members("billing", {{"app", "/127.0.0.1", std::set<std::string>{"orders"}}});
+    code = "uncommitted";
     expected = "group billing in orders-1: has no committed offset";
   }
   SECTION("a deleted group") {
     world.a.commit("billing", orders, 1);
     world.run_for(20s);
     world.a.delete_group("billing");
+    code = "group_ahead";
     expected = "group billing: has offsets at the destination";
   }
   SECTION("an old transaction") {
     REQUIRE(world.a.add_to_transaction(app, "flink", orders));
     world.run_for(25s);
+    code = "open_transaction";
     expected = "transactional id flink";
   }
   SECTION("an under-replicated partition") {
     world.a.stop_broker(3);
     world.run_for(10s);
+    code = "under_replicated";
     expected = "under-replicated at the source";
   }
-  CHECK_THAT(expect_command(world, 3, SwitchVerb::move, 1), mentions(expected));
+  const auto outcome = world.command(SwitchVerb::move, 1);
+  CHECK(outcome.exit_code == 3);
+  CHECK_THAT(outcome.text(), mentions(expected));
+  CHECK(codes_of(outcome, proxy::Severity::problem).contains(code));
   CHECK(world.latest().attempt.id.empty());
+}
+
+TEST_CASE("a switch advises for a foreign topic at the standby what its file allows, and that works") {
+  Deployment world;
+  for (auto* cluster : world.sites) {
+    cluster->create_topic("visits", 1, 1);
+    const std::vector<codec::Record> records{{world.clock.timestamp(), "key", cluster->id()}};
+    REQUIRE(cluster->produce("User:admin", {"visits", 0}, records));
+  }
+  world.run_for(40s);
+  const auto outcome = world.command(SwitchVerb::move, 1);
+  CHECK(codes_of(outcome, proxy::Severity::problem).contains("diverged"));
+  CHECK_THAT(outcome.text(), mentions("delete the topic at the standby"));
+  CHECK_THAT(outcome.text(), !mentions("prefix") && !mentions("mirrorpid failover"));
+
+  world.b.delete_topic("visits");
+  world.run_for(60s);
+  expect_command(world, 0, SwitchVerb::move, 1);
+  CHECK(standby::has_all_records(world.a, world.b, "visits"));
+}
+
+TEST_CASE("a switch's failover does not warn of a missing fence, and names its own way without loss") {
+  Deployment world;
+  const auto outcome = world.command(SwitchVerb::failover, 1);
+  REQUIRE(outcome.exit_code == 0);
+  const auto codes = codes_of(outcome, proxy::Severity::warning);
+  CHECK(codes.contains("data_loss"));
+  CHECK_FALSE(codes.contains("fence_risk"));
+  CHECK_THAT(outcome.text(), mentions("the source responds: without --failover, nothing would be lost"));
 }
 
 TEST_CASE("the journal's values are read back as written, and damaged ones are refused") {
