@@ -48,7 +48,10 @@ class Joined(RestartCase):
             wait_for_log(after, "serving")
             running.process.send_signal(signal.SIGTERM)
             while running.process.exit_code is None:
-                Client(self.proxy.address("eu")).close()
+                # One at a time, so that a slow proxy has no backlog of thousands when the next client comes.
+                with socket.create_connection(self.proxy.address("eu"), TIMEOUT) as client:
+                    client.shutdown(socket.SHUT_WR)
+                    self.assertEqual(client.recv(1), b"")
             running.wait_for_end()
             self.ask(*self.session())
             running = after

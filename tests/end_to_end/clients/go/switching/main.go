@@ -33,11 +33,12 @@ func keepsRunning(kind string) bool {
 	return err != nil
 }
 
+// By default, franz-go takes a new connection that is closed, as by a restarting replica, for a wrong security setting.
 func options(name string, more ...kgo.Opt) []kgo.Opt {
 	bootstrap, err := os.ReadFile(filepath.Join(directory, "bootstrap"))
 	check(err)
 	return append(more, kgo.ProducerBatchCompression(kgo.GzipCompression()), kgo.SeedBrokers(string(bootstrap)), kgo.ClientID(name), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.AlwaysRetryEOF())
 }
 
 func groupOptions(name string) []kgo.Opt {
