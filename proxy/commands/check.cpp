@@ -251,18 +251,12 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
             fmt::format("node {} of the destination is advertised as {}, which is a listener of source {}: correct "
                         "the brokers' advertised.listeners",
                         node_id, to_string(address), source.name));
-        findings.push_back({{"code", types::advertised_listener.code},
-                            {"severity", name_of(Severity::problem)},
-                            {"source", source.name},
-                            {"node_advertised_as_listener", node_id}});
+        findings.push_back({{"source", source.name}, {"node_advertised_as_listener", node_id}});
       }
       if (std::ranges::any_of(listeners, [&](const auto& listener) { return listener.node_id == node_id; })) continue;
       complain(fmt::format("node {} of the destination ({}) has no listener for source {}: widen its `nodes`", node_id,
                            to_string(address), source.name));
-      findings.push_back({{"code", types::no_port.code},
-                          {"severity", name_of(Severity::problem)},
-                          {"source", source.name},
-                          {"node_without_listener", node_id}});
+      findings.push_back({{"source", source.name}, {"node_without_listener", node_id}});
     }
   }
   json::array found;

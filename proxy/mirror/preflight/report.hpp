@@ -13,7 +13,6 @@ inline constexpr FindingType unchecked{"unchecked"};
 inline constexpr FindingType unreachable{"unreachable", "{}: ", "; "};
 inline constexpr FindingType cannot_forward{"cannot_forward"};
 inline constexpr FindingType no_port{"no_port", "{}: ", ": "};
-inline constexpr FindingType advertised_listener{"advertised_listener"};
 inline constexpr FindingType journal_damaged{"journal_damaged"};
 inline constexpr FindingType same_cluster{"same_cluster"};
 inline constexpr FindingType unmatched{"unmatched"};
