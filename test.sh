@@ -99,6 +99,7 @@ install_packages() {  # GROUP...
 program=build/release/mirrorpid
 first_scripts=(tests/scripts/test_{documents,findings,folders}.py)
 jobs_module=tests/end_to_end/test_jobs.py
+long_modules=(tests/end_to_end/test_{replication_tiered,tools}.py)  # only in --all
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {
@@ -119,7 +120,7 @@ first_part() {
 # These steps only compute, so they use the time in which the tests on real Kafka wait.
 checks_without_waits() {
   build build-dev dev
-  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/dev
+  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
   step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
   # It uses the dev build's precompiled headers.
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
@@ -127,9 +128,14 @@ checks_without_waits() {
 
 rest() {
   in_background checks_without_waits
-  if [ "$all" ]; then export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"; fi
+  local excepted=("$jobs_module" "${long_modules[@]}") limit=10800
+  if [ "$all" ]; then
+    export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"
+    excepted=("$jobs_module")
+    limit=21600
+  fi
   # Three at a time, because a module waits for its brokers for most of its time.
-  python_tests end-to-end "$([ "$all" ] && echo 21600 || echo 10800)" $program 3 --except $jobs_module tests/end_to_end
+  python_tests end-to-end $limit $program 3 "${excepted[@]/#/--except=}" tests/end_to_end
   # With sanitizers memory tells nothing.
   python_tests memory-tests 3600 $program "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
   until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done
@@ -170,7 +176,7 @@ case $size in
     step install-linters build 3600 scripts/install_linters.sh
     build build-release release
     rest
-    left_out="the long tests (--all)"
+    left_out="the long tests, among them ${long_modules[*]##*/} (--all)"
     ;;
   all)
     install_packages build test lint ci package all

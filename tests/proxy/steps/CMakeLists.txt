@@ -7,6 +7,6 @@ target_link_libraries(counted_filters PUBLIC codec mapping Boost::headers fmt::f
 compile_together(counted_filters)
 
 add_executable(steps_tests steps_test.cpp)
-target_link_libraries(steps_tests PRIVATE counted_filters)
+target_link_libraries(steps_tests PRIVATE counted_filters kafka_client_lib)
 target_link_options(steps_tests PRIVATE -Wl,--wrap=memcpy,--wrap=memmove,--wrap=memcmp)
 discover_tests(steps_tests proxy)
