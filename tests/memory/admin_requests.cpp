@@ -83,6 +83,9 @@ std::int16_t Handler::create_topic(const std::string& topic, kafka::TopicShape s
   if (cluster_.topics.contains(topic)) return unknown;
   shape = cluster_.validate_topic(topic, shape, configs);
   apply_policy(topic, configs);
+  if (cluster_.policies.demands_default_factor &&
+      shape.replication_factor != cluster_.options.default_replication_factor)
+    refuse(Code::policy_violation);
   if (mode == AdminMode::apply) cluster_.create_topic(topic, shape, without_ignored(configs));
   return controller_allows(Permission::describe_configs, Resource::topic, topic) ? shape.replication_factor : unknown;
 }

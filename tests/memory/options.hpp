@@ -58,6 +58,7 @@ using FirstBatchObserver = std::function<void(const kafka::TopicPartition&, std:
 struct Policies {
   // Returns the reason for POLICY_VIOLATION. It gets the values that CreateTopics or IncrementalAlterConfigs sets.
   std::function<std::optional<std::string>(const std::string& topic, const kafka::Configs&)> topic_policy;
+  bool demands_default_factor = false;  // POLICY_VIOLATION for any other replication factor
   std::function<bool(const kafka::Acl&)> refuses_acl;
   // The rest is what other platforms do, and Apache Kafka does not.
   std::function<bool(const kafka::Configs& before, const kafka::Configs& changes)> refuses_change;

@@ -29,6 +29,21 @@ std::span<const codec::Record> first_batch(std::span<const codec::Record> record
   return records.first(count);
 }
 
+// The cluster's default replication factor, or -1 if the cluster does not tell. Throws a retriable error while it has
+// too few brokers for that default.
+Async<std::int16_t> default_replication_factor(kafka::Client& client, std::string topic, kafka::Configs configs) {
+  const kafka::TopicShape by_default{1};
+  const std::array attempts{kafka::Configs(), std::move(configs)};  // a policy may demand settings, or refuse some
+  for (const auto& settings : attempts) {
+    try {
+      co_return co_await client.create_topic(topic, by_default, settings, kafka::AdminMode::validate_only);
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable() || error.is_authorization_failure()) throw;
+    }
+  }
+  co_return -1;
+}
+
 }  // namespace
 
 std::vector<std::byte> encode_entries(std::span<const codec::Record> records, const codec::BatchOptions& options) {
@@ -81,17 +96,22 @@ Async<std::optional<kafka::Leader>> InternalTopic::find(Freshness freshness) {
   }
 }
 
-// Every topic depends on this one at a restart, so it gets replicas unless a policy insists on the cluster's default.
+// Every topic depends on this one at a restart, so it gets three replicas, or the cluster's default if that is higher
+// or a policy insists on it. The controller is asked for them however many brokers are online, because KRaft also
+// places replicas on brokers that are down.
 Async<> InternalTopic::create(kafka::AdminMode mode) {
-  const kafka::TopicShape by_default{1};
-  if (const auto brokers = client_.metadata().brokers.size(); brokers > 1) {
-    const kafka::TopicShape replicated{1, static_cast<std::int16_t>(brokers > 2 ? 3 : 2)};
+  const int usual = co_await default_replication_factor(client_, partition_.topic, configs_);
+  for (int factor = std::max(usual, 3); factor >= std::max(usual, 2); --factor) {
+    const kafka::TopicShape replicated{1, static_cast<std::int16_t>(factor)};
     try {
       co_return co_await create(replicated, mode);
     } catch (const kafka::Error& error) {
-      if (error.code() != kafka::Code::policy_violation) throw;
+      if (error.code() == kafka::Code::invalid_replication_factor) continue;
+      if (error.is_retriable() || error.is_authorization_failure()) throw;
+      break;  // platforms differ in the error with which they insist on their default
     }
   }
+  const kafka::TopicShape by_default{1};
   co_await create(by_default, mode);
 }
 
