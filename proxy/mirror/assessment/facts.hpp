@@ -78,7 +78,8 @@ struct FenceFacts {
 struct TopicFacts {
   SelectedTopic topic;
   TopicSide source = {}, destination = {};
-  std::optional<TopicRecord> stored = {};  // under the copy's name, whichever topic it is about
+  std::optional<TopicRecord> stored = {};            // under the copy's name, whichever topic it is about
+  std::optional<TopicRecord> stored_at_source = {};  // the same under the source topic's name
   bool has_unreadable_record = false;
   TopicRecord::MirrorOptions options = {};  // the recorded ones, unless the command gives others
   bool may_be_running = true;               // false: the mirror's group has no member for the topic

@@ -128,7 +128,7 @@ Async<> LogMeter::compare_with_cutover(TopicFacts& topic, std::int32_t index) {
   const auto leader = co_await former.leader(Freshness::refreshed);
   const LogView former_view{scheduler_, former, leader, has_holes, "destination"};
   std::optional<LogView> promoted_view;
-  if (index < topic.topic.partitions) {
+  if (index < topic.topic.partitions && !has_deleted_log(topic)) {
     const auto promoted_leader = co_await promoted.leader(Freshness::refreshed);
     promoted_view.emplace(LogView{scheduler_, promoted, promoted_leader, has_holes, "source"});
   }

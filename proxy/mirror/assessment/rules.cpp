@@ -213,6 +213,10 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& fin
                              promoted->source_cluster_id, facts.destination.id));
   if (need != ReversalNeed::comparison) return;
 
+  if (has_deleted_log(topic))
+    findings.add(Kind::reversal_risk, name,
+                 "it was deleted and created again since the promotion, and the old source has the deleted topic's "
+                 "records, so it needs --recopy");
   if (topic.has_diverged_range() && facts.request.recopies) {
     const auto remedy = facts.remedy(Remedy::stop_applications);
     if (topic.is_growing)

@@ -48,6 +48,8 @@ class Scope {
     if (facts_.has_source() && topic.topic.partitions > 0) {
       topic.source.metadata = listed(listings_.source, name);
       topic.source.record = record_about(listings_.source_records, name, topic.topic.id);
+      if (const auto found = listings_.source_records.find(name); found != listings_.source_records.end())
+        topic.stored_at_source = found->second;
     }
     topic.destination.metadata = listed(listings_.destination, copy);
     topic.destination.record = record_about(listings_.records, copy, topic.topic.destination_id);

@@ -80,6 +80,31 @@ bool is_recreated(const TopicFacts& topic) {
   return id != topic.topic.destination_id && id != mapping::TopicId();
 }
 
+std::optional<TopicRecord> inherited_promotion(const Facts& facts, const TopicFacts& topic) {
+  auto promotion = topic.stored_at_source;
+  if (!promotion || !promotion->is_promoted() || promotion->source_cluster_id != facts.destination.id ||
+      is_fenced(topic.source.config))
+    return std::nullopt;
+  // The record outlives a later failback, which only the destination's record shows.
+  const auto& other = topic.stored;
+  if (other && other->is_promoted() && (other->source_topic_id == topic.topic.id || !is_superseded(*other, promotion)))
+    return std::nullopt;
+  const bool is_former_source = promotion->source_topic_id == topic.topic.destination_id;
+  const bool was_reversed = other && !other->is_promoted() && other->source_cluster_id == facts.source.id;
+  if (topic.destination.exists() && !is_former_source && !was_reversed) return std::nullopt;
+  promotion->state = State::promoted;  // nothing is left to finish on a deleted topic
+  promotion->cutover.offsets.clear();
+  promotion->promoted_starts.clear();
+  promotion->unrestored.reset();
+  return promotion;
+}
+
+bool has_deleted_log(const TopicFacts& topic) {
+  const auto &promoted = topic.source.record, &record = topic.destination.record;
+  if (promoted->destination_topic_id == topic.topic.id) return false;
+  return record ? !record->is_copied() || record->source_topic_id != topic.topic.id : !is_recreated(topic);
+}
+
 std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& topic) {
   const auto &promoted = topic.source.record, &record = topic.destination.record;
   if (topic.has_unreadable_record)
@@ -93,9 +118,12 @@ std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& 
   if (promoted->state == State::committed)
     return Obstacle{"its promotion is unfinished", facts.remedy(Remedy::repeat_promotion)};
   if (promoted->source_topic != topic.topic.name) return Obstacle{prefix_obstacle};
-  if (is_superseded(*promoted, record))
+  // A topic that was recreated at the destination after a failback has only the deleted one's record to show that.
+  if (is_superseded(*promoted, topic.destination.exists() && is_recreated(topic) ? topic.stored : record))
     return Obstacle{"it has since been promoted to the destination", facts.remedy(Remedy::swap_direction)};
-  if (record && record->is_copied() && record->source_topic_id != topic.topic.id)
+  const bool is_outdated_copy = record && record->state == State::mirroring &&
+                                record->source_cluster_id == facts.source.id && has_deleted_log(topic);
+  if (record && record->is_copied() && record->source_topic_id != topic.topic.id && !is_outdated_copy)
     return Obstacle{"at the destination it is the copy of another topic", "Promote it there first"};
   // A new cluster may take the place of the old source, but nothing is deleted in one that --to names by mistake.
   const auto has_records = [](const PartitionFacts& one) { return one.destination_end != 0; };
@@ -126,7 +154,8 @@ ReversalNeed reversal_need(const Facts& facts, const TopicFacts& topic) {
   if (!promoted || !promoted->is_promoted()) return nothing;
   if (record && record->state == State::recopying) return deletion;
   if (!topic.destination.exists()) return filling;
-  if (!record || !record->is_copied() || (record->state == State::mirroring && topic.has_divergence()))
+  if (!record || !record->is_copied() || has_deleted_log(topic) ||
+      (record->state == State::mirroring && topic.has_divergence()))
     return comparison;
   // Joining the group again would only disturb a mirror that has caught up.
   const auto is_level = [](const PartitionFacts& one) { return one.progress != PartitionFacts::Progress::behind; };

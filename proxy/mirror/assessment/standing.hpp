@@ -57,6 +57,13 @@ struct Obstacle {
   std::string remedy = {};
 };
 
+// For a source topic without a record: the promotion of a deleted topic of its name, if the applications have stayed in
+// that cluster since. It still shows the direction and the fence, but has no offsets, because the logs share none.
+std::optional<TopicRecord> inherited_promotion(const Facts& facts, const TopicFacts& topic);
+
+// Whether the promoted topic was deleted and created again, and the destination has the records of a deleted one.
+bool has_deleted_log(const TopicFacts& topic);
+
 // Why the topic cannot be reversed. Nothing if it can, or has been.
 std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& topic);
 ReversalNeed reversal_need(const Facts& facts, const TopicFacts& topic);

@@ -150,6 +150,7 @@ class Survey {
       topic.source.permissions = co_await source_.topic_permissions(topic.topic.name);
     if (facts_.uses_source() && !topic.source.exists() && topic.source.permissions.exists)
       throw RetriableError("the source does not list its partitions");
+    if (purpose_ == Purpose::reverse && !topic.source.record) topic.source.record = inherited_promotion(facts_, topic);
     described_.insert(&topic);
   }
 

@@ -1,5 +1,6 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
 #include "proxy/mirror/assessment/measurement.hpp"
+#include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/claim.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
@@ -406,10 +407,18 @@ Async<bool> is_destination_promoted(Context& context) {
   TopicRecords here(context.source, context.config.name), there(context.destination, context.config.name);
   co_await read_records(here);
   co_await read_records(there);
+  co_await context.destination.refresh_metadata();
   co_return std::ranges::any_of(there.all(), [&](const auto& entry) {
     const auto& record = entry.second;
-    return record && record->is_promoted() && matches(context.config.topics, entry.first) &&
-           !matches(context.config.exclude, entry.first) && !is_superseded(*record, here.find(entry.first));
+    if (!record || !record->is_promoted() || !matches(context.config.topics, entry.first) ||
+        matches(context.config.exclude, entry.first))
+      return false;
+    // A topic that was created again keeps the deleted one's record, also through a failback.
+    const auto back = here.find(entry.first);
+    const auto id = assessment::listed(context.destination.metadata(), entry.first).id;
+    const bool has_moved_back =
+        id != record->destination_topic_id && back && back->is_promoted() && back->source_topic_id == id;
+    return !has_moved_back && !is_superseded(*record, back);
   });
 }
 
