@@ -65,6 +65,16 @@ kafka::TopicConfig Handler::describe_config(const std::string& topic) const {
   return cluster_.described(cluster_.topic(topic), node_);
 }
 
+kafka::Configs Handler::describe_defaults(const std::string& topic) const {
+  const auto own = describe_config(topic).overrides;
+  const auto& configured = cluster_.node(node_).defaults;
+  auto defaults = describe_topic_config(configured, {}).values;
+  // Kafka derives the stock values of these from other settings, such as log.roll.hours, and lists no synonym for them.
+  for (const auto* key : {"flush.ms", "retention.ms", "segment.jitter.ms", "segment.ms"})
+    if (own.contains(key) && !configured.contains(key)) defaults.erase(key);
+  return defaults;
+}
+
 void Handler::apply_policy(const std::string& topic, const kafka::Configs& configs) const {
   if (!cluster_.policies.topic_policy) return;
   if (const auto reason = cluster_.policies.topic_policy(topic, configs)) refuse(Code::policy_violation, *reason);

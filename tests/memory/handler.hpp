@@ -40,6 +40,7 @@ class Handler {
   kafka::Metadata metadata(const std::optional<std::set<std::string>>& topics) const;
   kafka::TopicConfig describe_broker_config(std::int32_t node) const;
   kafka::TopicConfig describe_config(const std::string& topic) const;
+  kafka::Configs describe_defaults(const std::string& topic) const;
   std::int16_t create_topic(const std::string& topic, kafka::TopicShape shape, const kafka::Configs& configs,
                             kafka::AdminMode mode) const;
   bool create_partitions(const std::string& topic, std::int32_t total) const;

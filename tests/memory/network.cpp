@@ -145,6 +145,9 @@ class MemoryBroker final : public kafka::Broker {
   Async<kafka::TopicConfig> describe_config(const std::string& topic) override {
     return read("DescribeConfigs", &Handler::describe_config, topic);
   }
+  Async<kafka::Configs> describe_defaults(const std::string& topic) override {
+    return read("DescribeConfigs", &Handler::describe_defaults, topic);
+  }
   Async<std::int16_t> create_topic(const std::string& topic, kafka::TopicShape shape, kafka::Configs configs,
                                    kafka::AdminMode mode) override {
     return write("CreateTopics", nullptr, &Handler::create_topic, topic, shape, std::move(configs), mode);

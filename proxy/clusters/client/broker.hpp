@@ -49,6 +49,9 @@ class Broker {
   // ---- Topics
 
   virtual Async<TopicConfig> describe_config(const std::string& topic) = 0;
+  // The values that the topic would have at this broker without settings of its own. For a setting that the topic has,
+  // the default is missing if the broker takes it from another setting, as retention.ms from log.retention.hours.
+  virtual Async<Configs> describe_defaults(const std::string& topic) = 0;
   // The topic's replication factor. -1 if it exists already, or if the principal may not describe its configuration.
   virtual Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
                                            AdminMode mode) = 0;

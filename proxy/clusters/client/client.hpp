@@ -91,6 +91,7 @@ class Client {
   Async<std::map<std::int32_t, TopicConfig>> describe_config_at_leaders(std::string topic);
   Async<TopicConfig> describe_config_at(std::int32_t node, const std::string& topic);
   Async<TopicConfig> describe_broker_config(std::int32_t node);
+  Async<Configs> describe_defaults_at(std::int32_t node, const std::string& topic);  // see Broker
   // The replication factor; see Broker.
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
   // False: the topic has that many partitions already.

@@ -95,6 +95,11 @@ Async<TopicConfig> Client::describe_broker_config(std::int32_t node) {
                                        [&](Broker& to) { return to.describe_broker_config(node); });
 }
 
+Async<Configs> Client::describe_defaults_at(std::int32_t node, const std::string& topic) {
+  return cluster_.request<Configs>(node, {"DescribeConfigs", "DescribeConfigs", topic},
+                                   [&](Broker& to) { return to.describe_defaults(topic); });
+}
+
 Async<std::int16_t> Client::create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode) {
   return cluster_.request<std::int16_t>(metadata().controller, {"CreateTopics", "Create", topic},
                                         [&](Broker& to) { return to.create_topic(topic, shape, configs, mode); });

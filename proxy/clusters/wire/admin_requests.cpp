@@ -11,21 +11,26 @@ using codec::Writer;
 
 constexpr std::int8_t topic_resource = 2, broker_resource = 4;
 constexpr std::int32_t controller_timeout_ms = 25'000;
+constexpr std::int64_t dynamic_topic_config = 1;  // a ConfigSource
 
 // The item is the resource type.
-struct DescribeConfigs : Api<Lane::admin, std::string, std::int8_t, TopicConfig> {
-  static constexpr Call call{"DescribeConfigs", {1, 4}, &codec::describe_configs::response};
+template <typename Value, bool includes_synonyms>
+struct DescribeConfigsApi : Api<Lane::admin, std::string, std::int8_t, Value> {
   static std::size_t capacity(Version) { return 500; }
 
-  static void write(Writer& body, Version version, const Items& items) {
+  static void write(Writer& body, Version version, const std::map<std::string, std::int8_t>& items) {
     body.array(items.size());
     for (const auto& [name, type] : items) body.integer(type).string(name).null_array().no_tags();
-    body.integer(std::int8_t{0});                    // IncludeSynonyms
+    body.integer(std::int8_t{includes_synonyms});
     if (version >= 3) body.integer(std::int8_t{0});  // IncludeDocumentation
     body.no_tags();
   }
+};
+
+struct DescribeConfigs : DescribeConfigsApi<TopicConfig, false> {
+  static constexpr Call call{"DescribeConfigs", {1, 4}, &codec::describe_configs::response};
+
   static Results read(const MessageValue& response, const Items&) {
-    constexpr std::int64_t dynamic_topic_config = 1;
     Results results;
     for (const auto& fields : response["Results"].elements) {
       TopicConfig config;
@@ -35,6 +40,27 @@ struct DescribeConfigs : Api<Lane::admin, std::string, std::int8_t, TopicConfig>
         if (entry["ConfigSource"].number == dynamic_topic_config) config.overrides.insert(string_of(entry["Name"]));
       }
       results.emplace(string_of(fields["ResourceName"]), result(fields, std::move(config)));
+    }
+    return results;
+  }
+};
+
+// A setting's synonyms are in the order of their precedence, so the first that is not the topic's own is the default.
+struct DescribeDefaults : DescribeConfigsApi<Configs, true> {
+  static constexpr Call call = DescribeConfigs::call;
+
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& fields : response["Results"].elements) {
+      Configs defaults;
+      for (const auto& entry : fields["Configs"].elements) {
+        if (entry["IsSensitive"].number != 0) continue;
+        const auto key = string_of(entry["Name"]);
+        if (entry["ConfigSource"].number != dynamic_topic_config) defaults.emplace(key, string_of(entry["Value"]));
+        for (const auto& synonym : entry["Synonyms"].elements)
+          if (synonym["Source"].number != dynamic_topic_config) defaults.try_emplace(key, string_of(synonym["Value"]));
+      }
+      results.emplace(string_of(fields["ResourceName"]), result(fields, std::move(defaults)));
     }
     return results;
   }
@@ -172,6 +198,10 @@ Async<TopicConfig> WireBroker::describe_config(const std::string& topic) {
 
 Async<TopicConfig> WireBroker::describe_broker_config(std::int32_t node) {
   return submit<DescribeConfigs>(std::to_string(node), broker_resource);
+}
+
+Async<Configs> WireBroker::describe_defaults(const std::string& topic) {
+  return submit<DescribeDefaults>(topic, topic_resource);
 }
 
 Async<std::int16_t> WireBroker::create_topic(const std::string& topic, TopicShape shape, Configs configs,

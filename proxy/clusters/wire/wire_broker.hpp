@@ -36,6 +36,7 @@ class WireBroker final : public Broker {
                                  SendGuard guard) override;
   Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override;
   Async<TopicConfig> describe_config(const std::string& topic) override;
+  Async<Configs> describe_defaults(const std::string& topic) override;
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
                                    AdminMode mode) override;
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override;

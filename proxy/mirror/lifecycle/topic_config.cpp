@@ -52,15 +52,14 @@ bool is_retention(const std::string& key) {
   return std::ranges::find(retention_settings, key) != retention_settings.end();
 }
 
-// Brokers normalise numbers and lists in different ways.
+}  // namespace
+
 bool is_same_value(const std::string& key, const std::string& a, const std::string& b) {
   if (key == "cleanup.policy")
     return has_policy(a, "compact") == has_policy(b, "compact") && has_policy(a, "delete") == has_policy(b, "delete");
   if (key == dirty_ratio) return std::strtod(a.c_str(), nullptr) == std::strtod(b.c_str(), nullptr);
   return a == b;
 }
-
-}  // namespace
 
 bool is_compacted(const kafka::TopicConfig& config) {
   return has_policy(config.value("cleanup.policy"), "compact");

@@ -46,6 +46,8 @@ kafka::Configs config_changes(const kafka::Configs& desired, const kafka::TopicC
 // A key among `changes` whose current value would delete or alter records that are written now.
 std::optional<std::string> harmful_setting(const kafka::Configs& changes, const kafka::TopicConfig& destination);
 
+// Brokers normalise numbers and lists in different ways.
+bool is_same_value(const std::string& key, const std::string& a, const std::string& b);
 // Whether the topic has this value. Brokers normalise some.
 bool has_setting(const kafka::TopicConfig& config, const std::string& key, const std::string& value);
 // Whether records could be deleted or changed if the destination's default applied in place of this setting.

@@ -118,6 +118,25 @@ TEST_CASE("each broker describes a topic with its own defaults") {
   CHECK(broker.value("message.max.bytes") == "1048588");
 }
 
+TEST_CASE("synonyms tell the default under a topic's own setting, unless the broker derives it from another") {
+  Contract test(GENERATE(from_range(releases())));
+  const kafka::Configs told{{"cleanup.policy", "compact"}, {"segment.bytes", "16777216"}, {"max.message.bytes", "999"}};
+  const kafka::Configs derived{
+      {"flush.ms", "5"}, {"retention.ms", "5"}, {"segment.jitter.ms", "5"}, {"segment.ms", "60000"}};
+  test.create("defaults-plain");
+  test.create("defaults-told", told);
+  test.create("defaults-derived", derived);
+  for (const std::int32_t node : {1, 3}) {
+    auto expected = test.await(test.admin.describe_config_at(node, "defaults-plain")).values;
+    CHECK(test.await(test.admin.describe_defaults_at(node, "defaults-plain")) == expected);
+    CHECK(test.await(test.admin.describe_defaults_at(node, "defaults-told")) == expected);
+    for (const auto& [key, value] : derived)
+      if (node != 3 || key != "retention.ms") expected.erase(key);
+    CHECK(test.await(test.admin.describe_defaults_at(node, "defaults-derived")) == expected);
+  }
+  CHECK(test.error_of(test.admin.describe_defaults_at(1, "absent")) == Code::unknown_topic_or_partition);
+}
+
 TEST_CASE("IncrementalAlterConfigs applies all of its changes or none") {
   Contract test(GENERATE(from_range(releases())));
   auto& admin = test.admin;
