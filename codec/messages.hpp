@@ -143,7 +143,7 @@ inline constexpr Field response_fields[] = {
     {"Brokers", Type::structs, {}, Role::endpoints, broker},
     {"ClusterId", Type::string, since(2), Role::cluster_id},
     {"ControllerId", Type::int32, since(1)},
-    {"Topics", Type::structs, {}, Role::none, topic},
+    {"Topics", Type::structs, {}, Role::topics, topic},
     {"ClusterAuthorizedOperations", Type::int32, {8, 10}},
     {"ErrorCode", Type::int16, since(13)},
 };

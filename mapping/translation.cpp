@@ -26,8 +26,9 @@ std::optional<std::uint32_t> find_by(const TopicRows& topics, const std::vector<
 
 }  // namespace
 
-std::int16_t Translation::Transaction::to_broker(std::int16_t epoch) const {
+std::int16_t Translation::Transaction::to_broker(std::int16_t epoch, bool is_raising_end_txn) const {
   if (epoch < 0) return epoch;
+  if (epoch < client_epoch - (is_raising_end_txn ? 1 : 0)) return 0;
   const auto shifted = std::int64_t{epoch} + broker_epoch - client_epoch;
   return static_cast<std::int16_t>(std::clamp<std::int64_t>(shifted, 0, INT16_MAX));
 }

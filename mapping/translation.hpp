@@ -36,12 +36,14 @@ class Translation {
     auto operator<=>(const Partition&) const = default;
   };
 
-  // A transactional producer. The two epochs correspond, and so do those equally far below them.
+  // A transactional producer. The two epochs correspond, and so do those equally far above them.
   struct Transaction {
     ProducerId client_id, broker_id;
     std::int32_t client_epoch = 0, broker_epoch = 0;
 
-    std::int16_t to_broker(std::int16_t epoch) const;
+    // A lower epoch is a zombie's and becomes 0, because the coordinator takes InitProducerId with its last epoch for a
+    // retry. Only an EndTxn that raises epochs is rightly retried with that one.
+    std::int16_t to_broker(std::int16_t epoch, bool is_raising_end_txn = false) const;
     bool operator==(const Transaction&) const = default;
   };
 

@@ -93,9 +93,12 @@ boost::json::array to_json(const std::map<std::string, cutover::TopicReport>& to
 
 void CutoverOutput::print_plan(const MirrorCommand& clusters) {
   const auto& source = clusters.mirror.source.bootstrap_servers;
-  clusters_ = fmt::format("{}: {}the destination is {}", command_,
-                          source.empty() ? "" : "the source is " + to_string(source.front()) + ", ",
-                          to_string(clusters.destination.bootstrap_servers.front()));
+  const auto& destination = clusters.destination.bootstrap_servers;
+  clusters_ = command_;
+  if (!destination.empty())
+    clusters_ += fmt::format(": {}the destination is {}",
+                             source.empty() ? "" : "the source is " + to_string(source.front()) + ", ",
+                             to_string(destination.front()));
   if (format_ == Format::text) write_lines(stdout, plan_lines(clusters_, report_));
   warnings_printed_ = report_.findings.with(Severity::warning).size();
   topics_printed_ = topic_lines(report_);
@@ -114,7 +117,7 @@ bool CutoverOutput::ask() {
 
 int CutoverOutput::finish(Outcome outcome, std::string error) {
   if (outcome == Outcome::declined) error = "not confirmed, so nothing was changed. --yes skips the question";
-  constexpr std::array names{"done", "unchanged", "planned", "refused", "declined", "diverged", "failed"};
+  constexpr std::array names{"done", "unchanged", "planned", "refused", "declined", "diverged", "failed", "incomplete"};
   const auto problems = texts_of(report_.findings.with(Severity::problem));
   const auto warnings = texts_of(report_.findings.with(Severity::warning));
   if (format_ == Format::json) {
@@ -146,7 +149,8 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
     write_lines(stdout, lines);
     if (!error.empty()) complain(error);
   }
-  if (outcome == Outcome::refused || outcome == Outcome::diverged) return exit_findings;
+  if (outcome == Outcome::refused || outcome == Outcome::diverged || outcome == Outcome::incomplete)
+    return exit_findings;
   return error.empty() ? exit_done : exit_failed;
 }
 

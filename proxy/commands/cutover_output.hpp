@@ -7,7 +7,7 @@ namespace proxy {
 // Prints the report of `promote`, `failover` or `reverse`. As JSON, standard output gets one object at the end.
 class CutoverOutput {
  public:
-  enum class Outcome { done, unchanged, planned, refused, declined, diverged, failed };
+  enum class Outcome { done, unchanged, planned, refused, declined, diverged, failed, incomplete };
 
   CutoverOutput(std::string command, Format format, const cutover::Report& report)
       : command_(std::move(command)), format_(format), report_(report) {}

@@ -30,7 +30,7 @@ CutoverOutput::Outcome carry_out(EventLoop& loop, cutover::Run& run, cutover::Op
   catch_signals();
   run.restart_timeout();
   loop.run(operation.execute());
-  return unless_diverged(done);
+  return report.is_refused() ? incomplete : unless_diverged(done);
 }
 
 }  // namespace proxy

@@ -1,4 +1,4 @@
-// `switch`, `switch cancel`, and `reverse` with the same file.
+// `switch`, `switch cancel`, `switch end`, and `reverse` with the same file.
 #include "proxy/commands/switch.hpp"
 
 #include <algorithm>
@@ -98,11 +98,8 @@ int run_switch(SwitchCommand command) {
     complain(used.error().reason);
     return exit_usage;
   }
-  command.options.do_brokers_see_clients = std::ranges::any_of(command.switch_file->sources, [](const auto& source) {
-    return source.proxy_protocol.send != config::ProxyProtocol::Version::none;
-  });
   return run_with_journals("switch", command, [&](EventLoop& loop, SwitchSites& sites) {
-    auto& target = sites.journal(command.target);
+    auto& target = sites.journals.at(command.target);
     if (command.is_failover) return switching::make_switch_failover(sites.command, target);
     test_logins(loop, sites, applications, command);
     return switching::make_switch(sites.command, target, command.options,
@@ -114,8 +111,14 @@ int cancel_switch(CutoverCommand command) {
   return run_with_journals("switch cancel", command, [&](EventLoop& loop, SwitchSites& sites) {
     const auto state = loop.run(sites.command.load());
     const auto* target = sites.journals.find(state.attempt.to);
-    aim_at(command, target != nullptr ? sites.index_of(*target) : 1);
+    aim_at(command, target != nullptr ? sites.journals.index_of(*target) : 1);
     return switching::make_switch_cancellation(sites.command);
+  });
+}
+
+int end_deployment(CutoverCommand command) {
+  return run_with_journals("switch end", command, [](EventLoop&, SwitchSites& sites) {
+    return switching::make_deployment_end(sites.command);
   });
 }
 
@@ -123,7 +126,7 @@ int reverse_switch(CutoverCommand command) {
   std::optional<cutover::Context> context;
   return run_with_journals("reverse", command, [&](EventLoop&, SwitchSites& sites) {
     return switching::make_switch_reversal(sites.command, [&](switching::Journal& active, switching::Journal& former) {
-      aim_at(command, sites.index_of(former));
+      aim_at(command, sites.journals.index_of(former));
       context.emplace(cutover::Context{sites.command.run, command.mirror, active.site().client, former.site().client,
                                        std::bind_front(start_mirror, command.destination)});
       return cutover::make_reversal(*context, {command.recopies, command.diverged_file});
@@ -140,12 +143,14 @@ JournalFacts inspect_journal(const config::Config& file) {
     JournalFacts facts{sites.journals.damage()};
     if (!facts.damage.empty() || !file.switching->peer) return facts;
     const auto& state = sites.journals.state();
+    const auto is_foreign = [&](const auto* one) { return sites.journals.finding_for(*one).has_value(); };
+    if (std::ranges::any_of(sites.journals.all(), is_foreign)) return facts;
     if (!state)
       facts.mirrored_site = 0;
     else if (const auto* active = sites.journals.find(state->active); active != nullptr &&
                                                                       state->phase == switching::Phase::idle &&
                                                                       sites.journals.find(state->former) == nullptr)
-      facts.mirrored_site = sites.index_of(*active);
+      facts.mirrored_site = sites.journals.index_of(*active);
     return facts;
   } catch (const std::runtime_error& error) {
     return {error.what()};
@@ -160,8 +165,8 @@ MirrorCommand from_active_cluster(MirrorCommand command) {
     SwitchSites sites(loop, run, *command.switch_file);
     const auto state = loop.run(sites.command.load());
     // A cluster that does not respond has no id, so the other one tells.
-    const auto& peer = sites.journal(1).cluster_id();
-    if (peer.empty() ? sites.journal(0).cluster_id() != state.active : peer == state.active) aim_at(command, 0);
+    const auto* active = sites.journals.find(state.active);
+    if (active != nullptr ? sites.journals.index_of(*active) == 1 : sites.journals.at(0).is_read()) aim_at(command, 0);
   } catch (const std::runtime_error& error) {
     log::warn(std::string("taking `destination` for the active cluster: ") + error.what());
   }

@@ -17,6 +17,7 @@ struct SwitchCommand : CutoverCommand {
 
 int run_switch(SwitchCommand command);
 int cancel_switch(CutoverCommand command);
+int end_deployment(CutoverCommand command);
 int reverse_switch(CutoverCommand command);
 int switch_status(const MirrorCommand& command);
 

@@ -15,9 +15,6 @@ struct SwitchSites {
   SwitchSites(EventLoop& loop, cutover::Run& run, const config::Config& file)
       : journals(connect(loop, file)), command{run, journals, process_name()} {}
 
-  std::size_t index_of(const switching::Journal& journal) { return &journal == &journals.all().front() ? 0 : 1; }
-  switching::Journal& journal(std::size_t index) { return index == 0 ? journals.all().front() : journals.all().back(); }
-
   std::list<kafka::WireClient> clients;
   switching::Journals journals;
   switching::Command command;

@@ -4,6 +4,7 @@
 
 #include "codec/api_versions.hpp"
 #include "codec/splice.hpp"
+#include "codec/translated_messages.hpp"
 #include "proxy/filters/response_reader.hpp"
 
 namespace proxy {
@@ -18,7 +19,7 @@ codec::ErrorCode AddressRewriter::edit(const codec::Api& api, const PendingRespo
     if (!clamped) return clamped.error();
     if (clamped->error_code == codec::error_rebootstrap_required) setup_.observer.on_rebootstrap_required();
     response.replace(std::move(clamped->frame));
-  } else {
+  } else if (api.response != &codec::consumer_group_heartbeat::response) {
     const auto edits = codec::rewrite_endpoints(response.frame(), api, pending.version, setup_.advertise);
     if (!edits) return edits.error();
     for (const auto node : edits->nodes_left_out) setup_.observer.on_node_left_out(node);

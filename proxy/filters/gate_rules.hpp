@@ -1,8 +1,9 @@
 #pragma once
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 
-#include "proxy/filters/gate.hpp"
-#include "proxy/filters/in_flight.hpp"
+#include "proxy/filters/stream_setup.hpp"
 
 // What the gate of a switch does with each frame.
 namespace proxy::gate {
@@ -10,22 +11,30 @@ namespace proxy::gate {
 inline constexpr std::int16_t fetch = 1, join_group = 11, sync_group = 14, sasl_handshake = 17, api_versions = 18,
                               add_offsets_to_txn = 25, end_txn = 26, sasl_authenticate = 36;
 
+// When a lease lapses, connections wait this long for the next one, and are then closed.
+inline constexpr std::chrono::seconds lapse_hold_max{15};
+
 // These change nothing in a cluster. They always pass, so that clients can connect and health checks succeed.
 constexpr bool is_handshake(std::int16_t api_key) {
   return api_key == api_versions || api_key == sasl_handshake || api_key == sasl_authenticate;
 }
 
-constexpr bool holds_request(Gate gate, std::int16_t api_key) {
-  return gate == Gate::holding && !is_handshake(api_key);
+inline bool withholds_response(const StreamSetup& setup, const PendingResponse& pending) {
+  if (pending.api_key != end_txn || setup.gate == Gate::releasing) return false;
+  return setup.gate >= Gate::draining ||
+         (setup.paused != nullptr && std::ranges::count(*setup.paused, pending.producer_id) > 0);
+}
+
+// A request behind a withheld EndTxn waits too. Its response could not leave, so the hold would have to close the
+// connection, and the client would never learn that it has committed.
+inline bool holds_request(const StreamSetup& setup, std::int16_t api_key) {
+  if (setup.gate == Gate::open || is_handshake(api_key)) return false;
+  return setup.gate >= Gate::holding || (!setup.in_flight.empty() && withholds_response(setup, setup.in_flight.back()));
 }
 
 // The proxy responds itself, because a Fetch that is held would block the commits behind it.
 constexpr bool empties_fetch(Gate gate, std::int16_t api_key) {
   return gate >= Gate::settling && api_key == fetch;
-}
-
-constexpr bool withholds_response(Gate gate, std::int16_t api_key) {
-  return gate >= Gate::draining && api_key == end_txn;
 }
 
 // Whether a held connection still has a request in flight that could change the cluster.
@@ -40,9 +49,9 @@ inline Traffic traffic_of(const InFlight& in_flight) {
   bool is_behind_a_wait = false;
   for (const auto& pending : in_flight) {
     const auto key = pending.api_key;
-    if (key == end_txn || key == join_group || key == sync_group)
+    if (key == join_group || key == sync_group)
       is_behind_a_wait = true;
-    else if (key != fetch && !is_handshake(key) && !pending.is_token)
+    else if (key != fetch && key != end_txn && !is_handshake(key) && !pending.is_token)
       traffic = is_behind_a_wait ? Traffic::blocked : Traffic::ending;
   }
   return traffic;

@@ -33,6 +33,7 @@ struct MappedMarker {
 struct CarriedPartition {
   PartitionKey key;
   std::int64_t end_offset = -1;  // for OffsetForLeaderEpoch
+  std::int16_t error_code = 0;   // for Produce: what becomes of INVALID_RECORD
 };
 
 // A request whose response has still to begin: a response does not say what it answers.
@@ -46,6 +47,7 @@ struct PendingResponse {
   bool may_stay_unanswered = false;  // of a token
   std::uint32_t size = 0;            // bytes of the request
   Moment sent_at = {};               // to its last byte; at first unknown
+  mapping::ProducerId producer_id = mapping::no_producer_id;  // of EndTxn with `switch`: the broker's
   std::vector<DeferredPartition> deferred = {};
   std::vector<MappedMarker> markers = {};
   std::vector<CarriedPartition> carried = {};
@@ -84,6 +86,7 @@ class InFlight {
     queue_.back().carried.push_back(partition);
     charge_.set(charge_.bytes() + sizeof(CarriedPartition));
   }
+  void add(mapping::ProducerId producer_id) { queue_.back().producer_id = producer_id; }
   std::list<PendingResponse>::const_iterator begin() const { return queue_.begin(); }
   std::list<PendingResponse>::const_iterator end() const { return queue_.end(); }
   const PendingResponse& back() const { return queue_.back(); }

@@ -123,13 +123,18 @@ RequestStream::Status RequestStream::read_head(Bytes rest) {
   if (obstacle_ != Obstacle::none) return Status::full;
   frame_left_ = static_cast<std::uint64_t>(head_.size) + codec::frame_prefix_size;
   if (route() == Status::fault) return Status::fault;
+  if (rewriters_.front() != nullptr) rewriters_.front()->peek(rest);
   setup_.observer.on_request(head_.api_key);
   if (part_ != Part::drop) consume(sizeof(RequestHead));
   return Status::none;
 }
 
+bool RequestStream::is_held() const {
+  return obstacle_ == Obstacle::gate && gate::holds_request(setup_, head_.api_key);
+}
+
 RequestStream::Obstacle RequestStream::find_obstacle() {
-  if (gate::holds_request(setup_.gate, head_.api_key)) return Obstacle::gate;
+  if (gate::holds_request(setup_, head_.api_key)) return Obstacle::gate;
   // By its id the state topic can only be told from others once that is known, which takes one request a session.
   auto* collisions = setup_.collisions;
   if (collisions == nullptr || !has_topic_ids(head_) || collisions->knows_state_topic()) return Obstacle::none;

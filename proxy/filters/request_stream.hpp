@@ -43,7 +43,7 @@ class RequestStream final : private RequestRewriter {
   // The next frame can be judged once the session's request for topic ids has its response.
   bool awaits_state_topic() const { return obstacle_ == Obstacle::state_topic; }
   // The next frame waits for the gate.
-  bool is_held() const { return obstacle_ == Obstacle::gate && setup_.gate == Gate::holding; }
+  bool is_held() const;
   // The last request in flight has not been read to its end.
   bool is_last_incomplete() const { return part_ != Part::head && request_.expects_response; }
   const Fault& fault() const { return fault_; }

@@ -9,6 +9,13 @@
 #include "proxy/filters/translators.hpp"
 
 namespace proxy {
+namespace {
+
+bool is_raising_end_txn(const CurrentRequest& request) {
+  return request.api->request == &codec::end_txn::request && request.version >= 5;
+}
+
+}  // namespace
 
 codec::Roles RequestTranslator::begin(const CurrentRequest& request) {
   using enum codec::Role;
@@ -17,8 +24,9 @@ codec::Roles RequestTranslator::begin(const CurrentRequest& request) {
   if (message == &codec::produce::request) return {topic_name, topic_id, records};
   if (message == &codec::sasl_handshake::request) return {codec::Role::mechanism};
   if (changes_topics(*request.api)) return {topic_name, topic_id};
-  if (message == &codec::end_txn::request && request.version >= 5) usage_.note_transaction_version_2();
-  if (translation_.term() == mapping::Term{}) return {};
+  if (is_raising_end_txn(request)) usage_.note_transaction_version_2();
+  if (translation_.term() == mapping::Term{})
+    return message == &codec::end_txn::request ? codec::Roles{producer_id} : codec::Roles();
   const codec::Roles roles{topic_id, producer_id, producer_epoch, leader_epoch, current_leader_epoch};
   return message == &codec::offset_for_leader_epoch::request ? roles | codec::Roles{topic_name, partition} : roles;
 }
@@ -32,10 +40,13 @@ bool RequestTranslator::on_field(const codec::Walker::Step& step, const BatchPla
     case codec::Role::producer_id:
       find_producer({codec::load<big_int64_t>(step.value)});
       codec::store(step.value, big_int64_t(producer_.marked_id.value));
+      if (request_->api->request == &codec::end_txn::request && !setup_.in_flight.empty())
+        setup_.in_flight.add(mapping::mark::cleared(producer_.marked_id));
       break;
     case codec::Role::producer_epoch:
       if (const auto* row = producer_.rows.transaction)
-        codec::store(step.value, big_int16_t(row->to_broker(codec::load<big_int16_t>(step.value))));
+        codec::store(step.value,
+                     big_int16_t(row->to_broker(codec::load<big_int16_t>(step.value), is_raising_end_txn(*request_))));
       break;
     case codec::Role::leader_epoch:
     case codec::Role::current_leader_epoch: translate_epoch(step, place); break;
@@ -69,7 +80,8 @@ void RequestTranslator::find_producer(mapping::ProducerId client_id) {
   producer_ = {client_id, client_id};
   const auto term = mapping::term::of(client_id);
   if (!term || translation_.term() == mapping::Term{}) return;
-  if (term != translation_.term()) producer_.rows = translation_.find_producer(client_id);
+  producer_.has_moved = term != translation_.term();
+  if (producer_.has_moved) producer_.rows = translation_.find_producer(client_id);
   const auto* row = producer_.rows.transaction;
   producer_.marked_id =
       mapping::mark::set(row != nullptr ? row->broker_id : mapping::term::broker_id(client_id, translation_.term()));
@@ -104,29 +116,44 @@ void RequestTranslator::translate_epoch(const codec::Walker::Step& step, const B
 bool RequestTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
   if (is_journal_) codec::make_refusable(batch);
   find_producer({batch.producer_id});
-  if (!producer_.rows.sequences.empty() || producer_.rows.transaction != nullptr) apply_sequence(batch, place);
+  if (mapping::mark::is_on(producer_.marked_id)) connection_.note_producer(mapping::mark::cleared(producer_.marked_id));
+  if (producer_.has_moved && batch.base_sequence >= 0) continue_sequence(batch, place);
   if (producer_.marked_id != producer_.client_id) codec::rewrite_producer_id(batch, producer_.marked_id.value);
   return true;
 }
 
-void RequestTranslator::apply_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place) {
-  if (batch.base_sequence < 0) return;
+void RequestTranslator::continue_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place) {
+  constexpr std::int16_t not_enough_replicas = 19, duplicate_sequence_number = 46;
   const auto partition = find_partition(place);
-  const auto* sequence = partition ? producer_.rows.find(*partition, batch.producer_epoch) : nullptr;
+  const auto* row = partition ? producer_.rows.find(*partition, batch.producer_epoch) : nullptr;
+  auto first_sequence = row != nullptr ? std::optional(row->next) : std::nullopt;
   if (const auto* transaction = producer_.rows.transaction) {
     const auto before = batch;
     batch.producer_epoch = transaction->to_broker(batch.producer_epoch);
-    if (sequence != nullptr) batch.base_sequence = sequence->counted_from_here(batch.base_sequence);
+    if (row != nullptr) {
+      batch.base_sequence = row->counted_from_here(batch.base_sequence);
+      first_sequence = 0;
+    }
     codec::replace_header(before, batch);
-  } else if (sequence != nullptr && sequence->is_appended(batch.base_sequence) && !has_expired(*sequence)) {
-    codec::make_refusable(batch);
-    carry({place.key});
+    if (before.producer_epoch < transaction->client_epoch) return;  // the broker tells a zombie that it is fenced
+  } else if (row != nullptr && row->is_appended(batch.base_sequence) && timestamp() < row->expires_at) {
+    // Clients take this error for success, which it is: the former cluster has appended the batch.
+    return refuse(batch, place, duplicate_sequence_number);
   }
+  if (!partition || !view_.first_batches || view_.first_batches->has_ended()) return;
+  if (!view_.first_batches->admits({mapping::mark::cleared(producer_.marked_id), *partition, batch.producer_epoch,
+                                    batch.base_sequence, first_sequence, timestamp()}))
+    refuse(batch, place, not_enough_replicas);
 }
 
-bool RequestTranslator::has_expired(const mapping::Translation::Sequence& sequence) const {
-  if (setup_.clock != nullptr) return setup_.clock->timestamp() >= sequence.expires_at;
-  return now().time_since_epoch() >= std::chrono::milliseconds(sequence.expires_at);
+void RequestTranslator::refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, std::int16_t error_code) {
+  codec::make_refusable(batch);
+  carry({.key = place.key, .error_code = error_code});
+}
+
+std::int64_t RequestTranslator::timestamp() const {
+  if (setup_.clock != nullptr) return setup_.clock->timestamp();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now().time_since_epoch()).count();
 }
 
 void RequestTranslator::carry(CarriedPartition partition) {

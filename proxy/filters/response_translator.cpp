@@ -3,6 +3,7 @@
 
 #include "codec/cluster_identity.hpp"
 #include "codec/frame.hpp"
+#include "codec/hidden_topics.hpp"
 #include "codec/switch_apis.hpp"
 #include "proxy/filters/translators.hpp"
 
@@ -10,8 +11,8 @@ namespace proxy {
 namespace {
 
 namespace error {
-constexpr std::int16_t unknown_member_id = 25, duplicate_sequence_number = 46, group_id_not_found = 69,
-                       fenced_leader_epoch = 74, unknown_leader_epoch = 75, invalid_record = 87;
+constexpr std::int16_t unknown_member_id = 25, group_id_not_found = 69, fenced_leader_epoch = 74,
+                       unknown_leader_epoch = 75, invalid_record = 87;
 }
 
 constexpr std::int32_t alert_heartbeat_interval_ms = 500;
@@ -56,9 +57,8 @@ const CarriedPartition* ResponseTranslator::find_carried(const BatchPlace& place
 std::int16_t ResponseTranslator::translate_error(std::int16_t code, const BatchPlace& place) {
   const auto key = pending_->api_key;
   if (key == codec::sasl_handshake::response.api_key && code == 0) usage_.note_mechanism(requests_.mechanism());
-  // Clients take this for success, which it is: the former cluster has appended the batch.
   if (key == codec::produce::response.api_key && code == error::invalid_record && find_carried(place) != nullptr)
-    return error::duplicate_sequence_number;
+    return find_carried(place)->error_code;
   // Only this error makes a consumer request metadata.
   if (key == codec::fetch::response.api_key && code == error::unknown_leader_epoch) return error::fenced_leader_epoch;
   if (key == codec::offset_commit::response.api_key && code == error::group_id_not_found)
@@ -113,11 +113,29 @@ bool ResponseTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPl
   return true;
 }
 
+// Classic consumers match their pattern against Metadata. With the consumer protocol the coordinator does that.
+codec::ErrorCode ResponseTranslator::hide_own_topics(const codec::Api& api, codec::Version version,
+                                                     WholeResponse& response) const {
+  if (api.response != &codec::metadata::response && api.response != &codec::consumer_group_heartbeat::response)
+    return {};
+  auto rest = codec::remove_topics(response.frame(), api, version, [this](codec::Role role, auto value) {
+    if (role == codec::Role::topic_name)
+      return std::string_view(reinterpret_cast<const char*>(value.data()), value.size()).starts_with(own_topic_prefix);
+    mapping::TopicId id;
+    std::ranges::copy(value, id.bytes.begin());
+    return view_.own_topic_ids.contains(id);
+  });
+  if (!rest) return rest.error();
+  response.replace(std::move(*rest));
+  return {};
+}
+
 codec::ErrorCode ResponseTranslator::edit(const codec::Api& api, const PendingResponse& pending,
                                           WholeResponse& response) {
   if (api.response == &codec::api_versions::response)
     return codec::edit_features(response.frame(), pending.version,
                                 {mapping::term::features_epoch(term_), view_.transaction_version});
+  if (const auto error = hide_own_topics(api, pending.version, response)) return error;
   const bool names_cluster =
       api.response == &codec::metadata::response || api.response == &codec::describe_cluster::response;
   if (!names_cluster || term_ == mapping::Term{}) return {};

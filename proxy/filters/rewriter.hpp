@@ -35,6 +35,8 @@ class RequestRewriter : public Rewriter {
  public:
   // The roles that it needs of this request, which stays valid to its end. With none, the request is not read for it.
   virtual codec::Roles begin(const CurrentRequest& request) = 0;
+  // Shows the first rewriter what has arrived of a request of any API, at least its head.
+  virtual void peek(std::span<std::byte> /*bytes*/) {}
 };
 
 // A response that has been buffered, with its size field.

@@ -29,6 +29,7 @@ struct StreamSetup {
   std::string_view source_cluster_id = {};
   const codec::ApiTable& apis = codec::proxy_apis;
   const Gate& gate = no_gate;
+  const PausedProducers* paused = nullptr;
   const Scheduler* clock = nullptr;  // by which the rows of a switch's tables expire; null: the system's
 };
 

@@ -15,9 +15,10 @@ namespace proxy {
 class RequestTranslator final : public RequestRewriter {
  public:
   RequestTranslator(const StreamSetup& setup, const ClientView& view, ClientUsage& usage)
-      : setup_(setup), view_(view), translation_(*view.translation), usage_(usage) {}
+      : setup_(setup), view_(view), translation_(*view.translation), usage_(usage), connection_(usage) {}
 
   codec::Roles begin(const CurrentRequest& request) override;
+  void peek(std::span<std::byte> bytes) override { connection_.note_request(bytes); }
   bool on_field(const codec::Walker::Step& step, const BatchPlace& place) override;
   bool on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) override;
 
@@ -30,20 +31,23 @@ class RequestTranslator final : public RequestRewriter {
     mapping::ProducerId client_id = mapping::no_producer_id;
     mapping::ProducerId marked_id = mapping::no_producer_id;  // the broker's, with the mark that is removed next
     mapping::Translation::Producer rows = {};
+    bool has_moved = false;  // it is from an earlier term
   };
 
   void find_producer(mapping::ProducerId client_id);
   std::optional<mapping::Translation::Partition> find_partition(const BatchPlace& place);
   void enter_topic(const codec::Walker::Step& step);
   void translate_epoch(const codec::Walker::Step& step, const BatchPlace& place);
-  void apply_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place);
-  bool has_expired(const mapping::Translation::Sequence& sequence) const;
+  void continue_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place);
+  void refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, std::int16_t error_code);
+  std::int64_t timestamp() const;
   void carry(CarriedPartition partition);
 
   const StreamSetup& setup_;
   const ClientView& view_;
   const mapping::Translation& translation_;
   ClientUsage& usage_;
+  ConnectionUsage connection_;
   const CurrentRequest* request_ = nullptr;
   Producer producer_;
   std::optional<std::optional<std::uint32_t>> topic_;  // the current topic's row, once it has been looked up
@@ -65,6 +69,7 @@ class ResponseTranslator final : public ResponseRewriter {
  private:
   codec::Roles roles_after_a_switch(const codec::Api& api) const;
   std::int16_t translate_error(std::int16_t code, const BatchPlace& place);
+  codec::ErrorCode hide_own_topics(const codec::Api& api, codec::Version version, WholeResponse& response) const;
   const CarriedPartition* find_carried(const BatchPlace& place) const;
 
   const StreamSetup& setup_;

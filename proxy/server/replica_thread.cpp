@@ -22,49 +22,32 @@ std::string process_name() {
 
 class ReplicaThread::Runner final : private switching::Host {
  public:
-  explicit Runner(ReplicaThread& thread) : thread_(thread) { connect(); }
+  explicit Runner(ReplicaThread& thread) : thread_(thread) {
+    for (std::size_t site = 0; site < thread_.upstreams_.size(); ++site) sites_.push_back(connect(site));
+  }
 
   void run() { loop_.run(follow()); }
 
  private:
   // Sockets may use a client for as long as the loop runs, so former ones are kept.
-  void connect() {
+  switching::Site connect(std::size_t site) {
     const auto& config = thread_.server_.config;
-    sites_.clear();
-    for (const auto* cluster : config::clusters_of(config)) {
-      auto& client = clients_.emplace_back(loop_, *cluster, sites_.empty() ? "destination" : "peer");
-      sites_.push_back({client, config::switch_mirror(config, *cluster)});
-    }
+    const auto& cluster = *config::clusters_of(config).at(site);
+    auto& client = clients_.emplace_back(loop_, cluster, site == 0 ? "destination" : "peer");
+    current_.at(site) = &client;
+    return {client, config::switch_mirror(config, cluster)};
   }
 
-  bool is_replaced() const {
-    return std::ranges::any_of(sites_, [](const auto& site) { return site.client.cluster().is_replaced(); });
-  }
+  switching::Site reconnect(std::size_t site) override { return connect(site); }
 
-  // A client stays with the cluster that it first met, so a new cluster at the same address gets a new replica.
   Async<> follow() {
+    switching::Replica replica(sites_, *this, thread_.server_.usage, process_name());
     while (!thread_.is_stopping_) {
-      switching::Replica replica(sites_, *this);
-      while (!thread_.is_stopping_ && !is_replaced()) {
-        publish(replica.status());
-        co_await loop_.sleep(std::chrono::milliseconds(100));
-      }
-      // A member that has left is not waited for, so it must not forward any more.
-      replica.withdraw();
-      while (!thread_.is_stopping_ && !has_obeyed()) co_await loop_.sleep(std::chrono::milliseconds(10));
-      co_await replica.leave();
-      if (!thread_.is_stopping_) reconnect();
+      publish(replica.status());
+      co_await loop_.sleep(std::chrono::milliseconds(100));
     }
-  }
-
-  void reconnect() {
-    log::warn("the destination or the peer is now a cluster with another id: reading the journals again");
-    try {
-      connect();
-    } catch (const kafka::Error& error) {
-      log::error("not serving: " + std::string(error.what()));
-      thread_.is_stopping_ = true;
-    }
+    replica.withdraw();
+    co_await replica.leave();
   }
 
   void publish(switching::ReplicaStatus status) {
@@ -73,11 +56,12 @@ class ReplicaThread::Runner final : private switching::Host {
   }
 
   void apply(const switching::Orders& orders) override {
-    if (!orders_.route || orders_.route->term() != orders.view.translation->term() || orders_.gate != orders.gate)
-      ++orders_.serial;
-    if (!orders_.route || orders_.route->view != orders.view)
-      orders_.route = std::make_shared<const Route>(Route{thread_.upstreams_[orders.site], orders.view});
+    const bool is_same_tenure = orders_.route && orders_.route->tenure == orders.tenure;
+    if (!is_same_tenure || orders_.gate != orders.gate || orders_.paused != orders.paused) ++orders_.serial;
+    if (!is_same_tenure || orders_.route->view != orders.view)
+      orders_.route = std::make_shared<const Route>(Route{thread_.upstreams_[orders.site], orders.view, orders.tenure});
     orders_.gate = orders.gate;
+    orders_.paused = orders.paused;
     thread_.site_ = orders.site;
     tell_workers(orders.lease_end);
   }
@@ -96,22 +80,16 @@ class ReplicaThread::Runner final : private switching::Host {
 
   Async<std::vector<std::string>> check_route(std::size_t site) override {
     auto& upstream = thread_.upstreams_[site];
-    const auto& brokers = sites_[site].client.metadata().brokers;
+    const auto& brokers = current_.at(site)->metadata().brokers;
     upstream.nodes.update(brokers);
     return check_forwarding_to(loop_, upstream, thread_.sources_, brokers, thread_.server_.usage.mechanisms());
   }
 
-  void describe(switching::Member& member) const override {
-    member.name = name_;
-    member.mechanisms = thread_.server_.usage.mechanisms();
-    member.uses_transaction_version_2 = thread_.server_.usage.uses_transaction_version_2();
-  }
-
   ReplicaThread& thread_;
-  const std::string name_ = process_name();
   EventLoop loop_;
   std::list<kafka::WireClient> clients_;
-  std::vector<switching::Site> sites_;
+  std::array<kafka::Client*, 2> current_{};  // by site
+  std::vector<switching::Site> sites_;       // as at the start
   Worker::Orders orders_{};
 };
 

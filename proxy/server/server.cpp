@@ -272,6 +272,7 @@ Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
 Result<> Server::await_orders(const std::function<bool()>& is_cancelled) {
   if (auto started = replica_->start(); !started) return started;
   while (!replica_->has_lease()) {
+    if (const auto status = replica_->status(); status.is_refused) return Failure{status.problem};
     if (is_cancelled()) return failure("the switch's journal was not read by then: {}", replica_->status().problem);
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   }

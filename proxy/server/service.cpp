@@ -198,11 +198,12 @@ void Service::replace_mirrors(const std::set<std::string>& gone, Mirrors begun) 
 // Runs the mirror from the active cluster to the standby, while there is one.
 void Service::follow_switch() {
   const auto* replica = server().replica();
-  const auto site = replica != nullptr ? replica->status().mirrored_site : std::nullopt;
+  const auto status = replica != nullptr ? replica->status() : switching::ReplicaStatus();
+  const auto site = status.mirrored_site;
   const auto clusters = config::clusters_of(config());
   std::vector<config::Mirror> wanted;
   if (site) wanted.push_back(config::switch_mirror(config(), *clusters[*site]));
-  if (site) wanted.back().fingerprint += *site;
+  if (site) wanted.back().fingerprint += *site + std::hash<std::string>()(status.standby);
   if (wanted.size() == switch_mirror_.size() && changed(switch_mirror_, wanted).empty()) return;
 
   Mirrors begun;

@@ -79,10 +79,12 @@ void Worker::drain(std::set<std::string> sources) {
 
 void Worker::follow(Orders orders) {
   asio::post(io_, [this, orders = std::move(orders)] {
+    const bool had_lease = context_.has_lease();
     context_.route = orders.route;
     context_.gate = orders.gate;
+    context_.paused = orders.paused;
     context_.lease_end = orders.lease_end;
-    if (std::exchange(ordered_, orders.serial) == orders.serial && context_.has_lease()) return;
+    if (std::exchange(ordered_, orders.serial) == orders.serial && had_lease) return;
     context_.sessions.for_each([](Session& session) { session.follow_orders(); });
     constexpr std::chrono::seconds patience{3};
     await_quiet(Clock::now() + patience);
@@ -92,7 +94,7 @@ void Worker::follow(Orders orders) {
 void Worker::await_quiet(Clock::time_point patience_end) {
   const bool has_patience = Clock::now() < patience_end;
   bool is_quiet = true;
-  if (context_.gate == Gate::holding)
+  if (context_.gate >= Gate::holding)
     context_.sessions.for_each([&](Session& session) { is_quiet = session.become_quiet(has_patience) && is_quiet; });
   quiet_timer_.expires_after(std::chrono::milliseconds(2));
   if (is_quiet) {

@@ -42,8 +42,9 @@ class Worker {
   struct Orders {
     std::shared_ptr<const Route> route;
     Gate gate;
+    PausedProducers paused;
     std::chrono::nanoseconds lease_end;
-    std::uint64_t serial;  // rises when the term or the gate changes
+    std::uint64_t serial;  // rises when the tenure, the gate or the paused producers change
   };
   // On any thread.
   void follow(Orders orders);

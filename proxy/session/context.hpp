@@ -21,7 +21,7 @@
 #include "proxy/filters/client_usage.hpp"
 #include "proxy/filters/client_view.hpp"
 #include "proxy/filters/collisions.hpp"
-#include "proxy/filters/gate.hpp"
+#include "proxy/filters/gate_rules.hpp"
 #include "proxy/net/tls.hpp"
 #include "proxy/net/uptime.hpp"
 #include "proxy/session/admission.hpp"
@@ -86,6 +86,7 @@ struct Upstream {
 struct Route {
   Upstream& upstream;
   std::optional<ClientView> view = {};  // only with `switch`
+  std::uint64_t tenure = 0;             // a session ends when the thread's route has another
   std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
 
   mapping::Term term() const { return view ? view->translation->term() : mapping::Term(); }
@@ -109,10 +110,12 @@ struct ThreadContext {
       : server(the_server), buffer(carry_max + TurnSize::max), counters(sources) {}
 
   bool has_lease() const { return lease_end == std::chrono::nanoseconds::max() || uptime() < lease_end; }
+  bool has_lost_lease() const { return !has_lease() && uptime() - gate::lapse_hold_max >= lease_end; }
 
   const ServerContext& server;
   std::shared_ptr<const Route> route;  // of new sessions
   Gate gate = Gate::open;
+  PausedProducers paused;
   std::chrono::nanoseconds lease_end = std::chrono::nanoseconds::max();  // in uptime
   // All sessions read into it, each in its turn. Aligned, also where they do: the kernel copies a tenth faster then.
   std::vector<std::byte, boost::alignment::aligned_allocator<std::byte, 4096>> buffer;

@@ -11,15 +11,18 @@ void Session::close(Cause cause) {
   client_.close();
 }
 
-bool Session::may_forward() {
-  if (thread_.has_lease()) return true;
-  close(Cause::no_lease);
-  return false;
+bool Session::close_without_lease() {
+  if (thread_.has_lost_lease()) close(Cause::no_lease);
+  return is_over();
+}
+
+Task Session::wait_for_lease() {
+  while (!thread_.has_lease() && !is_over()) co_await Operation([this](auto done) { room_.async_wait(done); });
 }
 
 void Session::follow_orders() {
-  if (route_->term() != thread_.route->term()) return close(Cause::switched);
-  if (may_forward()) room_.cancel();
+  if (route_->tenure != thread_.route->tenure) return close(Cause::switched);
+  if (!close_without_lease()) room_.cancel();
 }
 
 Task Session::wait_for_gate() {
@@ -28,7 +31,7 @@ Task Session::wait_for_gate() {
 
 // Called at every tick, which also paces the empty Fetch responses.
 void Session::tend_gate(Clock::time_point now) {
-  if (!to_broker_ || is_over() || !may_forward()) return;
+  if (!to_broker_ || is_over() || close_without_lease() || !thread_.has_lease()) return;
   // A client that has timed out is not read, so its end would go unnoticed.
   if ((requests_.is_held() || responses_.is_withholding()) && client_.has_peer_ended()) return close(Cause::client);
   if (in_flight_.empty() && to_client_.is_empty()) {

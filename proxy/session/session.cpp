@@ -56,7 +56,7 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       pipeline_({listener.source.mapper, listener.source.advertise, in_flight_, *this,
                  thread.server.config.limits.frame_size_max, pointer_to(collisions_), listener.source.denied_apis,
                  listener.source.hidden_apis, listener.source.config.cluster_id,
-                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate},
+                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate, &thread.paused},
                 route_->view ? &*route_->view : nullptr, &thread.server.usage),
       to_client_(client_),
       room_(client_.socket().get_executor(), asio::steady_timer::time_point::max()) {
@@ -73,7 +73,7 @@ Session::~Session() {
 asio::awaitable<void> Session::run() {
   if (thread_.is_draining || thread_.draining_sources.contains(source())) drain();
   client_.set_user_timeout(thread_.server.config.limits.tcp_user_timeout);
-  bool is_connected = may_forward();
+  bool is_connected = !close_without_lease();
   if (is_connected) is_connected = co_await hear_balancer();
   if (is_connected) is_connected = co_await read_first_head();
   if (is_connected) is_connected = co_await dial_broker();
@@ -105,8 +105,9 @@ Task Session::relay_requests() {
 }
 
 Task Session::pump_requests() {
+  if (!thread_.has_lease()) co_await wait_for_lease();
   auto window = from_client_.bytes();
-  while (may_forward()) {
+  while (!is_over()) {
     const auto turn = requests_.take(window, *to_broker_);
     if (requests_.may_interject()) ask_for_topic_ids();
     to_broker_->end_turn();
@@ -128,6 +129,7 @@ Task Session::pump_requests() {
     if (turn.status == RequestStream::Status::full) {
       co_await wait_for_room();
       co_await Operation([this](auto done) { asio::post(client_.socket().get_executor(), done); });  // others' turn
+      if (!thread_.has_lease()) co_await wait_for_lease();
       if (is_over()) co_return;
       window = from_client_.bytes();
       continue;
@@ -139,6 +141,7 @@ Task Session::pump_requests() {
       if (is_drained() && requests_.is_at_frame_boundary()) co_return;
       co_await client_.readable();
       if (MemoryBudget::shared().is_short()) co_await wait_for_memory();
+      if (!thread_.has_lease()) co_await wait_for_lease();
       if (is_over()) co_return;
       received = read(client_, from_client_);
     }
@@ -158,15 +161,17 @@ Task Session::relay_responses() {
     codec::Result<std::span<std::byte>> window = from_broker_.bytes();
     if (is_withheld) {
       co_await wait_for_gate();
+      if (!thread_.has_lease()) co_await wait_for_lease();
     } else {
       co_await broker_->readable();
       first_answer_deadline_ = Clock::time_point::max();
       // An answer that is read to its end, or answers what was kept for it, sets some free.
       const bool frees_some = responses_.held() > 0 || in_flight_.held() > 0;
       if (!frees_some && MemoryBudget::shared().is_short()) co_await wait_for_memory();
+      if (!thread_.has_lease()) co_await wait_for_lease();
       if (!is_over()) window = read(*broker_, from_broker_);
     }
-    if (is_over() || !may_forward()) break;
+    if (is_over()) break;
     if (!window && window.error() == asio::error::would_block) continue;
     if (!window) {
       note_cause(Cause::broker);

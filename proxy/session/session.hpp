@@ -86,6 +86,7 @@ class Session final : private TrafficObserver {
   Task flush(Outbox& outbox, Stream& stream);
   Task wait_for_room();
   Task wait_for_gate();
+  Task wait_for_lease();
   Task wait_for_memory();
   asio::awaitable<void> linger();
 
@@ -101,8 +102,8 @@ class Session final : private TrafficObserver {
   void advance(Phase phase) { phase_ = std::max(phase_, phase); }
   void end();
   void close(Cause cause);
-  // False: the lease has lapsed, and the session is closed.
-  bool may_forward();
+  // Closes the session if the lease has lapsed for too long, and returns whether it is over.
+  bool close_without_lease();
   void tend_gate(Clock::time_point now);
   // Of several deadlines the first counts.
   void set_deadline(std::chrono::milliseconds timeout) { deadline_ = std::min(deadline_, Clock::now() + timeout); }

@@ -1,4 +1,4 @@
-// What the switch's commands share, and the two small ones: `switch cancel` and `reverse`.
+// What the switch's commands share, and `reverse`.
 #include "proxy/switching/commands.hpp"
 
 #include <fmt/ranges.h>
@@ -10,54 +10,6 @@
 
 namespace proxy::switching {
 namespace {
-
-// The switch's command, or else a replica, does the rest.
-class SwitchCancellation final : public cutover::Operation {
- public:
-  explicit SwitchCancellation(Command& command) : command_(command), report_(command.run.report) {}
-
-  Async<> plan() override {
-    const auto state = co_await command_.load();
-    attempt_ = state.attempt.id;
-    if (state.is_undecided() || state.phase == Phase::cancel)
-      report_.plan = {"cancel the switch, and let the clients continue at their cluster"};
-    else if (state.phase == Phase::commit || state.phase == Phase::open)
-      report_.findings.add(past_commit());
-    else
-      report_.advice = "No switch is under way.";
-  }
-
-  Async<> execute() override {
-    auto cancelling = command_.run.step("cancel", "cancelling the switch", [this] { return cancel(); });
-    co_await cancelling;
-    report_.advice = "The switch is cancelled.";
-  }
-
- private:
-  static Finding past_commit() {
-    return {&found::past_commit,
-            Severity::problem,
-            {},
-            "the switch is past its commit point",
-            "To go back, run `reverse` and switch again"};
-  }
-
-  Async<> cancel() {
-    auto state = co_await command_.load();
-    if (state.attempt.id == attempt_ && state.is_undecided()) {
-      co_await command_.journals.advance(cancelled(state, "`switch cancel` was run"));
-      state = *command_.journals.state();
-    }
-    if (state.attempt.id != attempt_) throw FatalError("that switch has ended, and another one has begun");
-    if (state.is_undecided()) throw RetriableError("the switch has moved on to another phase");
-    if (state.attempt.cancelled.empty()) throw FatalError(past_commit().text());
-    if (state.phase == Phase::cancel) throw RetriableError("the fence is being lifted by the command or by a replica");
-  }
-
-  Command& command_;
-  cutover::Report& report_;
-  std::string attempt_;
-};
 
 class SwitchReversal final : public cutover::Operation {
  public:
@@ -72,7 +24,8 @@ class SwitchReversal final : public cutover::Operation {
     if (state.phase != Phase::idle)
       report_.refuse(found::under_way, {}, fmt::format("a switch is in phase {}", to_string(state.phase)),
                      "Wait for it to end");
-    if (state.phase != Phase::idle || state.rank.term.value == 0) co_return;
+    if (const auto finding = journals_.finding_for(*former)) report_.findings.add(*finding);
+    if (report_.is_refused() || state.rank.term.value == 0) co_return;
     term_ = state.rank.term;
     reversal_ = make_(active, *former);
     co_await reversal_->plan();
@@ -129,25 +82,20 @@ class SwitchReversal final : public cutover::Operation {
 
 }  // namespace
 
-Async<State> Command::load() {
+Async<State> Command::load(Need need) {
   const auto failures = co_await journals.read_all();
-  if (const auto damage = journals.damage(); !damage.empty()) throw FatalError(damage);
+  if (const auto damage = journals.damage(need); !damage.empty()) throw FatalError(damage);
   if (journals.state()) co_return *journals.state();
   if (failures.empty()) throw FatalError("no replica has run yet. Start `mirrorpid serve` with this file");
   throw FatalError(fmt::format("{}", fmt::join(failures, "; ")));
 }
 
 Async<std::vector<Member>> watch_members(Journal& journal) {
-  const auto interval = heartbeat_interval * 5 / 2;
   auto& scheduler = journal.site().client.scheduler();
   co_await journal.read();
-  co_await scheduler.sleep(std::chrono::milliseconds(interval) + std::chrono::milliseconds(500));
+  co_await scheduler.sleep(running_silence + std::chrono::milliseconds(500));
   co_await journal.read();
-  co_return journal.members(interval);
-}
-
-std::unique_ptr<cutover::Operation> make_switch_cancellation(Command& command) {
-  return std::make_unique<SwitchCancellation>(command);
+  co_return journal.members(running_silence);
 }
 
 std::unique_ptr<cutover::Operation> make_switch_reversal(Command& command, MakeReversal make_reversal) {

@@ -16,7 +16,7 @@ struct Command {
   std::string name;  // host and process
 
   // Reads the journals. Throws FatalError if they have no state that can be used.
-  Async<State> load();
+  Async<State> load(Need need = Need::active);
   // Its heartbeat.
   Member member() const { return {.id = run.id, .is_replica = false, .name = name, .activity = run.activity()}; }
 };
@@ -26,6 +26,8 @@ std::unique_ptr<cutover::Operation> make_switch(Command& command, Journal& targe
                                                 cutover::StartMirror start_mirror);
 std::unique_ptr<cutover::Operation> make_switch_failover(Command& command, Journal& target);
 std::unique_ptr<cutover::Operation> make_switch_cancellation(Command& command);
+// `switch end`
+std::unique_ptr<cutover::Operation> make_deployment_end(Command& command);
 
 // Makes the former cluster the standby. `make_reversal` gets the active cluster's journal and the former one's.
 using MakeReversal = std::function<std::unique_ptr<cutover::Operation>(Journal& active, Journal& former)>;

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "proxy/mirror/cutover/own_settings.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/switching/finding_types.hpp"
 #include "proxy/switching/formats.hpp"
+#include "proxy/switching/left_fences.hpp"
 
 namespace proxy::switching {
 namespace {
 
-// By then every member has sent a heartbeat at Kafka's default intervals, and knows that it has to rejoin.
-constexpr std::chrono::seconds rejoin_notice{6};
 constexpr std::chrono::seconds conclusion_step_timeout{90};
 
 bool is_never_interrupted() {
@@ -26,29 +26,57 @@ Async<> carry_out(cutover::Operation& operation, cutover::Run& run) {
   if (!run.report.plan.empty()) co_await operation.execute();
 }
 
+Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(const TopicRecord&)> condition) {
+  const auto& [client, config] = cluster.site();
+  co_await client.refresh_metadata();
+  TopicRecords records(client, config.name);
+  co_await cutover::read_records(records);
+  std::set<std::string> names;
+  for (const auto& topic : select_recorded(config, records.all(), client.metadata()))
+    if (const auto record = cutover::current_record(records, topic); record && condition(*record))
+      names.insert(topic.name);
+  co_return names;
+}
+
 }  // namespace
+
+Async<std::set<std::string>> unfinished_topics(Journal& cluster) {
+  return topics_in(cluster, [](const TopicRecord& record) { return record.state == TopicRecord::State::committed; });
+}
+
+Async<bool> cancel_promotions(Journal& from, Journal& to, kafka::AdminMode mode) {
+  cutover::Run run(from.site().client.scheduler(), conclusion_step_timeout, is_never_interrupted);
+  cutover::Context context{run, from.site().mirror, from.site().client, to.site().client, nullptr};
+  context.config.topics = {".*"};  // a pattern whose topics are gone must not stop this
+  const auto cancellation = cutover::make_cancellation(context);
+  co_await cancellation->plan();
+  if (run.report.plan.empty()) co_return false;
+  if (mode == kafka::AdminMode::apply) co_await cancellation->execute();
+  co_return true;
+}
 
 Async<> Conclusion::step(State state, std::string reason) {
   auto next = state.is_undecided() ? cancelled(state, std::move(reason)) : concluded(state);
   if (state.phase == Phase::cancel) {
-    co_await lift_fence(state, presence_.guard(state));
+    co_await lift_fence(state);
   } else if (state.phase == Phase::cleanup) {
     co_await return_topics(state);
   } else if (state.phase == Phase::open) {
-    co_await journals_.scheduler().sleep(rejoin_notice);
+    auto dropping = drop_copied_defaults(state);
+    co_await journals_.scheduler().sleep(member_heartbeat_time);  // then all know that they have to rejoin
+    co_await dropping;
   } else if (state.phase == Phase::commit) {
     auto& to = journals_.of(state.attempt.to);
     if (!to.find(*state.attempt.tables)) throw RetriableError("the tables are missing at " + to.address());
-    co_await promote_copies(*journals_.other_than(to), to);
+    co_await promote_copies(*journals_.other_than(to), to, state.active);
     next = opened(state);
   }
   co_await journals_.advance(next);
 }
 
 // It needs only the source, whose journal has the topics' own settings.
-Async<> Conclusion::lift_fence(State state, kafka::SendGuard guard) {
-  const auto content = state.attempt.fence ? journals_.find(*state.attempt.fence) : std::nullopt;
-  auto targets = content ? parse_fence(*content) : std::nullopt;
+Async<> Conclusion::lift_fence(State state) {
+  auto targets = noted_fence(journals_, state);
   // The topic records at the other cluster have them too.
   if (!targets) co_return co_await return_topics(state);
 
@@ -58,25 +86,22 @@ Async<> Conclusion::lift_fence(State state, kafka::SendGuard guard) {
     const auto listed = source.metadata().topics.find(target.name);
     target.partitions = listed == source.metadata().topics.end() ? 0 : listed->second.partitions();
   }
-  cutover::Fence fence(source, [&guard](const std::string&) { return guard; });
-  co_await fence.lift(*targets);
-  co_await fence.require_open(*targets);
+  co_await lift_fences(source, *targets, presence_.guard(state));
 }
 
 Async<> Conclusion::return_topics(State state) {
   auto& from = journals_.of(state.attempt.from);
   auto* to = journals_.other_than(from);
-  if (to == nullptr || (!to->cluster_id().empty() && to->cluster_id() != state.attempt.to)) co_return;  // given up
-  cutover::Run run(journals_.scheduler(), conclusion_step_timeout, is_never_interrupted);
-  cutover::Context context{run, from.site().mirror, from.site().client, to->site().client, nullptr};
-  context.config.topics = {".*"};  // a pattern whose topics are gone must not stop this
-  const auto cancellation = cutover::make_cancellation(context);
-  co_await cancellation->plan();
-  if (!run.report.plan.empty()) co_await cancellation->execute();
+  if (to == nullptr || (!to->cluster_id().empty() && to->cluster_id() != state.attempt.to)) {
+    // The topic records are gone with that cluster.
+    const auto left = co_await find_left_fences(journals_, from, state);
+    co_return co_await lift_fences(from.site().client, left.targets, presence_.guard(state));
+  }
+  co_await cancel_promotions(from, *to, kafka::AdminMode::apply);
 }
 
 // A failover also fails for a withheld ACL or a topic without a copy, which must not keep the clients waiting.
-Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to) {
+Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to, std::string source_id) {
   auto& destination = to.site().client;
   cutover::Run run(journals_.scheduler(), conclusion_step_timeout, is_never_interrupted);
   cutover::Context context{run, from.site().mirror, from.site().client, destination, nullptr};
@@ -88,17 +113,44 @@ Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to) {
     failure = error.what();
   }
 
-  co_await destination.refresh_metadata();
-  TopicRecords records(destination, context.config.name);
-  co_await cutover::read_records(records);
-  const auto& source_id = journals_.state()->active;
-  for (const auto& topic : select_recorded(context.config, records.all(), destination.metadata())) {
-    const auto record = cutover::current_record(records, topic);
-    if (is_a_copy(record) && record->source_cluster_id == source_id)
-      throw RetriableError("topic " + topic.name + " is not promoted yet" + (failure.empty() ? "" : ": " + failure));
-  }
-  if (!failure.empty()) run.report.warn(found::step_failed, {}, failure);
+  auto listing =
+      topics_in(to, [&](const TopicRecord& one) { return is_a_copy(one) && one.source_cluster_id == source_id; });
+  auto copies = co_await listing;
+  for (const auto& finding : run.report.findings.all())
+    if (finding.is(cutover::found::unfinished)) copies.erase(*finding.subjects.begin());
+  if (!copies.empty())
+    throw RetriableError("topic " + list_of(copies) + " is not promoted yet" + (failure.empty() ? "" : ": " + failure));
+  if (!failure.empty()) run.report.refuse(found::step_failed, {}, failure);
   co_return run.report;
+}
+
+Async<> Conclusion::finish_promotions(State state) {
+  if (state.rank.term == mapping::Term()) co_return;
+  auto& active = journals_.of(state.active);
+  const auto unfinished = co_await unfinished_topics(active);
+  if (unfinished.empty()) co_return;
+  auto* former = journals_.other_than(active);
+  if (former == nullptr) throw BlockedError("finishing topic " + list_of(unfinished) + " needs a `switch.peer`");
+  const auto report = co_await promote_copies(*former, active, state.former);
+  for (const auto& finding : report.findings.all())
+    if (finding.is(cutover::found::unfinished)) throw RetriableError(finding.text());
+  co_await drop_settings(state, unfinished);
+}
+
+Async<> Conclusion::drop_copied_defaults(State state) {
+  const auto failure = co_await failure_of(journals_.of(state.active), rejoin_max, drop_settings(state, std::nullopt));
+  if (!failure.empty()) log::warn("some topics keep the former cluster's defaults as their own settings: " + failure);
+}
+
+// Without `topics`: all that the state's switch has promoted.
+Async<> Conclusion::drop_settings(State state, std::optional<std::set<std::string>> topics) {
+  auto& active = journals_.of(state.active);
+  auto listing = topics_in(active, [&](const TopicRecord& record) {
+    return record.state == TopicRecord::State::promoted && record.source_cluster_id == state.former;
+  });
+  auto promoted = co_await listing;
+  if (topics) std::erase_if(promoted, [&](const std::string& name) { return !topics->contains(name); });
+  co_await cutover::drop_redundant_settings(active.site().client, promoted, presence_.guard(state));
 }
 
 // The promoted topics' records get the settings first, because `reverse` restores them from there.
@@ -131,10 +183,14 @@ Async<> Conclusion::fence_former(State state) {
     targets.push_back({name, topic->second.partitions(), "", fence_owner(state.active, name), original});
   }
 
+  const auto content = serialize(targets);
+  auto next = successor(state);
+  next.attempt.fence = describe_blob(state.rank.term, "fence-" + state.attempt.id, content);
+  co_await journals_.of(state.former).store(*next.attempt.fence, content);
+
   cutover::Fence fence(former.client, [&](const std::string&) { return presence_.guard(state); });
   co_await fence.refuse_records(targets);
   co_await fence.refuse_markers(targets);
-  auto next = successor(state);
   next.is_former_fenced = true;
   co_await journals_.advance(next);
 }

@@ -7,6 +7,13 @@
 
 namespace proxy::switching {
 
+// The topics whose promotion is committed, and waits for a partition.
+Async<std::set<std::string>> unfinished_topics(Journal& cluster);
+
+// Gives the topics back to the mirror whose promotion to `to` is not committed, or whose promoted topic was deleted.
+// Returns whether there are any.
+Async<bool> cancel_promotions(Journal& from, Journal& to, kafka::AdminMode mode);
+
 // Takes a switch that nobody leads any more to its end: an undecided one is cancelled, and a committed one finished.
 // The command does that with its own switch, and a replica if the command is gone.
 class Conclusion {
@@ -20,14 +27,20 @@ class Conclusion {
   // After a failover: fences the former cluster, and records that. Throws in the same way.
   Async<> fence_former(State state);
 
-  // Lets the source of the state's attempt accept writes again.
-  Async<> lift_fence(State state, kafka::SendGuard guard);
+  // Promotes the copies at `to` without their source, and returns what the failover reports. A topic with an
+  // unavailable partition is left to finish_promotions().
+  Async<cutover::Report> promote_copies(Journal& from, Journal& to, std::string source_id);
+  // Throws while one is left.
+  Async<> finish_promotions(State state);
 
-  // Promotes the copies at `to` without their source, and returns what the failover reports.
-  Async<cutover::Report> promote_copies(Journal& from, Journal& to);
+  // A copy has the source's defaults as settings of its own. This removes those that change nothing, and only logs a
+  // failure, because clients wait for the phase to end.
+  Async<> drop_copied_defaults(State state);
 
  private:
+  Async<> lift_fence(State state);
   Async<> return_topics(State state);
+  Async<> drop_settings(State state, std::optional<std::set<std::string>> topics);
 
   Journals& journals_;
   Presence& presence_;

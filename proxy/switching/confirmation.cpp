@@ -16,7 +16,7 @@ Async<> await_replicas(Journal& journal, const State& state) {
   auto& scheduler = journal.site().client.scheduler();
   for (const auto deadline = scheduler.now() + 1s;; co_await scheduler.sleep(5ms)) {
     std::set<std::string> missing;
-    for (const auto& replica : only_replicas(journal.members(lease)))
+    for (const auto& replica : journal.lease_holders())
       if (replica.confirmed < state.rank) missing.insert(replica.name);
     if (missing.empty()) co_return;
     if (scheduler.now() > deadline) throw RetriableError("no confirmation from " + list_of(missing));

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "proxy/mirror/model/errors.hpp"
-#include "proxy/switching/conclusion.hpp"
 #include "proxy/switching/confirmation.hpp"
 
 namespace proxy::switching {
@@ -32,9 +31,9 @@ Async<> Ending::conclude(std::string failure) {
     if (!is_mine(state_) || state_.phase == Phase::idle) co_return;
     try {
       if (state_.phase == Phase::commit && failure.empty())
-        co_await journals_.advance(opened(state_));
+        co_await open();
       else if (state_.phase == Phase::open)
-        co_await reopen();
+        co_await reopen(conclusion);
       else
         co_await conclusion.step(state_, failure);
       continue;
@@ -45,16 +44,24 @@ Async<> Ending::conclude(std::string failure) {
   }
 }
 
+// The EndTxn responses leave in `commit`, and `open` closes the connections.
+Async<> Ending::open() {
+  co_await failure_of(target_, lease, await_replicas(target_, state_));
+  co_await journals_.advance(opened(state_));
+}
+
 // A member that fetched before it has rejoined could not commit, and its records would be read again.
-Async<> Ending::reopen() {
+Async<> Ending::reopen(Conclusion& conclusion) {
   log::info("waiting for the groups to rejoin", {{"step", "open"}});
   const auto deadline = scheduler_.now() + rejoin_max;
-  const auto failure = co_await failure_of(scheduler_, lease, await_replicas(target_, state_));
+  const auto failure = co_await failure_of(target_, lease, await_replicas(target_, state_));
   if (!failure.empty()) report_.warn(found::replica_late, {}, "a replica has not followed yet: " + failure);
   report_.writes_blocked_ms = (scheduler_.now() - lead_.held_since().value_or(scheduler_.now())) / 1ms;
   auto rejoining =
       cutover::for_each(lead_.groups(), [&](const ActiveGroup& group) { return await_members(group, deadline); });
+  auto dropping = conclusion.drop_copied_defaults(state_);
   co_await rejoining;
+  co_await dropping;
   co_await journals_.advance(concluded(state_));
 }
 

@@ -2,6 +2,7 @@
 #include <functional>
 #include <string>
 
+#include "proxy/switching/conclusion.hpp"
 #include "proxy/switching/lead.hpp"
 
 namespace proxy::switching {
@@ -19,7 +20,8 @@ class Ending {
 
  private:
   bool is_mine(const State& state) const { return state.attempt.id == run_.id; }
-  Async<> reopen();
+  Async<> open();
+  Async<> reopen(Conclusion& conclusion);
   Async<> await_members(const ActiveGroup& before, Scheduler::Time deadline);
 
   cutover::Run& run_;

@@ -14,7 +14,22 @@ inline constexpr FindingType no_replicas{"no_replicas"};
 inline constexpr FindingType replica_count{"replica_count"};
 inline constexpr FindingType replica_problem{"replica_problem", "replica {}: "};
 inline constexpr FindingType other_standby{"other_standby", "replica {}: "};
+inline constexpr FindingType old_replica{"old_replica", "replica {}: "};
+inline constexpr FindingType selection{"selection", "replica {}: "};
+inline constexpr FindingType replicas_running{"replicas_running", "replica {}: "};
 inline constexpr FindingType not_permitted{"not_permitted"};
+inline constexpr FindingType weak_topic{"weak_topic", "topic {}: "};
+inline constexpr FindingType unanswered{"unanswered"};
+
+// The other cluster
+inline constexpr FindingType unreachable{"unreachable", "{} "};
+inline constexpr FindingType same_cluster{"same_cluster", "{} "};
+inline constexpr FindingType foreign_journal{"foreign_journal", "{} "};
+inline constexpr FindingType foreign_cluster{"foreign_cluster", "{} "};
+inline constexpr FindingType damaged_journal{"journal_damaged", "{} "};
+inline constexpr FindingType not_fenced{"not_fenced", "{} "};
+inline constexpr FindingType diverged{"diverged", "topic {}: "};
+inline constexpr FindingType copies_remain{"copies_remain", "{} "};
 
 // Topics
 inline constexpr FindingType unselected{"unselected", "topic {}: "};
@@ -31,14 +46,21 @@ inline constexpr FindingType group_active{"group_active", "group {}: "};
 inline constexpr FindingType group_protocol{"group_protocol", "group {}: "};
 inline constexpr FindingType group_ahead{"group_ahead", "group {}: "};
 inline constexpr FindingType uncommitted{"uncommitted", "group {}: "};
-inline constexpr FindingType bypass{"bypass", "client {}: "};
-inline constexpr FindingType bypass_unchecked{"unchecked"};
+inline constexpr FindingType subscription_unknown{"unchecked", "group {}: "};
+
+// What the replicas see of the clients
+inline constexpr FindingType member_bypass{"bypass", "client {}: "};
+inline constexpr FindingType producer_bypass{"bypass", "topic {}: "};
+inline constexpr FindingType api_version{"api_version", "client {}: "};
+inline constexpr FindingType report_incomplete{"unchecked"};
 
 // Transactions
 inline constexpr FindingType open_transaction{"open_transaction", "transactional id {}: "};
 inline constexpr FindingType transaction_timeout{"transaction_timeout", "transactional id {}: "};
 inline constexpr FindingType transaction_active{"transaction_active", "transactional id {}: "};
 inline constexpr FindingType transaction_hangs{"transaction_hangs", "transactional id {}: "};
+inline constexpr FindingType transaction_used{"transaction_used", "transactional id {}: "};
+inline constexpr FindingType transactions_unlisted{"transactions_unlisted"};
 inline constexpr FindingType transaction_version{"transaction_version"};
 
 // Logins
@@ -50,6 +72,9 @@ inline constexpr FindingType login_untested{"login_untested", "user {}: "};
 // The outcome
 inline constexpr FindingType replica_late{"replica_late"};
 inline constexpr FindingType not_rejoined{"not_rejoined", "not all members of group {} "};
+inline constexpr FindingType clients_held{"clients_held"};
+inline constexpr FindingType left_fenced{"left_fenced", "topic {}: "};
+inline constexpr FindingType setting_lost{"setting_lost", "topic {}: "};
 inline constexpr FindingType step_failed{"step_failed"};
 
 // A failover

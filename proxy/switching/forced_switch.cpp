@@ -8,6 +8,7 @@
 #include "proxy/switching/commands.hpp"
 #include "proxy/switching/conclusion.hpp"
 #include "proxy/switching/formats.hpp"
+#include "proxy/switching/left_fences.hpp"
 
 namespace proxy::switching {
 namespace {
@@ -24,20 +25,19 @@ class ForcedSwitch final : public cutover::Operation {
         client_(target.site().client) {}
 
   Async<> plan() override {
-    state_ = co_await command_.load();
+    state_ = co_await command_.load(Need::standby);
     if (!target_.is_read()) throw FatalError(target_.address() + " does not respond");
-    if (is_retreat(state_, target_.cluster_id())) {
-      report_.plan = {"lift the fence at " + target_.address() + ", although the switch away from it is committed"};
-      report_.warn(found::data_loss, {},
-                   "records that clients have written to " + lost_.address() + " since the switch are missing");
-    } else if (state_.active == target_.cluster_id()) {
+    if (const auto finding = journals_.finding_for(target_)) {
+      report_.findings.add(*finding);
       co_return;
+    }
+    if (is_retreat(state_, target_.cluster_id())) {
+      co_await plan_retreat();
+    } else if (state_.active == target_.cluster_id()) {
+      co_return co_await report_remains();
     } else if (state_.phase == Phase::commit) {
       report_.refuse(found::under_way, {},
                      "a switch to that cluster is committed, and the replicas finish it without loss");
-    } else if (state_.former == target_.cluster_id()) {
-      report_.refuse(found::no_standby, {target_.address()},
-                     "is not a standby: it has got no records since the clients left it");
     } else {
       co_await plan_failover();
     }
@@ -60,17 +60,43 @@ class ForcedSwitch final : public cutover::Operation {
     co_await step;
     step = run_.final_step("rejoin", "waiting for the groups to rejoin", [&] { return finish(conclusion); });
     co_await step;
+    step = run_.final_step("check", "checking that all topics accept writes", [this] { return report_remains(); });
+    co_await step;
     co_await presence.leave();
     report_.advice =
         fmt::format("The clients now use {}. When {} returns, the replicas fence it; then run `mirrorpid reverse`.",
                     target_.address(), lost_.address());
     if (journals_.state()->former.empty())
-      report_.advice =
-          fmt::format("The clients now use {}. When {} returns, delete its topics, so that they are copied again.",
-                      target_.address(), lost_.address());
+      report_.advice = fmt::format(
+          "The clients now use {}. When {} returns, delete its topics and run `mirrorpid switch cancel`, so that they "
+          "are copied again.",
+          target_.address(), lost_.address());
   }
 
  private:
+  Async<> plan_retreat() {
+    const auto left = co_await find_left_fences(journals_, target_, state_);
+    warn_of_forgotten_settings(left, report_);
+    report_.plan = {"lift the fence at " + target_.address() + ", which has got no records since the clients left it"};
+    report_.warn(found::data_loss, {},
+                 "the records, group offsets and topics that clients have written to " + lost_.address() +
+                     " since the switch are missing");
+  }
+
+  // What keeps clients from writing at the target, or is not final there.
+  Async<> report_remains() {
+    const auto state = *journals_.state();
+    const auto left = co_await find_left_fences(journals_, target_, state);
+    if (!left.closed.empty())
+      report_.refuse(found::left_fenced, left.closed, "is no copy and still has its fence, so it refuses all writes",
+                     "To go on with the records that it had when the clients left, run `mirrorpid switch cancel`");
+    const auto unfinished = co_await unfinished_topics(target_);
+    if (!unfinished.empty())
+      report_.refuse(cutover::found::unfinished, unfinished,
+                     "its promotion is not finished, because a partition has no leader or too few replicas in sync",
+                     "Start its brokers, and the replicas finish it");
+  }
+
   Async<> plan_failover() {
     cutover::Context context{run_, lost_.site().mirror, lost_.site().client, client_, nullptr};
     const auto failover = cutover::make_failover(context, false);
@@ -80,9 +106,18 @@ class ForcedSwitch final : public cutover::Operation {
   }
 
   Async<> promote(Conclusion& conclusion) {
-    if (is_retreat(state_, target_.cluster_id())) co_return co_await conclusion.lift_fence(state_, nullptr);
-    const auto promoted = co_await conclusion.promote_copies(lost_, target_);
-    for (const auto& [name, topic] : promoted.topics) report_.topics[name] = topic;
+    const bool retreats = is_retreat(state_, target_.cluster_id());
+    if (!retreats || state_.phase == Phase::idle) {  // an interrupted `reverse` may have made copies
+      const auto lost_id = state_.active;
+      const auto promoted = co_await conclusion.promote_copies(lost_, target_, lost_id);
+      for (const auto& [name, topic] : promoted.topics) report_.topics[name] = topic;
+      for (const auto& finding : promoted.findings.all())
+        if (finding.is(cutover::found::acls) || (finding.is(found::step_failed) && !retreats))
+          report_.findings.add(finding);
+    }
+    if (!retreats) co_return;
+    const auto left = co_await find_left_fences(journals_, target_, state_);
+    co_await lift_fences(client_, left.targets, nullptr);
   }
 
   // The records of the promoted topics have both ids, and the cutover offsets.
@@ -91,20 +126,31 @@ class ForcedSwitch final : public cutover::Operation {
     co_await cutover::read_records(records);
     for (const auto& topic : select_recorded(lost_.site().mirror, records.all(), client_.metadata()))
       if (const auto record = cutover::current_record(records, topic);
-          record && record->is_promoted() && record->source_cluster_id == state_.active)
-        handover.topics[topic.name] = {record->source_topic_id, topic.destination_id, {}, record->cutover.offsets};
+          record && record->is_promoted() && record->source_cluster_id == state_.active) {
+        auto& moved =
+            handover.topics[topic.name] = {record->source_topic_id, topic.destination_id, {}, record->cutover.offsets};
+        std::ranges::replace(moved.cutover, -1, mapping::Translation::no_end);  // of a partition without a leader
+      }
+  }
+
+  Async<std::int64_t> end_of(TopicPartition partition) {
+    try {
+      co_return co_await client_.offset(partition, kafka::OffsetSpec::high_watermark);
+    } catch (const kafka::Error& error) {
+      if (error.code() != kafka::Code::leader_not_available) throw;
+      co_return mapping::Translation::no_end;
+    }
   }
 
   // The clients return to the cluster that they were leaving. If they have left, the tables name the other one's ids.
   Async<> describe_originals(mapping::Handover& handover, const mapping::Translation& current) {
     const auto selection = select_topics(target_.site().mirror, client_.metadata(), {});
     std::vector<Async<std::int64_t>> pending;
-    for (const auto& partition : cutover::partitions_of(selection.topics))
-      pending.push_back(client_.offset(partition, kafka::OffsetSpec::high_watermark));
+    for (const auto& partition : cutover::partitions_of(selection.topics)) pending.push_back(end_of(partition));
     const auto ends = co_await gather(std::move(pending));
     auto next = ends.begin();
     for (const auto& topic : selection.topics) {
-      const auto row = state_.phase == Phase::open ? current.find_topic(topic.name) : std::nullopt;
+      const auto row = state_.phase != Phase::commit ? current.find_topic(topic.name) : std::nullopt;
       handover.topics[topic.name] = {
           row ? current.tables().topics[*row].broker_id : topic.id, topic.id, {}, {next, next + topic.partitions}};
       next += topic.partitions;
@@ -122,7 +168,7 @@ class ForcedSwitch final : public cutover::Operation {
     state_ = latest;
 
     const auto current = journals_.translation();
-    if (!current) throw FatalError(journals_.damage());
+    if (!current) throw FatalError(journals_.damage(Need::standby));
     mapping::Handover handover{failover_term(state_), journals_.scheduler().timestamp()};
     co_await client_.refresh_metadata();
     if (is_retreat(state_, target_.cluster_id()))

@@ -1,9 +1,12 @@
 #include "proxy/switching/formats.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <stdexcept>
 
+#include "codec/crc32c.hpp"
 #include "codec/cursor.hpp"
 #include "codec/writer.hpp"
 
@@ -18,6 +21,12 @@ constexpr std::int16_t format_version = 1;
 template <typename T>
 T field(const json::value& object, std::string_view key) {
   return json::value_to<T>(object.at(key));
+}
+
+template <typename T>
+std::set<T> set_in(const json::value& object, std::string_view key) {
+  const auto values = field<std::vector<T>>(object, key);
+  return {values.begin(), values.end()};
 }
 
 // Calls `read(object)`, which throws if a field is missing or has another type.
@@ -52,6 +61,9 @@ std::optional<Blob> blob_in(const json::value& object, std::string_view key) {
 }
 
 Attempt read_attempt(const json::value& value) {
+  PausedProducers paused;
+  if (value.as_object().contains("paused"))
+    for (const auto id : set_in<std::int64_t>(value, "paused")) paused.push_back({id});
   return {field<std::string>(value, "id"),
           field<std::string>(value, "from"),
           field<std::string>(value, "to"),
@@ -60,7 +72,8 @@ Attempt read_attempt(const json::value& value) {
           field<bool>(value, "may_be_fenced"),
           blob_in(value, "fence"),
           blob_in(value, "tables"),
-          field<std::string>(value, "cancelled")};
+          field<std::string>(value, "cancelled"),
+          paused};
 }
 
 State read_state(const json::value& value) {
@@ -83,17 +96,45 @@ State read_state(const json::value& value) {
 }
 
 Member read_member(const json::value& value) {
-  const auto mechanisms = field<std::vector<std::string>>(value, "mechanisms");
-  return {field<std::string>(value, "id"),
-          field<bool>(value, "replica"),
-          field<std::string>(value, "name"),
-          field<std::int64_t>(value, "heartbeat"),
-          {term_in(value), field<std::int64_t>(value, "step")},
-          field<std::string>(value, "standby"),
-          field<std::vector<std::string>>(value, "problems"),
-          {mechanisms.begin(), mechanisms.end()},
-          field<bool>(value, "transaction_version_2"),
-          field<std::string>(value, "activity")};
+  Member member{field<std::string>(value, "id"),
+                field<bool>(value, "replica"),
+                field<std::string>(value, "name"),
+                field<std::int64_t>(value, "heartbeat"),
+                {term_in(value), field<std::int64_t>(value, "step")},
+                field<std::string>(value, "standby"),
+                field<std::vector<std::string>>(value, "problems"),
+                set_in<std::string>(value, "mechanisms"),
+                field<bool>(value, "transaction_version_2"),
+                field<std::string>(value, "activity")};
+  if (!value.as_object().contains("selection")) return member;
+  member.problems = field<std::vector<std::string>>(value, "standby_problems");
+  member.selection = field<std::string>(value, "selection");
+  member.lease = std::chrono::milliseconds(field<std::int32_t>(value, "lease_ms"));
+  member.inquiry = field<std::string>(value, "inquiry");
+  member.report = blob_in(value, "report");
+  return member;
+}
+
+Pairing read_pairing(const json::value& value) {
+  Pairing pairing;
+  for (const auto& one : value.at("clusters").as_array())
+    pairing.servers[field<std::string>(one, "id")] = set_in<std::string>(one, "bootstrap_servers");
+  return pairing;
+}
+
+ClientReport read_client_report(const json::value& value) {
+  ClientReport report{set_in<std::uint64_t>(value, "members"), set_in<std::int64_t>(value, "producers"),
+                      field<bool>(value, "complete")};
+  for (const auto& one : value.at("apis").as_array())
+    report.versions[{field<std::int16_t>(one, "key"), field<std::int16_t>(one, "lowest")}] =
+        set_in<std::string>(one, "clients");
+  return report;
+}
+
+// Client ids are any bytes, and JSON must be UTF-8.
+std::string as_ascii(std::string text) {
+  std::ranges::replace_if(text, [](char one) { return one < ' ' || one > '~'; }, '?');
+  return text;
 }
 
 cutover::Fence::Targets read_fence(const json::value& value) {
@@ -124,6 +165,8 @@ mapping::TopicId read_topic_id(codec::Cursor& in) {
 
 std::string serialize(const State& state) {
   const auto& attempt = state.attempt;
+  json::array paused;
+  for (const auto id : attempt.paused) paused.emplace_back(id.value);
   return json::serialize(json::object{
       {"version", format_version},
       {"term", state.rank.term.value},
@@ -143,14 +186,18 @@ std::string serialize(const State& state) {
                                {"may_be_fenced", attempt.may_be_fenced},
                                {"fence", to_json(attempt.fence)},
                                {"tables", to_json(attempt.tables)},
-                               {"cancelled", attempt.cancelled}}}});
+                               {"cancelled", attempt.cancelled},
+                               {"paused", std::move(paused)}}}});
 }
 
 std::optional<State> parse_switch_state(std::string_view text) {
   return parse_object(text, read_state);
 }
 
+// The command of release 0.3 knows neither the longer lease nor the reports. It refuses a replica with `problems`.
 std::string serialize(const Member& member) {
+  auto problems = member.problems;
+  if (member.is_replica) problems.emplace_back("it runs a later release than this command. Upgrade mirrorpid here");
   return json::serialize(json::object{{"version", format_version},
                                       {"id", member.id},
                                       {"replica", member.is_replica},
@@ -159,14 +206,56 @@ std::string serialize(const Member& member) {
                                       {"term", member.confirmed.term.value},
                                       {"step", member.confirmed.version},
                                       {"standby", member.standby},
-                                      {"problems", json::value_from(member.problems)},
+                                      {"problems", json::value_from(problems)},
                                       {"mechanisms", json::value_from(member.mechanisms)},
                                       {"transaction_version_2", member.uses_transaction_version_2},
-                                      {"activity", member.activity}});
+                                      {"activity", member.activity},
+                                      {"standby_problems", json::value_from(member.problems)},
+                                      {"selection", member.selection},
+                                      {"lease_ms", member.lease.count()},
+                                      {"inquiry", member.inquiry},
+                                      {"report", to_json(member.report)}});
 }
 
 std::optional<Member> parse_member(std::string_view text) {
   return parse_object(text, read_member);
+}
+
+std::string serialize(const Pairing& pairing) {
+  json::array clusters;
+  for (const auto& [id, servers] : pairing.servers)
+    clusters.push_back(json::object{{"id", id}, {"bootstrap_servers", json::value_from(servers)}});
+  return json::serialize(json::object{{"version", format_version}, {"clusters", std::move(clusters)}});
+}
+
+std::optional<Pairing> parse_pairing(std::string_view text) {
+  return parse_object(text, read_pairing);
+}
+
+std::string serialize(const ClientReport& report) {
+  json::array apis;
+  for (const auto& [api, client_ids] : report.versions) {
+    json::array clients;
+    for (const auto& id : client_ids) clients.emplace_back(as_ascii(id));
+    apis.push_back(json::object{{"key", api.first}, {"lowest", api.second}, {"clients", std::move(clients)}});
+  }
+  return json::serialize(json::object{{"version", format_version},
+                                      {"members", json::value_from(report.members)},
+                                      {"producers", json::value_from(report.producers)},
+                                      {"complete", report.is_complete},
+                                      {"apis", std::move(apis)}});
+}
+
+std::optional<ClientReport> parse_client_report(std::string_view text) {
+  return parse_object(text, read_client_report);
+}
+
+std::string selection_of(const config::Mirror& mirror) {
+  json::array lists;
+  for (const auto* patterns : {&mirror.topics, &mirror.exclude})
+    lists.push_back(json::value_from(std::set(patterns->begin(), patterns->end())));
+  const auto text = json::serialize(lists);
+  return fmt::format("{:08x}", codec::crc32c(std::as_bytes(std::span(text))));
 }
 
 std::string serialize(const cutover::Fence::Targets& targets) {

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "mapping/translation.hpp"
+#include "proxy/filters/client_report.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/switching/state.hpp"
 
@@ -16,6 +17,15 @@ std::optional<State> parse_switch_state(std::string_view text);
 
 std::string serialize(const Member& member);
 std::optional<Member> parse_member(std::string_view text);
+
+std::string serialize(const Pairing& pairing);
+std::optional<Pairing> parse_pairing(std::string_view text);
+
+std::string serialize(const ClientReport& report);
+std::optional<ClientReport> parse_client_report(std::string_view text);
+
+// A checksum of the topics that a deployment moves.
+std::string selection_of(const config::Mirror& mirror);
 
 std::string serialize(const cutover::Fence::Targets& targets);
 std::optional<cutover::Fence::Targets> parse_fence(std::string_view text);

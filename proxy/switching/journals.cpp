@@ -7,6 +7,7 @@
 
 #include "proxy/filters/client_view.hpp"
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/finding_types.hpp"
 #include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
@@ -27,22 +28,21 @@ Async<> read_with_retries(Journal& journal) {
 
 }  // namespace
 
-Async<std::string> failure_of(Scheduler& scheduler, Scheduler::Duration limit, Async<> task) {
-  try {
-    const bool has_finished = co_await finishes_within(scheduler, limit, std::move(task));
-    co_return has_finished ? "" : fmt::format("no response within {} s", limit / std::chrono::seconds(1));
-  } catch (const std::runtime_error& error) {
-    co_return error.what();
-  }
-}
-
-Journals::Journals(const std::vector<Site>& sites) {
+Journals::Journals(const std::vector<Site>& sites) : scheduler_(sites.front().client.scheduler()) {
   for (const auto& site : sites) all_.emplace_back(site);
 }
 
+std::vector<Journal*> Journals::all() {
+  std::vector<Journal*> journals;
+  journals.reserve(size());
+  for (auto& journal : all_) journals.push_back(&*journal);
+  return journals;
+}
+
 Journal* Journals::find(const std::string& cluster_id) {
-  const auto found = std::ranges::find(all_, cluster_id, &Journal::cluster_id);
-  return found == all_.end() || cluster_id.empty() ? nullptr : &*found;
+  for (auto* journal : all())
+    if (!cluster_id.empty() && journal->cluster_id() == cluster_id && !finding_for(*journal)) return journal;
+  return nullptr;
 }
 
 Journal& Journals::of(const std::string& cluster_id) {
@@ -51,25 +51,64 @@ Journal& Journals::of(const std::string& cluster_id) {
 }
 
 Journal* Journals::other_than(const Journal& journal) {
-  if (all_.size() < 2) return nullptr;
-  return &journal == &all_.front() ? &all_.back() : &all_.front();
+  return size() < 2 ? nullptr : &at(1 - index_of(journal));
+}
+
+void Journals::replace(std::size_t index, Site site) {
+  all_.at(index).emplace(std::move(site));
+}
+
+std::vector<ClusterSighting> Journals::sightings() const {
+  std::vector<ClusterSighting> clusters;
+  clusters.reserve(size());
+  for (const auto& journal : all_) clusters.push_back(journal->sighting());
+  return clusters;
+}
+
+void Journals::choose() {
+  if (state_) return;
+  const auto own = find_own_journal(sightings());
+  if (!own) return;
+  home_ = *own;
+  state_ = at(home_).state();
+  changed.notify();
 }
 
 // A journal that is still being read may show a state whose tables it has deleted since.
 const std::optional<State>& Journals::state() {
-  for (const auto& journal : all_) {
-    const auto& found = journal.state();
-    if (!journal.is_read() || !found || (state_ && found->rank <= state_->rank)) continue;
-    if (state_ && found->first_cluster != state_->first_cluster) continue;
-    state_ = found;
+  if (!state_) return state_;
+  for (const auto* journal : all()) {
+    if (!journal->state() || journal->state()->rank <= state_->rank || !is_own(*journal)) continue;
+    state_ = journal->state();
     changed.notify();
   }
+  if (at(home_).cluster_id() != state_->active && at(size() - 1 - home_).cluster_id() == state_->active)
+    home_ = size() - 1 - home_;
   return state_;
+}
+
+// If both addresses lead to one cluster, the clients keep the route that they have.
+bool Journals::is_alias(const Journal& journal) const {
+  const auto& id = journal.cluster_id();
+  return index_of(journal) != home_ && !id.empty() && id == all_[home_]->cluster_id();
+}
+
+std::optional<Finding> Journals::finding_for(const Journal& journal) {
+  if (!state_) return std::nullopt;
+  if (is_alias(journal))
+    return Finding{&found::same_cluster,
+                   Severity::problem,
+                   {journal.address()},
+                   "leads to the same cluster id as " + at(home_).address(),
+                   "Correct the address, or name only that cluster, as `destination`"};
+  const bool has_own_state = journal.state() && journal.state()->first_cluster == state_->first_cluster;
+  if (!journal.is_read() || (has_own_state && !journal.is_damaged())) return std::nullopt;
+  return judge_cluster(journal.sighting(), index_of(journal) == 0, *state_, at(home_).pairing());
 }
 
 std::optional<std::string> Journals::find(const Blob& blob) const {
   for (const auto& journal : all_)
-    if (auto content = journal.find(blob)) return content;
+    if (auto content = journal->find(blob)) return content;
   return std::nullopt;
 }
 
@@ -83,37 +122,33 @@ std::shared_ptr<const mapping::Translation> Journals::translation() {
   return translation_;
 }
 
-std::string Journals::damage() {
-  for (const auto& journal : all_)
-    if (!journal.damage().empty())
-      return fmt::format("{} at {}: {}. Upgrade mirrorpid, or delete that topic if the other cluster has a sound copy",
-                         switch_journal_name, journal.address(), journal.damage());
-  if (all_.size() == 2 && !all_.front().cluster_id().empty() && all_.front().cluster_id() == all_.back().cluster_id())
-    return "`destination` and `switch.peer` both have the cluster id " + all_.front().cluster_id() +
-           ": correct the addresses, or format the new cluster with another id";
-  if (!state()) return "";
-  for (const auto& journal : all_)
-    if (journal.state() && journal.state()->first_cluster != state_->first_cluster)
-      return fmt::format("the two clusters' {} topics belong to different proxies: delete the standby's, and restart",
-                         switch_journal_name);
+std::string Journals::damage(Need need) {
+  const bool are_read = std::ranges::all_of(all(), &Journal::is_read);
+  if (!state()) {
+    const auto clusters = sightings();
+    return are_read && !find_own_journal(clusters) ? obstacle_to_first_journal(clusters) : "";
+  }
+  if (const auto finding = finding_for(at(home_)); finding && at(home_).cluster_id() == state_->active)
+    return finding->text();
   if (!translation())
     return fmt::format("the tables of term {} in {} are damaged or from a later release", state_->rank.term.value,
                        switch_journal_name);
-  const bool are_known = std::ranges::none_of(all_, [](const Journal& one) { return one.cluster_id().empty(); });
-  if (are_known && find(state_->active) == nullptr)
+  if (need == Need::active && are_read && find(state_->active) == nullptr)
     return "the active cluster is " + state_->active +
-           ", which is neither `destination` nor `switch.peer`: name it as one of them";
+           ", which is neither `destination` nor `switch.peer`: name it as one of them, or fail over if it is "
+           "lost. If that deployment is finished, `mirrorpid switch end` removes its journal";
   return "";
 }
 
 Async<bool> Journals::advance(State next) {
   auto& journal = of(next.active);
   co_await journal.propose(next);
+  choose();
   co_return state() == next;
 }
 
 Async<> Journals::copy_to(Journal& journal) {
-  if (!journal.is_read() || !state() || !damage().empty()) co_return;
+  if (!state() || !is_own(journal) || !damage(Need::standby).empty()) co_return;
   const auto copied = *state_;
   if (copied.tables && !journal.has(*copied.tables)) {
     auto content = find(*copied.tables);
@@ -127,9 +162,10 @@ Async<> Journals::copy_to(Journal& journal) {
 Async<std::vector<std::string>> Journals::read_all() {
   std::vector<Async<std::string>> pending;
   pending.reserve(all_.size());
-  for (auto& journal : all_) pending.push_back(failure_of(scheduler(), lease, read_with_retries(journal)));
+  for (auto* journal : all()) pending.push_back(failure_of(*journal, lease, read_with_retries(*journal)));
   auto failures = co_await gather(std::move(pending));
   std::erase(failures, "");
+  choose();
   co_return failures;
 }
 

@@ -11,8 +11,18 @@ namespace proxy::switching {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+void require_accepted(const Findings& findings, const std::set<std::string>& accepted) {
+  const auto problems = with_overrides(findings, accepted).with(Severity::problem);
+  if (!problems.empty()) throw FatalError(problems.front().text());
+}
+
+}  // namespace
+
 Lead::Lead(SwitchContext& context, Presence& presence, cutover::StagedPromotion& promotion)
-    : command_(context.command),
+    : shared_(context),
+      command_(context.command),
       run_(command_.run),
       journals_(command_.journals),
       scheduler_(journals_.scheduler()),
@@ -37,22 +47,36 @@ Async<> Lead::decide() {
   is_leading_ = true;
   const Finally resign([this] { is_leading_ = false; });
   co_await prepare();
-  co_await enter(Phase::settle);
-  settled_at_ = scheduler_.now() + options_.settle;
-  co_await step("settle", "waiting for the consumers to commit", &Lead::settle);
-
-  held_since_ = scheduler_.now();
-  while (!is_quiet_) {
-    co_await enter(Phase::drain);
-    co_await step("drain", "waiting for the open transactions to end", &Lead::drain);
-    co_await enter(Phase::hold);
-    co_await step("hold", "checking that no transaction has begun", &Lead::check_quiet);
+  deadline_ = scheduler_.now() + options_.settle + options_.timeout;
+  for (;;) {
+    co_await enter(Phase::settle);
+    settled_at_ = scheduler_.now() + options_.settle;
+    co_await step("settle", "waiting for the consumers to commit", &Lead::settle);
+    const bool is_held = co_await hold_producers();
+    if (is_held) break;
+    // A loop that commits after a number of records needs more of them. It stops at its next commit, and the others
+    // run.
+    co_await enter(Phase::prepare);
+    co_await step("feed", "waiting for the open transactions to end", &Lead::feed);
   }
   co_await promotion_.close();
   co_await step("tables", "moving the transactions and writing the tables", &Lead::write_tables);
   next_ = in_phase(state_, Phase::commit);
   next_.attempt.tables = tables_;
   co_await step("commit", "recording the decision", &Lead::advance);
+}
+
+// False: some transactions do not end.
+Async<bool> Lead::hold_producers() {
+  held_since_ = scheduler_.now();
+  while (!is_quiet_) {
+    co_await enter(Phase::drain);
+    co_await step("drain", "waiting for the open transactions to end", &Lead::drain);
+    if (!starved_.empty()) co_return false;
+    co_await enter(Phase::hold);
+    co_await step("hold", "checking that no transaction has begun", &Lead::check_quiet);
+  }
+  co_return true;
 }
 
 // Ends the current step if the switch cannot go on.
@@ -62,8 +86,7 @@ void Lead::check() {
   if (state.rank > state_.rank && state != next_)
     throw FatalError(state.attempt.id == run_.id ? state.attempt.cancelled : "another command has changed the journal");
   if (const auto damage = journals_.damage(); !damage.empty()) throw FatalError(damage);
-  if (held_since_ && scheduler_.now() > *held_since_ + options_.timeout)
-    throw FatalError("--timeout has passed while " + run_.activity());
+  if (deadline_ && scheduler_.now() > *deadline_) throw FatalError("--timeout has passed while " + run_.activity());
 }
 
 Async<> Lead::advance() {
@@ -75,6 +98,7 @@ Async<> Lead::advance() {
 Async<> Lead::enter(Phase phase) {
   next_ = in_phase(state_, phase);
   next_.attempt.fence = fence_;
+  next_.attempt.paused = paused_;
   const auto description = fmt::format("waiting for the replicas to {}", to_string(phase));
   auto entering = run_.step(std::string(to_string(phase)), description, [this] { return advance_and_confirm(); });
   co_await entering;
@@ -83,6 +107,9 @@ Async<> Lead::enter(Phase phase) {
 Async<> Lead::advance_and_confirm() {
   co_await advance();
   co_await await_replicas(source_, state_);
+  cutover::Report judged;  // a replica may have started meanwhile
+  judge_replicas(only_replicas(source_.members(running_silence)), context_.config, judged);
+  require_accepted(judged.findings, {});
 }
 
 Async<> Lead::prepare() {
@@ -92,13 +119,11 @@ Async<> Lead::prepare() {
   next_ = begun(state_, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
   run_.require([this] { check(); });
   co_await step("prepare", "recording the switch in both journals", &Lead::announce);
-  leases_end_ = scheduler_.now() + lease;
-
   co_await promotion_.take_over();
+  co_await step("replicas", "waiting for all replicas to report", &Lead::check_clients);
   mover_.emplace(target_.site().client, state_.transaction_version >= 2, [this] { return may_write(); });
   co_await step("rehearse", "preparing the transactional ids at the destination", &Lead::rehearse);
   co_await promotion_.synchronise();
-  co_await step("replicas", "waiting for all replicas to report", &Lead::count_replicas);
 }
 
 // A replica cancels a switch unless its command has a heartbeat in the journal.
@@ -114,17 +139,26 @@ Async<> Lead::rehearse() {
   fence_ = describe_blob({state_.rank.term.value + 1}, "fence-" + run_.id, content);
   co_await source_.store(*fence_, content);
   const auto transactions = co_await list_transactions(context_.source);
-  co_await mover_->move(transactions);
+  co_await move(transactions);
 }
 
-// By now, every lease from before the switch has ended.
-Async<> Lead::count_replicas() {
-  co_await scheduler_.sleep_until(leases_end_);
-  co_await source_.read();
+// A replica that has not confirmed `prepare` may still have the long lease, from either journal.
+Async<> Lead::check_clients() {
   co_await await_replicas(source_, state_);
+  co_await await_replicas(target_, state_);
+  const auto clients = co_await shared_.clients.look(promotion_.topics());
   cutover::Report judged;
-  judge_replicas(only_replicas(source_.members(lease)), target_.cluster_id(), options_, judged);
-  if (judged.is_refused()) throw FatalError(judged.findings.all().front().text());
+  judge_clients(clients, context_.config, target_.cluster_id(), options_, judged);
+  require_accepted(judged.findings, options_.accepted);
+}
+
+Async<std::vector<mapping::Handover::Transaction>> Lead::move(std::vector<kafka::Transaction> transactions) {
+  std::erase_if(transactions, [this](const kafka::Transaction& one) {
+    return std::ranges::any_of(shared_.unmoved, [&](const kafka::Transaction& before) {
+      return before.id == one.id && before.producer == one.producer && before.start_time == one.start_time;
+    });
+  });
+  return mover_->move(std::move(transactions));
 }
 
 Async<> Lead::settle() {
@@ -132,13 +166,47 @@ Async<> Lead::settle() {
   std::vector<kafka::Group> groups;
   groups.reserve(groups_.size());
   for (const auto& one : groups_) groups.push_back(one.group);
-  const auto uncommitted = co_await find_uncommitted(context_.source, groups, promotion_.topics());
-  co_await commit_empty_partitions(context_.destination, uncommitted, presence_.guard(state_));
+  co_await shared_.positions.look(groups, promotion_.topics());
   // This notes the producer ids shortly before the drain, in case an epoch overflows there.
   co_await scheduler_.sleep_until(settled_at_ - 500ms);
   const auto transactions = co_await list_transactions(context_.source);
-  co_await mover_->move(transactions);
+  co_await move(transactions);
   co_await scheduler_.sleep_until(settled_at_);
+}
+
+Async<> Lead::drain() {
+  constexpr std::chrono::seconds patience{3};
+  for (const auto deadline = scheduler_.now() + patience;; co_await scheduler_.sleep(10ms)) {
+    const auto transactions = co_await list_transactions(context_.source, true);
+    const auto ids = unfinished_ids(transactions);
+    if (ids.empty()) co_return;
+    if (scheduler_.now() < deadline) continue;
+    for (const auto& one : transactions) {
+      if (!one.is_ongoing) continue;
+      starved_.insert(one.id);
+      if (const mapping::ProducerId id{one.producer.producer_id}; std::ranges::count(paused_, id) == 0)
+        paused_.insert(std::ranges::upper_bound(paused_, id), id);
+    }
+    if (starved_.empty()) throw RetriableError("transactional id " + list_of(ids) + " has an unfinished transaction");
+    co_return;
+  }
+}
+
+Async<> Lead::feed() {
+  const auto transactions = co_await list_transactions(context_.source, true);
+  auto ids = unfinished_ids(transactions);
+  std::erase_if(ids, [this](const std::string& id) { return !starved_.contains(id); });
+  if (!ids.empty()) throw RetriableError("transactional id " + list_of(ids) + " has an open transaction");
+  starved_.clear();
+}
+
+// The groups can commit no more, so this sees what they will resume from.
+Async<> Lead::secure_positions() {
+  const auto groups = co_await list_application_groups(context_.source);
+  const auto positions = co_await shared_.positions.look(groups, promotion_.topics());
+  if (const auto names = positions.at_risk(); !names.empty() && !options_.accepted.contains(found::uncommitted.code))
+    throw FatalError("group " + list_of(names) + " has no committed offset, and could skip records: repeat the switch");
+  co_await commit_positions(context_.destination, positions, presence_.guard(state_));
 }
 
 Async<> Lead::check_quiet() {
@@ -149,16 +217,18 @@ Async<> Lead::check_quiet() {
 Async<> Lead::write_tables() {
   auto describing = describe_writers(context_.source, promotion_.topics());
   auto listing = context_.source.refresh_metadata();
+  auto securing = secure_positions();
   const auto transactions = co_await list_all_transactions(context_.source, mover_->ids());
   if (const auto ids = unfinished_ids(transactions); !ids.empty())
     throw FatalError("transactional id " + list_of(ids) + " does not connect through the proxy");
   mapping::Handover handover{{state_.rank.term.value + 1}, scheduler_.timestamp()};
-  handover.transactions = co_await mover_->move(transactions);
+  handover.transactions = co_await move(transactions);
   co_await listing;
   if (const auto added = topics_left_behind(context_.config, context_.source.metadata(), promotion_.topics());
       !added.empty())
     throw FatalError("topic " + list_of(added) + " was created meanwhile: repeat the switch");
   handover.topics = co_await describing;
+  co_await securing;
 
   const auto tables = mapping::next_tables(*journals_.translation(), handover);
   if (tables.rows() > mapping::Translation::rows_max)

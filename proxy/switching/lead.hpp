@@ -16,6 +16,10 @@ struct SwitchContext {
   Journal& target;
   SwitchOptions options;
   cutover::Context cutover;
+  // From the preflight on.
+  ClientWatch clients{source, target.site().client};
+  PositionWatch positions{source.site().client};
+  std::vector<kafka::Transaction> unmoved = {};  // see used_at_target()
 };
 
 // Takes a switch through its phases, from `prepare` to `commit`, and then promotes the topics.
@@ -47,12 +51,17 @@ class Lead {
   Async<> prepare();
   Async<> announce();
   Async<> rehearse();
-  Async<> count_replicas();
+  Async<> check_clients();
   Async<> settle();
-  Async<> drain() { return await_no_transactions(context_.source); }
+  Async<bool> hold_producers();
+  Async<> drain();
+  Async<> feed();
   Async<> check_quiet();
+  Async<> secure_positions();
   Async<> write_tables();
+  Async<std::vector<mapping::Handover::Transaction>> move(std::vector<kafka::Transaction> transactions);
 
+  SwitchContext& shared_;
   Command& command_;
   cutover::Run& run_;
   Journals& journals_;
@@ -68,7 +77,10 @@ class Lead {
   bool is_leading_ = false, is_quiet_ = false;
   std::vector<ActiveGroup> groups_;
   std::optional<Blob> fence_, tables_;
-  Scheduler::Time leases_end_, settled_at_;
+  PausedProducers paused_;
+  std::set<std::string> starved_;  // transactional ids
+  Scheduler::Time settled_at_;
+  std::optional<Scheduler::Time> deadline_;  // of all that clients notice
   std::optional<Scheduler::Time> held_since_;
 };
 

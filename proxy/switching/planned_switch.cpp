@@ -31,6 +31,10 @@ class PlannedSwitch final : public cutover::Operation {
   Async<> plan() override {
     state_ = co_await context_.command.load();
     if (!target_.is_read()) throw FatalError(target_.address() + " does not respond");
+    if (const auto finding = context_.command.journals.finding_for(target_)) {
+      report_.findings.add(*finding);
+      co_return;
+    }
     if (state_.active == target_.cluster_id()) {
       report_.advice = "The clients already use " + target_.address() + ".";
       co_return;
@@ -43,9 +47,11 @@ class PlannedSwitch final : public cutover::Operation {
       report_.refuse(found::no_standby, {target_.address()}, "is not a standby yet",
                      "run `mirrorpid reverse` with this file");
     else if (state_.rank.term.value == mapping::Term::max)
-      report_.refuse(found::term_limit, {}, "these clients have been through the most switches possible, 255");
+      report_.refuse(found::term_limit, {}, "these clients have been through the most switches possible, 255",
+                     "Move them off the proxy, run `mirrorpid switch end`, and enter again");
     else
       co_await assess();
+    report_.findings = with_overrides(report_.findings, options_.accepted);
   }
 
   Async<> execute() override {
@@ -73,15 +79,24 @@ class PlannedSwitch final : public cutover::Operation {
   static constexpr std::chrono::seconds conclusion_patience{40};
 
   Async<> assess() {
-    auto watching = watch_members(source_);
     promotion_ = cutover::make_staged_promotion(context_.cutover, [this] { return lead_ && lead_->may_write(); });
-    co_await promotion_->plan();
-    replicas_ = only_replicas(co_await watching);
+    try {
+      co_await promotion_->plan();
+      run_.restart_timeout();
+      auto judging = run_.step("preflight", "checking the clients and the replicas", [this] { return judge(); });
+      co_await judging;
+    } catch (const cutover::StepTimeout& error) {
+      note_unanswered(error);
+    } catch (const kafka::Error& error) {
+      note_unanswered(error);
+    }
     report_.topics.clear();
     report_.active_groups.clear();
-    run_.restart_timeout();
-    auto judging = run_.step("preflight", "checking the clients and the replicas", [this] { return judge(); });
-    co_await judging;
+  }
+
+  void note_unanswered(const std::runtime_error& error) {
+    report_.plan.clear();
+    report_.refuse(found::unanswered, {}, error.what(), "The preflight needs an answer from every broker");
   }
 
   Async<> judge() {
@@ -89,13 +104,20 @@ class PlannedSwitch final : public cutover::Operation {
       return std::ranges::any_of(replica.mechanisms, [](const std::string& one) { return one.starts_with("SCRAM-"); });
     };
     const auto& facts = promotion_->facts();
-    const auto surveyed = co_await survey(context_.cutover, facts, std::ranges::any_of(replicas_, uses_scram));
+    cutover::Topics topics;
+    for (const auto& topic : facts.topics)
+      if (topic.source.exists()) topics.push_back(topic.topic);
+    const auto clients = co_await context_.clients.look(topics);
+    const bool has_scram = std::ranges::any_of(clients.replicas, uses_scram);
+    auto surveyed = co_await survey(context_.cutover, topics, context_.positions, has_scram);
+    if (!state_.attempt.id.empty()) surveyed.last_attempt_end = source_.state_written_at();
+    context_.unmoved = used_at_target(surveyed);
     for (const auto& finding : options_.known.all()) report_.findings.add(finding);
-    judge_replicas(replicas_, target_.cluster_id(), options_, report_);
-    judge_clusters(state_, facts, surveyed, replicas_, options_, report_);
+    judge_clients(clients, context_.cutover.config, target_.cluster_id(), options_, report_);
+    judge_clusters(state_, facts, surveyed, clients, options_, report_);
 
     std::set<std::string> names;
-    for (const auto& replica : replicas_) names.insert(replica.name);
+    for (const auto& replica : clients.replicas) names.insert(replica.name);
     using cutover::count_of;
     report_.plan = {
         fmt::format("let {} send empty Fetch responses for {:g} s, so that consumers commit: {}",
@@ -105,7 +127,7 @@ class PlannedSwitch final : public cutover::Operation {
                     std::chrono::duration<double>(options_.timeout).count()),
         fmt::format("fence {} at the source, copy the last records, and move {} and {}",
                     count_of(promotion_->topics().size(), "topic"), count_of(facts.groups.groups.size(), "group"),
-                    count_of(surveyed.source.transactions.size(), "transactional id")),
+                    count_of(surveyed.source.transactions.size() - context_.unmoved.size(), "transactional id")),
         "send all clients to " + target_.address() + ". This cannot be cancelled"};
   }
 
@@ -115,7 +137,6 @@ class PlannedSwitch final : public cutover::Operation {
   Journal &source_, &target_;
   const SwitchOptions& options_;
   State state_;
-  std::vector<Member> replicas_;
   std::optional<Presence> presence_;
   std::unique_ptr<cutover::StagedPromotion> promotion_;
   std::optional<Lead> lead_;

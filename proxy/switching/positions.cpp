@@ -11,26 +11,6 @@ bool has_commit(const kafka::GroupOffsets& offsets, const TopicPartition& partit
   return found != offsets.end() && found->second.offset >= 0;
 }
 
-Async<UncommittedPartition> measure_uncommitted(kafka::Client& source, UncommittedPartition one) {
-  auto start = source.offset(one.partition, kafka::OffsetSpec::log_start);
-  one.end = co_await source.offset(one.partition, kafka::OffsetSpec::high_watermark);
-  one.start = co_await start;
-  co_return one;
-}
-
-Async<std::vector<UncommittedPartition>> find_uncommitted_of(kafka::Client& source, kafka::Group group,
-                                                             const cutover::Topics& topics) {
-  const auto subscription = co_await source.subscription(group);
-  const auto offsets = co_await source.group_offsets(group);
-  std::vector<Async<UncommittedPartition>> pending;
-  for (const auto& topic : topics) {
-    if (!subscription.topics.contains(topic.name)) continue;
-    for (TopicPartition partition{topic.name, 0}; partition.partition < topic.partitions; ++partition.partition)
-      if (!has_commit(*offsets, partition)) pending.push_back(measure_uncommitted(source, {group, partition}));
-  }
-  co_return co_await gather(std::move(pending));
-}
-
 Async<> commit_starts(kafka::Client& destination, kafka::Group group, kafka::GroupOffsets offsets,
                       kafka::SendGuard guard) {
   const auto errors = co_await destination.commit_offsets(group, offsets, guard);
@@ -53,22 +33,66 @@ Async<> note_if_stale(cutover::Context& context, kafka::Group group, const std::
 
 }  // namespace
 
-Async<std::vector<UncommittedPartition>> find_uncommitted(kafka::Client& source, std::vector<kafka::Group> groups,
-                                                          cutover::Topics topics) {
-  std::vector<Async<std::vector<UncommittedPartition>>> pending;
-  for (const auto& group : groups)
-    if (!group.is_empty) pending.push_back(find_uncommitted_of(source, group, topics));
-  const auto found = co_await gather(std::move(pending));
-  std::vector<UncommittedPartition> all;
-  for (const auto& some : found) all.insert(all.end(), some.begin(), some.end());
-  co_return all;
+std::set<std::string> GroupPositions::at_risk() const {
+  std::set<std::string> names;
+  for (const auto& one : uncommitted)
+    if (!one.position) names.insert(one.group.id + " in " + to_string(one.partition));
+  return names;
 }
 
-Async<> commit_empty_partitions(kafka::Client& destination, std::vector<UncommittedPartition> partitions,
-                                kafka::SendGuard guard) {
+Async<> PositionWatch::learn_topics(kafka::Group group) {
+  auto subscription = co_await source_.subscription(group);
+  auto& reader = readers_.try_emplace(group.id, Reader{group}).first->second;
+  if (subscription.is_complete) reader.topics.clear();
+  reader.topics.merge(subscription.topics);
+  reader.is_known = reader.is_known || subscription.is_complete;
+}
+
+Async<> PositionWatch::measure(TopicPartition partition, Range& range) {
+  range.start = co_await source_.offset(partition, kafka::OffsetSpec::log_start);
+  range.end = co_await source_.offset(partition, kafka::OffsetSpec::high_watermark);
+  if (range.start == range.end) were_empty_.insert(partition);
+}
+
+// The offsets are read before the logs, so a commit is never ahead of the measured end because of a later record.
+Async<GroupPositions> PositionWatch::look(std::vector<kafka::Group> groups, cutover::Topics topics) {
+  std::erase_if(groups, [](const kafka::Group& one) { return one.is_empty || one.type == kafka::GroupType::share; });
+  auto learning = cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
+  co_await learning;
+
+  std::vector<Async<std::shared_ptr<const kafka::GroupOffsets>>> pending;
+  std::set<std::string> read_topics;
+  for (const auto& group : groups) {
+    pending.push_back(source_.group_offsets(group));
+    read_topics.insert(readers_.at(group.id).topics.begin(), readers_.at(group.id).topics.end());
+  }
+  const auto offsets = co_await gather(std::move(pending));
+  std::erase_if(topics, [&](const SelectedTopic& topic) { return !read_topics.contains(topic.name); });
+  const auto partitions = cutover::partitions_of(topics);
+  Ranges ranges;
+  auto measuring = cutover::for_each(partitions, [&](const TopicPartition& one) { return measure(one, ranges[one]); });
+  co_await measuring;
+
+  GroupPositions positions;
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    const auto& reader = readers_.at(groups[i].id);
+    if (!reader.is_known) positions.unknown.insert(reader.group.id);
+    for (const auto& topic : reader.topics)
+      for (auto at = ranges.lower_bound({topic, 0}); at != ranges.end() && at->first.topic == topic; ++at) {
+        const auto& [partition, range] = *at;
+        const auto commit = has_commit(*offsets[i], partition) ? offsets[i]->at(partition).offset : -1;
+        if (commit >= range.start && commit <= range.end) continue;
+        positions.uncommitted.push_back(
+            {reader.group, partition, were_empty_.contains(partition) ? std::optional(range.start) : std::nullopt});
+      }
+  }
+  co_return positions;
+}
+
+Async<> commit_positions(kafka::Client& destination, GroupPositions positions, kafka::SendGuard guard) {
   std::map<std::string, kafka::GroupOffsets> by_group;
-  for (const auto& one : partitions)
-    if (one.is_empty()) by_group[one.group.id][one.partition] = {one.start};
+  for (const auto& one : positions.uncommitted)
+    if (one.position) by_group[one.group.id][one.partition] = {*one.position};
   auto committing = cutover::for_each(
       by_group, [&](const auto& entry) { return commit_starts(destination, {entry.first}, entry.second, guard); });
   co_await committing;

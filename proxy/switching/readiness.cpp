@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "codec/cluster_identity.hpp"
+#include "proxy/filters/client_view.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 
 namespace proxy::switching {
@@ -73,28 +74,29 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
   judge_partitions(facts, survey.target, "destination", report);
 }
 
-void judge_groups(const SwitchSurvey& survey, std::size_t replicas, const SwitchOptions& options,
-                  cutover::Report& report) {
-  Names share, occupied, new_protocol, streams_protocol, outsiders, hosts;
+// Clients depend on the journal, and a failover on the topic records.
+void judge_own_topics(const ClusterSurvey& cluster, const char* where, cutover::Report& report) {
+  const auto wanted = std::min<std::int64_t>(3, std::ssize(cluster.metadata.brokers));
+  Names weak;
+  for (const auto& [name, topic] : cluster.metadata.topics)
+    if (name.starts_with(own_topic_prefix) && topic.partitions() > 0 && replication_factor_of(topic) < wanted)
+      weak.insert(name);
+  refuse(report, found::weak_topic, weak, fmt::format("has fewer than {} replicas at the {}", wanted, where),
+         "Add replicas with kafka-reassign-partitions.sh");
+}
+
+void judge_groups(const SwitchSurvey& survey, cutover::Report& report) {
+  Names share, occupied, new_protocol, streams_protocol;
   for (const auto& group : survey.source.groups) {
     if (group.type == kafka::GroupType::share) share.insert(group.id);
     const auto there = std::ranges::find(survey.target.groups, group.id, &kafka::Group::id);
     if (there != survey.target.groups.end() && !there->is_empty) occupied.insert(group.id);
-  }
-  // The mirror's members are the replicas, so they show from which addresses proxied clients come.
-  for (const auto& member : survey.mirror_members) hosts.insert(member.host);
-  const bool are_hosts_known = survey.mirror_members.size() >= replicas && !options.do_brokers_see_clients;
-  for (const auto& [group, members] : survey.active_groups) {
+    if (group.is_empty) continue;
     if (group.type == kafka::GroupType::consumer && level_of(survey.target_features, "group.version") < 1)
       new_protocol.insert(group.id);
     if (group.type == kafka::GroupType::streams && level_of(survey.target_features, "streams.version") < 1)
       streams_protocol.insert(group.id);
-    for (const auto& member : members)
-      if (are_hosts_known && !hosts.contains(member.host))
-        outsiders.insert(fmt::format("{} at {} in group {}", member.client_id, member.host, group.id));
   }
-  if (!are_hosts_known && !survey.active_groups.empty())
-    report.warn(found::bypass_unchecked, {}, "cannot tell whether all group members connect through the proxy");
   refuse(report, found::share_group, share, "its state cannot be moved", "Stop its consumers and delete it");
   refuse(report, found::group_active, occupied, "has members at the destination",
          "Stop them; after a switch, wait for their sessions to expire");
@@ -102,22 +104,32 @@ void judge_groups(const SwitchSurvey& survey, std::size_t replicas, const Switch
          "Set group.protocol=classic, or raise group.version there");
   refuse(report, found::group_protocol, streams_protocol, "the destination lacks its protocol",
          "Set group.protocol=classic, or raise streams.version there");
-  refuse(report, found::bypass, outsiders, "does not connect through the proxy", "Change its bootstrap.servers");
 }
 
-void judge_positions(const SwitchSurvey& survey, const SwitchOptions& options, cutover::Report& report) {
-  Names uncommitted;
-  for (const auto& one : survey.uncommitted)
-    if (!one.is_empty()) uncommitted.insert(fmt::format("{} in {}", one.group.id, to_string(one.partition)));
-  const std::string risk =
-      "has no committed offset, so auto.offset.reset would make it skip records or read them again";
-  if (!options.accepts_uncommitted)
-    refuse(report, found::uncommitted, uncommitted, risk,
-           "Let it consume a record there and commit, or use --accept-uncommitted");
-  else if (!uncommitted.empty())
-    report.warn(found::uncommitted, uncommitted, risk);
+void judge_positions(const SwitchSurvey& survey, cutover::Report& report) {
+  refuse(report, found::uncommitted, survey.positions.at_risk(),
+         "has no committed offset within the log, so auto.offset.reset would make it skip records or read them again",
+         "Let it consume a record there and commit");
+  refuse(report, found::subscription_unknown, survey.positions.unknown,
+         "its coordinator does not tell its topics, so its offsets cannot be checked", "Wait for its rebalance to end");
   refuse(report, found::group_ahead, survey.stale_groups,
          "has offsets at the destination that are ahead of the source's, or deleted there", "Delete it at the standby");
+}
+
+void judge_listing(const SwitchSurvey& survey, const ClientFacts& clients, cutover::Report& report) {
+  constexpr std::int16_t add_partitions_to_txn = 24, end_txn = 26, list_transactions = 66;
+  if (clients.source_versions.contains(list_transactions)) return;
+  const auto is_transactional = [](const auto& entry) {
+    return entry.first.first >= add_partitions_to_txn && entry.first.first <= end_txn;
+  };
+  const auto log = survey.source.metadata.topics.find("__transaction_state");
+  const bool has_log = log != survey.source.metadata.topics.end() && log->second.partitions() > 0;
+  const std::string risk =
+      "the source cannot list its transactional ids, so their producers would hang after the switch";
+  if (has_log || std::ranges::any_of(clients.seen.versions, is_transactional))
+    report.refuse(found::transactions_unlisted, {}, risk, "Upgrade it to Kafka 3.0, or stop them for the switch");
+  else
+    report.warn(found::transactions_unlisted, {}, risk + ". The replicas see none");
 }
 
 void judge_transactions(const State& state, const SwitchSurvey& survey, const std::vector<Member>& replicas,
@@ -136,6 +148,11 @@ void judge_transactions(const State& state, const SwitchSurvey& survey, const st
          "its timeout is above the destination's transaction.max.timeout.ms", "Raise that");
   refuse(report, found::transaction_active, in_use, "has an open transaction at the destination",
          "Stop that producer, or wait for its timeout");
+  Names used;
+  for (const auto& one : used_at_target(survey)) used.insert(one.id);
+  refuse(report, found::transaction_used, used,
+         "was last used at the destination, whose producer a move of the id would fence",
+         "If it is accepted, the id is moved only if the source sees it used again");
   refuse(report, found::transaction_hangs, hanging, "its last transaction at the destination is not complete",
          "If that lasts, the fence has refused its marker: "
          "restart its coordinator, and then delete its topics there, so that they are copied again");
@@ -145,8 +162,7 @@ void judge_transactions(const State& state, const SwitchSurvey& survey, const st
   if (offered < 2 && (is_shown || std::ranges::any_of(replicas, &Member::uses_transaction_version_2)))
     report.refuse(found::transaction_version, {},
                   "clients may be using transaction.version 2, which the destination lacks",
-                  "Upgrade it, or stop the "
-                  "transactional producers of Kafka 4 for ten minutes");
+                  "Upgrade it, or stop the transactional producers of Kafka 4 for 15 minutes");
 }
 
 void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& replicas, const SwitchOptions& options,
@@ -164,12 +180,8 @@ void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& replica
   }
   refuse(report, found::scram_users, missing, "has no SCRAM credential at the destination",
          "Create it with the same password, or delete it at the source");
-  if (!options.accepts_untested_logins)
-    refuse(report, found::login_untested, untested, "not tested at the destination, where a refused login can be fatal",
-           "Give its --client-config, or use "
-           "--accept-untested-logins");
-  else if (!untested.empty())
-    report.warn(found::login_untested, untested, "not tested at the destination");
+  refuse(report, found::login_untested, untested, "not tested at the destination, where a refused login can be fatal",
+         "Give its --client-config");
 }
 
 }  // namespace
@@ -185,30 +197,31 @@ std::set<std::string> topics_left_behind(const config::Mirror& config, const kaf
   return names;
 }
 
-void judge_replicas(const std::vector<Member>& replicas, const std::string& target, const SwitchOptions& options,
-                    cutover::Report& report) {
-  Names names;  // a process has several members while it reloads
-  for (const auto& replica : replicas) {
-    names.insert(replica.name);
-    for (const auto& problem : replica.problems) report.refuse(found::replica_problem, {replica.name}, problem);
-    if (replica.problems.empty() && replica.standby != target)
-      report.refuse(found::other_standby, {replica.name}, "its standby is another cluster",
-                    "Give all replicas the same file");
-  }
-  if (names.empty())
-    report.refuse(found::no_replicas, {}, "no replica is running", "Start `mirrorpid serve` with this file");
-  else if (options.replicas && *options.replicas != names.size())
-    report.refuse(found::replica_count, {},
-                  fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)));
+std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey) {
+  constexpr std::int64_t clock_difference_ms = 5000;
+  std::map<std::string_view, const kafka::Transaction*> there;
+  for (const auto& one : survey.target.transactions) there[one.id] = &one;
+  std::vector<kafka::Transaction> used;
+  std::ranges::copy_if(survey.source.transactions, std::back_inserter(used), [&](const kafka::Transaction& here) {
+    const auto found = there.find(here.id);
+    if (found == there.end() || !found->second->is_finished) return false;
+    const auto began_at = found->second->start_time;  // of the last transaction; -1: none since InitProducerId
+    if (!survey.last_attempt_end) return began_at < 0 || began_at > here.start_time;
+    return began_at > std::max(here.start_time, *survey.last_attempt_end + clock_difference_ms);
+  });
+  return used;
 }
 
 void judge_clusters(const State& state, const assessment::Facts& facts, const SwitchSurvey& survey,
-                    const std::vector<Member>& replicas, const SwitchOptions& options, cutover::Report& report) {
+                    const ClientFacts& clients, const SwitchOptions& options, cutover::Report& report) {
   judge_topics(facts, survey, report);
-  judge_groups(survey, replicas.size(), options, report);
-  judge_positions(survey, options, report);
-  judge_transactions(state, survey, replicas, options, report);
-  judge_logins(survey, replicas, options, report);
+  judge_own_topics(survey.source, "source", report);
+  judge_own_topics(survey.target, "destination", report);
+  judge_groups(survey, report);
+  judge_positions(survey, report);
+  judge_listing(survey, clients, report);
+  judge_transactions(state, survey, clients.replicas, options, report);
+  judge_logins(survey, clients.replicas, options, report);
   constexpr std::size_t denials_max = 5;
   for (std::size_t i = 0; i < std::min(survey.denials.size(), denials_max); ++i)
     report.refuse(found::not_permitted, {}, survey.denials[i]);

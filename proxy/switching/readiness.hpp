@@ -7,17 +7,14 @@
 
 #include "mapping/next_translation.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/switching/client_watch.hpp"
 #include "proxy/switching/options.hpp"
 #include "proxy/switching/positions.hpp"
 #include "proxy/switching/state.hpp"
 
-// What a switch needs beyond a promotion. survey.cpp gathers the facts, and readiness.cpp judges them without I/O.
+// What a switch needs beyond a promotion. survey.cpp gathers the facts, and readiness.cpp and
+// client_readiness.cpp judge them without I/O.
 namespace proxy::switching {
-
-struct ActiveGroup {
-  kafka::Group group;
-  std::vector<kafka::GroupMember> members;
-};
 
 struct ClusterSurvey {
   kafka::Metadata metadata = {};
@@ -29,10 +26,9 @@ struct ClusterSurvey {
 
 struct SwitchSurvey {
   std::int64_t timestamp = 0;
+  std::optional<std::int64_t> last_attempt_end = {};  // until then, the switch's own transactions ran at the target
   ClusterSurvey source = {}, target = {};
-  std::vector<ActiveGroup> active_groups = {};          // of applications, at the source
-  std::vector<kafka::GroupMember> mirror_members = {};  // the replicas, as the source sees them
-  std::vector<UncommittedPartition> uncommitted = {};
+  GroupPositions positions = {};
   std::set<std::string> stale_groups = {};
   std::set<std::string> fenced_leftovers = {};  // topics of the target that were deleted while it was not a standby
   kafka::FeatureLevels target_features = {};
@@ -41,17 +37,20 @@ struct SwitchSurvey {
   std::vector<std::string> denials = {};  // of what the switch has to do
 };
 
-// Changes nothing. `facts` are those of the promotion.
-Async<SwitchSurvey> survey(cutover::Context& context, const assessment::Facts& facts, bool has_scram);
-Async<std::vector<ActiveGroup>> find_application_groups(kafka::Client& client);
+// Changes nothing.
+Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, PositionWatch& positions, bool has_scram);
 // The topics with their ids and the producers that the source remembers.
 Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::Client& source, cutover::Topics topics);
 
 // Each of these adds what it finds to the report's problems and warnings.
-void judge_replicas(const std::vector<Member>& replicas, const std::string& target, const SwitchOptions& options,
-                    cutover::Report& report);
+void judge_replicas(const std::vector<Member>& replicas, const config::Mirror& config, cutover::Report& report);
+void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
+                   const SwitchOptions& options, cutover::Report& report);
 void judge_clusters(const State& state, const assessment::Facts& facts, const SwitchSurvey& survey,
-                    const std::vector<Member>& replicas, const SwitchOptions& options, cutover::Report& report);
+                    const ClientFacts& clients, const SwitchOptions& options, cutover::Report& report);
+
+// The source's transactional ids whose last producer has used the target directly. Moving one would fence that.
+std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey);
 
 // The topics of the source that clients would lose: they neither move nor are excluded.
 std::set<std::string> topics_left_behind(const config::Mirror& config, const kafka::Metadata& source,

@@ -5,30 +5,39 @@
 #include <algorithm>
 #include <utility>
 
-#include "codec/cluster_identity.hpp"
 #include "proxy/base/recent.hpp"
+#include "proxy/switching/first_batch_watch.hpp"
+#include "proxy/switching/formats.hpp"
 
 namespace proxy::switching {
 
 using namespace std::chrono_literals;
 
-Replica::Replica(const std::vector<Site>& sites, Host& host)
+Replica::Replica(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name)
     : host_(host),
+      usage_(usage),
       journals_(sites),
       scheduler_(journals_.scheduler()),
       member_{.id = fmt::format("{:08x}{:08x}", scheduler_.random(), scheduler_.random()),
+              .name = std::move(name),
               .problems = {"it has not reached the standby yet"}},
       idle_at_(scheduler_.now()),
       presence_(
           journals_, [this] { return describe(); }, [this] { follow(); }),
-      conclusion_(journals_, presence_),
       confirming_(confirm()),
-      checking_(check_standby()),
-      supervising_(supervise()) {}
+      watching_(watch_sites()) {
+  start_work();
+}
+
+void Replica::start_work() {
+  caretaker_.emplace(journals_, presence_, member_);
+  reporting_ = report();
+}
 
 void Replica::withdraw() {
   has_withdrawn_ = true;
-  supervising_ = {};
+  watching_ = {};
+  caretaker_.reset();
   follow();
 }
 
@@ -36,64 +45,117 @@ Async<> Replica::leave() {
   return presence_.leave();
 }
 
-std::size_t Replica::index_of(const Journal& journal) {
-  return &journal == &journals_.all().front() ? 0 : 1;
+Journal* Replica::active() {
+  const auto& state = journals_.state();
+  return state ? journals_.find(state->active) : nullptr;
 }
 
 Journal* Replica::standby() {
-  const auto& state = journals_.state();
-  const auto* active = state ? journals_.find(state->active) : nullptr;
-  return active != nullptr ? journals_.other_than(*active) : nullptr;
+  const auto* journal = active();
+  return journal != nullptr ? journals_.other_than(*journal) : nullptr;
 }
 
 Member Replica::describe() {
-  host_.describe(member_);
+  member_.mechanisms = usage_.mechanisms();
+  member_.uses_transaction_version_2 = usage_.uses_transaction_version_2();
   const auto* other = standby();
   member_.standby = other != nullptr ? other->cluster_id() : "";
   return member_;
 }
 
+// Only the site that has changed begins anew, so the clients of the other one notice nothing.
+Async<> Replica::watch_sites() {
+  for (auto aged_at = scheduler_.now();;) {
+    co_await scheduler_.sleep(250ms);
+    if (scheduler_.now() >= aged_at + ClientUsage::period) {
+      usage_.age();
+      aged_at = scheduler_.now();
+    }
+    for (std::size_t site = 0; site < journals_.size(); ++site) {
+      if (moved_site_ != site && !journals_.at(site).site().client.cluster().is_replaced()) continue;
+      moved_site_.reset();
+      log::warn("the address now leads to a cluster with another id", {{"cluster", journals_.at(site).address()}});
+      try {
+        auto fresh = host_.reconnect(site);
+        caretaker_.reset();
+        reporting_ = {};
+        presence_.replace(site, std::move(fresh));
+        start_work();
+        follow();
+      } catch (const kafka::Error& error) {
+        log::error("cannot connect to it: " + std::string(error.what()));
+      }
+    }
+  }
+}
+
 // ---- Steering the host
 
+ClientView Replica::view_of(const State& state, const Journal& active) {
+  ClientView view{journals_.translation(), state.first_cluster, state.transaction_version, active.topic_id()};
+  const auto& topics = active.site().client.metadata().topics;
+  for (auto at = topics.lower_bound(std::string(own_topic_prefix));
+       at != topics.end() && at->first.starts_with(own_topic_prefix); ++at)
+    if (at->second.id != mapping::TopicId()) view.own_topic_ids.insert(at->second.id);
+  if (orders_ && orders_->view.translation == view.translation) {
+    view.first_batches = orders_->view.first_batches;
+  } else if (state.rank.term > mapping::Term()) {
+    const bool has_term = active.state() && active.state()->rank.term == state.rank.term;
+    view.first_batches = std::make_shared<FirstBatches>();
+    admitting_ =
+        watch_first_batches(active.site().client, view, has_term ? active.term_began_at() : scheduler_.timestamp());
+  }
+  return view;
+}
+
 void Replica::follow() {
+  has_read_.notify();
   const auto& state = journals_.state();
   if (auto damage = journals_.damage(); damage != damage_) {
     damage_ = std::move(damage);
-    if (!damage_.empty()) log::error("this configuration cannot be served: " + damage_);
+    // A replica that has not started says this as it exits.
+    if (!damage_.empty() && orders_) log::error("this configuration cannot be served: " + damage_);
   }
-  auto* active = state && damage_.empty() && !has_withdrawn_ ? journals_.find(state->active) : nullptr;
-  if (active == nullptr) {
+  const auto* serving = damage_.empty() && !has_withdrawn_ ? active() : nullptr;
+  if (serving == nullptr) {
     if (!orders_) return;
     orders_->lease_end = Scheduler::Duration::min();
     return host_.apply(*orders_);
   }
+  const auto finding = standby() != nullptr ? journals_.finding_for(*standby()) : std::nullopt;
+  if (auto text = finding ? finding->text() : ""; std::exchange(standby_problem_, text) != text && finding)
+    log::error("there is no standby: " + text);
 
   // Without a peer nobody can switch, so no lease is needed.
-  const auto lease_end = journals_.all().size() == 1 ? Scheduler::Duration::max() : presence_.lease_end();
+  const auto lease_end = journals_.size() == 1 ? Scheduler::Duration::max() : presence_.lease_end();
   if (!orders_ && lease_end <= scheduler_.uptime()) return;
-  if (!orders_ || state->phase != phase_ || state->rank.term != ordered_.term) {
+  const auto site = journals_.index_of(*serving);
+  const bool has_moved = !orders_ || state->rank.term != ordered_.term || site != orders_->site;
+  if (has_moved || state->phase != phase_) {
     phase_began_at_ = scheduler_.now();
     log::milestone("switch: " + std::string(to_string(state->phase)),
-                   {{"term", std::to_string(state->rank.term.value)}, {"active", active->address()}});
+                   {{"term", std::to_string(state->rank.term.value)}, {"active", serving->address()}});
   }
   phase_ = state->phase;
   if (phase_ == Phase::idle) idle_at_ = scheduler_.now();
   const bool has_waited = phase_ == Phase::open && scheduler_.now() > phase_began_at_ + rejoin_max;
-  const Orders orders{index_of(*active),
-                      {journals_.translation(), state->first_cluster, state->transaction_version, active->topic_id()},
+  // A response that has waited through the lapse may be a fence's refusal.
+  const bool ends_tenure = has_moved || (orders_->lease_end <= scheduler_.uptime() && state->rank != ordered_ &&
+                                         state->attempt.may_be_fenced);
+  const Orders orders{site,
+                      view_of(*state, *serving),
                       has_waited ? Gate::open : gate_of(*state),
+                      state->attempt.paused,
+                      (orders_ ? orders_->tenure : 0) + (ends_tenure ? 1 : 0),
                       lease_end};
   ordered_ = state->rank;
-  if (!orders_ || std::tie(orders.view, orders.gate, orders.lease_end) !=
-                      std::tie(orders_->view, orders_->gate, orders_->lease_end))
-    host_.apply(orders_.emplace(orders));
-  has_orders_.notify();
+  if (orders != orders_) host_.apply(orders_.emplace(orders));
 }
 
 Async<> Replica::confirm() {
   for (;;) {
     if (!orders_ || member_.confirmed == ordered_) {
-      co_await scheduler_.wait(has_orders_);
+      co_await scheduler_.wait(has_read_);
     } else if (!host_.has_obeyed()) {
       co_await scheduler_.sleep(2ms);
     } else {
@@ -103,128 +165,68 @@ Async<> Replica::confirm() {
   }
 }
 
-// ---- The standby
+// ---- Reporting
 
-// The result is renewed when a switch begins, long before the command relies on it.
-Async<> Replica::check_standby() {
+// A command's inquiry renews the check of the standby, so the answer is as fresh as the report of the clients.
+Async<> Replica::report() {
+  const auto is_asked = [this] { return active() != nullptr && active()->inquiry() != member_.inquiry; };
   for (;;) {
-    const auto seen = journals_.state().value_or(State());
-    const auto mechanisms = describe().mechanisms;
-    std::vector<std::string> problems{"it has no `switch.peer`"};
-    if (auto* other = standby()) {
-      try {
-        co_await other->site().client.connect(kafka::Use::read);
-        problems = co_await host_.check_route(index_of(*other));
-      } catch (const kafka::Error& error) {
-        problems = {error.what()};
-      }
+    while (active() == nullptr) co_await scheduler_.wait(has_read_);
+    auto& journal = *active();
+    const auto before = describe();
+    const auto inquiry = journal.inquiry();
+    co_await check_standby();
+    if (inquiry != member_.inquiry) {
+      const auto failure = co_await failure_of(journal, lease, answer(journal));
+      if (failure.empty()) member_.inquiry = inquiry;
     }
-    constexpr std::size_t problems_max = 5;  // they are part of every heartbeat
-    problems.resize(std::min(problems.size(), problems_max));
-    if (seen.active.empty()) problems = member_.problems;
-    if (std::exchange(member_.problems, problems) != problems) presence_.announce();
+    if (member_.problems != before.problems || member_.inquiry != before.inquiry) presence_.announce();
 
-    const auto is_outdated = [&] {
-      const auto now = journals_.state().value_or(State());
-      return now.active != seen.active || now.attempt.id != seen.attempt.id || describe().mechanisms != mechanisms;
-    };
-    for (const auto next = scheduler_.now() + (problems.empty() ? 30s : 2s); scheduler_.now() < next && !is_outdated();)
-      co_await scheduler_.wait(journals_.changed, scheduler_.now() + heartbeat_interval);
+    const auto next = scheduler_.now() + (member_.problems.empty() ? 30s : 2s);
+    do {
+      co_await scheduler_.wait(has_read_, next);
+    } while (scheduler_.now() < next && !is_asked() && active() == &journal &&
+             usage_.mechanisms() == before.mechanisms);
   }
 }
 
-// ---- The work of the first replica
-
-bool Replica::is_in_charge(const State& state) {
-  const auto* journal = journals_.find(coordinating_cluster(state));
-  if (journal == nullptr || !damage_.empty()) return false;
-  // The state may have come from the other journal, ahead of its command's heartbeat in this one.
-  if (!journal->state() || journal->state()->rank < state.rank) return false;
-  const auto members = journal->members(takeover_silence);
-  const auto precedes = [&](const Member& other) {
-    if (!other.is_replica) return other.id == state.attempt.id && state.phase != Phase::idle;
-    return other.id < member_.id && (member_.standby.empty() || !other.standby.empty());
-  };
-  return std::ranges::count(members, member_.id, &Member::id) > 0 && std::ranges::none_of(members, precedes);
-}
-
-Async<> Replica::supervise() {
-  Async<> task;
-  for (Rank rank;;) {
-    co_await scheduler_.wait(journals_.changed, scheduler_.now() + 250ms);
-    const auto state = journals_.state();
-    if (state && (!is_in_charge(*state) || std::exchange(rank, state->rank) != state->rank)) {
-      task = {};
-      member_.activity.clear();
+Async<> Replica::check_standby() {
+  constexpr std::size_t problems_max = 5;  // they are part of every heartbeat
+  std::vector<std::string> problems{"it has no `switch.peer`"};
+  if (auto* other = standby()) {
+    try {
+      co_await other->site().client.connect(kafka::Use::read);
+      co_await other->site().client.refresh_metadata();
+      const bool has_moved = co_await other->site().client.have_servers_moved();
+      if (has_moved) moved_site_ = journals_.index_of(*other);
+      if (const auto finding = journals_.finding_for(*other))
+        problems = {finding->text()};
+      else
+        problems = co_await host_.check_route(journals_.index_of(*other));
+    } catch (const kafka::Error& error) {
+      problems = {error.what()};
     }
-    if (task.is_done() && (!state || is_in_charge(*state))) task = work(state.value_or(State()));
   }
+  problems.resize(std::min(problems.size(), problems_max));
+  member_.problems = std::move(problems);
 }
 
-// An empty state stands for none.
-Async<> Replica::work(State state) {
-  const bool is_idle = state.phase == Phase::idle;
-  if (!is_idle && member_.activity.empty()) member_.activity = "concluding the switch, because its command is gone";
-  try {
-    if (state.active.empty())
-      co_await initialise();
-    else if (is_idle)
-      co_await tidy(state);
-    else
-      co_await conclusion_.step(state, "its command has stopped");
-    member_.activity.clear();
-  } catch (const std::runtime_error& error) {
-    if (std::exchange(member_.activity, error.what()) != error.what())
-      log::warn("switch: waiting: " + member_.activity);
-  }
-  const auto pause = is_idle && !state.active.empty() ? 2000ms : 250ms;
-  co_await scheduler_.sleep(pause);
-}
-
-Async<std::optional<std::int16_t>> Replica::common_transaction_version() {
-  if (journals_.all().size() == 1) co_return std::nullopt;
-  std::int16_t lowest = INT16_MAX;
-  for (auto& journal : journals_.all()) {
-    auto levels = co_await journal.site().client.feature_levels();
-    lowest = std::min(lowest, levels[std::string(codec::transaction_version_feature)]);
-  }
-  co_return lowest;
-}
-
-// The destination is active at first. That is known only once no journal says otherwise.
-Async<> Replica::initialise() {
-  if (!std::ranges::all_of(journals_.all(), &Journal::is_read) || !journals_.damage().empty()) co_return;
-  const auto version = co_await common_transaction_version();
-  if (!journals_.state()) co_await journals_.advance(first_state(journals_.all().front().cluster_id(), version));
-  presence_.announce();
-}
-
-Async<> Replica::tidy(State state) {
-  for (auto& journal : journals_.all())
-    if (auto keys = journal.garbage(); !keys.empty() && presence_.problem().empty())
-      co_await journal.erase(std::move(keys));
-  if (!presence_.problem().empty()) co_return;
-  if (!state.is_former_fenced && journals_.find(state.former) != nullptr)
-    co_return co_await conclusion_.fence_former(state);
-
-  // Lowering the version under a producer that uses it would fence that.
-  const auto version = co_await common_transaction_version();
-  const auto is_against = [&](const Member& other) {
-    return other.is_replica &&
-           (other.standby != member_.standby || (other.uses_transaction_version_2 && version.value_or(2) < 2));
-  };
-  if (version == state.transaction_version ||
-      std::ranges::any_of(journals_.of(state.active).members(lease), is_against))
-    co_return;
-  auto next = successor(state);
-  next.transaction_version = version;
-  co_await journals_.advance(next);
+Async<> Replica::answer(Journal& journal) {
+  if (journal.inquiry().empty()) co_return;  // the journal is new
+  const auto content = serialize(usage_.report());
+  const auto blob = describe_blob(journals_.state()->rank.term,
+                                  fmt::format("clients-{}-{:08x}", member_.id, scheduler_.random()), content);
+  co_await journal.store(blob, content);
+  member_.report = blob;
 }
 
 ReplicaStatus Replica::status() {
   ReplicaStatus status{.state = journals_.state(),
                        .has_lease = orders_ && scheduler_.uptime() < orders_->lease_end,
-                       .problem = damage_.empty() ? presence_.problem() : damage_};
+                       .problem = !damage_.empty()            ? damage_
+                                  : !standby_problem_.empty() ? standby_problem_
+                                                              : presence_.problem(),
+                       .is_refused = !damage_.empty()};
   if (!status.state || !orders_) return status;
   const auto& state = *status.state;
   if (state.phase != Phase::idle) status.busy_for = scheduler_.now() - idle_at_;
@@ -235,9 +237,10 @@ ReplicaStatus Replica::status() {
       if (member.is_replica) status.replicas.push_back(std::move(member));
     }
   const auto* other = standby();
-  const bool is_standby = other != nullptr && (state.former.empty() ||
-                                               (!other->cluster_id().empty() && other->cluster_id() != state.former));
-  if (is_standby && damage_.empty()) status.mirrored_site = orders_->site;
+  if (other == nullptr || !damage_.empty() || !journals_.is_own(*other) || other->cluster_id() == state.former)
+    return status;
+  status.mirrored_site = orders_->site;
+  status.standby = other->cluster_id();
   return status;
 }
 

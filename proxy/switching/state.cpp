@@ -11,6 +11,7 @@ State next_term(State state, mapping::Term term) {
   state.active = state.attempt.to;
   state.former = state.attempt.from;
   state.tables = state.attempt.tables;
+  state.attempt.paused.clear();
   return state;
 }
 
@@ -41,6 +42,7 @@ State in_phase(const State& state, Phase phase) {
 State cancelled(const State& state, std::string reason) {
   auto next = in_phase(state, state.attempt.may_be_fenced ? Phase::cancel : Phase::cleanup);
   next.attempt.cancelled = std::move(reason);
+  next.attempt.paused.clear();
   return next;
 }
 
@@ -52,7 +54,8 @@ State opened(const State& state) {
 
 State concluded(const State& state) {
   auto next = in_phase(state, state.phase == Phase::cancel ? Phase::cleanup : Phase::idle);
-  next.attempt.fence.reset();
+  next.attempt.paused.clear();
+  if (state.phase != Phase::open) next.attempt.fence.reset();  // a failover to the former cluster needs it
   return next;
 }
 
@@ -61,13 +64,14 @@ mapping::Term failover_term(const State& state) {
 }
 
 bool is_retreat(const State& state, const std::string& target) {
-  const auto& attempt = state.attempt;
-  return (state.phase == Phase::commit || state.phase == Phase::open) && !attempt.is_failover && attempt.from == target;
+  return (state.phase == Phase::commit ? state.attempt.from : state.former) == target;
 }
 
 State failed_over(const State& state, Attempt attempt) {
   const bool retreats = is_retreat(state, attempt.to);
   auto next = state;
+  // Topics that `reverse` has left diverged still have that fence.
+  if (state.attempt.from == attempt.to) attempt.fence = state.attempt.fence;
   next.attempt = std::move(attempt);
   next.attempt.is_failover = true;
   next = next_term(std::move(next), failover_term(state));
@@ -83,9 +87,9 @@ Gate gate_of(const State& state) {
     case Phase::settle:
     case Phase::open: return Gate::settling;
     case Phase::drain: return Gate::draining;
-    case Phase::hold:
+    case Phase::hold: return Gate::holding;
     case Phase::commit:
-    case Phase::cancel: return Gate::holding;
+    case Phase::cancel: return Gate::releasing;
     default: return Gate::open;
   }
 }

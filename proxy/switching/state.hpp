@@ -2,6 +2,7 @@
 #include <chrono>
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,9 +18,15 @@ namespace proxy::switching {
 
 // A replica may forward for this long after it has sent a heartbeat that it then read back.
 inline constexpr std::chrono::seconds lease{10};
+// The same between switches. It outlasts the election of a new leader for the journal.
+inline constexpr std::chrono::seconds idle_lease{45};
 // Whoever changes a cluster does so only this long after such a heartbeat.
 inline constexpr std::chrono::seconds change_lease{3};
 inline constexpr std::chrono::seconds heartbeat_interval{1};
+// A member that is silent for longer is not counted as running.
+inline constexpr std::chrono::milliseconds running_silence{2500};
+// Within this time every member of a group sends a heartbeat, at Kafka's default intervals.
+inline constexpr std::chrono::seconds member_heartbeat_time{6};
 // After this silence a member's changes have arrived or are lost, and another member takes its work over.
 inline constexpr std::chrono::seconds takeover_silence{5};
 // After the clients have moved, Fetch responses stay empty for at most this long.
@@ -64,6 +71,7 @@ struct Attempt {
   std::optional<Blob> fence = {};   // what lifting it has to restore; in the journal of `from`
   std::optional<Blob> tables = {};  // from `commit` on; in the journal of `to`
   std::string cancelled = {};       // why
+  PausedProducers paused = {};      // they could not end their transactions while Fetch responses were empty
 
   bool operator==(const Attempt&) const = default;
 };
@@ -88,6 +96,7 @@ struct State {
   bool is_former_fenced = true;
 
   bool is_undecided() const { return phase >= Phase::prepare && phase <= Phase::hold; }
+  bool is_between_switches() const { return phase == Phase::idle || phase == Phase::cleanup; }
   bool operator==(const State&) const = default;
 };
 
@@ -103,8 +112,21 @@ struct Member {
   std::set<std::string> mechanisms = {};   // with which its clients authenticate
   bool uses_transaction_version_2 = false;
   std::string activity = {};  // if it is working on the switch
+  // Release 0.3 has none of the following.
+  std::string selection = {};                          // see selection_of()
+  std::chrono::milliseconds lease = switching::lease;  // the longest that it takes from this heartbeat
+  std::string inquiry = {};                            // the last one that it has answered
+  std::optional<Blob> report = {};                     // that answer: what it has seen of the clients
 
+  bool is_outdated() const { return selection.empty(); }
   bool operator==(const Member&) const = default;
+};
+
+// The clusters of a deployment, as its file named them when all had last responded.
+struct Pairing {
+  std::map<std::string, std::set<std::string>> servers;  // by cluster id
+
+  bool operator==(const Pairing&) const = default;
 };
 
 // ---- The transitions. Each returns the state to propose.
@@ -123,7 +145,7 @@ State concluded(const State& state);
 
 // The term that a failover to this cluster begins. It is above any that the other cluster may have opened unseen.
 mapping::Term failover_term(const State& state);
-// Whether a failover to this cluster takes back a switch that was committed.
+// Whether a failover to this cluster takes the clients back to where they were, with no `reverse` in between.
 bool is_retreat(const State& state, const std::string& target);
 State failed_over(const State& state, Attempt attempt);
 

@@ -9,22 +9,8 @@
 namespace proxy::switching {
 namespace {
 
-Async<ActiveGroup> describe_group(kafka::Client& client, kafka::Group group) {
-  auto members = co_await client.all_members(group);
-  co_return ActiveGroup{std::move(group), std::move(members)};
-}
-
-Async<std::vector<kafka::Group>> list_application_groups(kafka::Client& client) {
-  auto listing = co_await client.list_groups();
-  require_complete(listing, client.metadata());
-  std::erase_if(listing.groups, [](const kafka::Group& group) { return group.id.starts_with(mirror_group_prefix); });
-  co_return std::move(listing.groups);
-}
-
 Async<> add_writers(kafka::Client& source, TopicPartition partition, mapping::Handover::Topic& topic) {
-  auto pending = source.retry([&](kafka::Freshness freshness) { return source.leader(partition, freshness); });
-  const auto leader = co_await pending;
-  const auto producers = co_await source.describe_producers(partition, leader);
+  const auto producers = co_await describe_producers(source, partition);
   for (const auto& one : producers)
     topic.writers.push_back({partition.partition, {{one.producer_id}, one.producer_epoch}, one.last_sequence});
 }
@@ -89,14 +75,6 @@ Async<std::optional<std::int64_t>> find_timeout_max(kafka::Client& client) {
 
 }  // namespace
 
-Async<std::vector<ActiveGroup>> find_application_groups(kafka::Client& client) {
-  const auto groups = co_await list_application_groups(client);
-  std::vector<Async<ActiveGroup>> pending;
-  for (const auto& group : groups)
-    if (!group.is_empty && group.type != kafka::GroupType::share) pending.push_back(describe_group(client, group));
-  co_return co_await gather(std::move(pending));
-}
-
 Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::Client& source, cutover::Topics topics) {
   std::map<std::string, mapping::Handover::Topic> described;
   for (const auto& topic : topics) described[topic.name] = {topic.id, topic.destination_id};
@@ -108,22 +86,18 @@ Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::C
   co_return described;
 }
 
-Async<SwitchSurvey> survey(cutover::Context& context, const assessment::Facts& facts, bool has_scram) {
+Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, PositionWatch& positions,
+                           bool has_scram) {
   SwitchSurvey survey{.timestamp = context.source.scheduler().timestamp()};
   auto target = survey_cluster(context.destination, has_scram);
   survey.source = co_await survey_cluster(context.source, has_scram);
   survey.target = co_await target;
-  survey.active_groups = co_await find_application_groups(context.source);
-  if (!context.config.group.empty()) survey.mirror_members = co_await context.source.members(context.config.group);
   survey.target_features = co_await context.destination.feature_levels();
   survey.target_timeout_max_ms = co_await find_timeout_max(context.destination);
   co_await probe_permissions(context, survey);
 
-  cutover::Topics topics;
-  for (const auto& topic : facts.topics)
-    if (topic.source.exists()) topics.push_back(topic.topic);
   const auto described = co_await describe_writers(context.source, topics);
-  survey.uncommitted = co_await find_uncommitted(context.source, survey.source.groups, topics);
+  survey.positions = co_await positions.look(survey.source.groups, topics);
   survey.stale_groups = co_await find_stale_groups(context, survey.target.groups, topics);
   auto checking = cutover::for_each(survey.target.metadata.topics, [&](const auto& entry) {
     return note_if_leftover(context.destination, entry.first, survey);

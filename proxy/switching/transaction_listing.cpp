@@ -3,12 +3,9 @@
 #include <utility>
 
 #include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/finding.hpp"
 
 namespace proxy::switching {
 namespace {
-
-using namespace std::chrono_literals;
 
 // Empty if the log of the transactions does not exist. Throws unless each broker agrees that it leads its part.
 Async<std::vector<kafka::Leader>> confirm_coordinators(kafka::Client& source) {
@@ -53,17 +50,6 @@ std::set<std::string> unfinished_ids(const std::vector<kafka::Transaction>& tran
   for (const auto& one : transactions)
     if (!one.is_finished) ids.insert(one.id);
   return ids;
-}
-
-Async<> await_no_transactions(kafka::Client& source) {
-  auto& scheduler = source.scheduler();
-  for (const auto deadline = scheduler.now() + 1s;; co_await scheduler.sleep(10ms)) {
-    const auto transactions = co_await list_transactions(source, true);
-    const auto ids = unfinished_ids(transactions);
-    if (ids.empty()) co_return;
-    if (scheduler.now() > deadline)
-      throw RetriableError("transactional id " + list_of(ids) + " has an open transaction");
-  }
 }
 
 }  // namespace proxy::switching

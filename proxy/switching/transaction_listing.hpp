@@ -16,7 +16,4 @@ Async<std::vector<kafka::Transaction>> list_all_transactions(kafka::Client& sour
 
 std::set<std::string> unfinished_ids(const std::vector<kafka::Transaction>& transactions);
 
-// Waits for a second until all transactions are finished, and otherwise throws RetriableError.
-Async<> await_no_transactions(kafka::Client& source);
-
 }  // namespace proxy::switching

@@ -43,7 +43,7 @@ Async<kafka::ProducerEpoch> TransactionMover::recreate(kafka::Transaction transa
   constexpr std::int16_t epoch_max = INT16_MAX - 4;
   const auto& id = transaction.id;
   kafka::ProducerEpoch producer;
-  // Zombies are mapped down to 0, and one epoch below the current one passes for a retry of its EndTxn.
+  // Zombies are mapped to 0, which must be neither the current epoch nor the one before it.
   while (producer.epoch < 2 || producer.epoch > epoch_max)
     producer = co_await destination_.init_producer_id(id, transaction.timeout_ms, guard_);
   if (transaction.outcome == kafka::TransactionOutcome::none) co_return producer;

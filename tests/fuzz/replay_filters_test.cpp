@@ -35,3 +35,7 @@ TEST_CASE("the corpus of the key_store fuzz target passes its checks") {
 TEST_CASE("the corpus of the token_response fuzz target passes its checks") {
   fuzz::replay("token_response", fuzz::token_response);
 }
+
+TEST_CASE("the corpus of the fuzz target of the switch's journal is read and written alike") {
+  fuzz::replay("switch_journal", fuzz::switch_journal);
+}

@@ -17,6 +17,7 @@ void responses(Input input);
 void proxy_header(Input input);
 void configuration(Input input);
 void state_records(Input input);
+void switch_journal(Input input);
 void token_response(Input input);
 void key_store(Input input);
 void jaas(Input input);

@@ -6,7 +6,7 @@ namespace memory {
 
 std::int64_t Clock::timestamp() const {
   constexpr std::int64_t first = 1'772'323'200'000;
-  return first + std::chrono::floor<std::chrono::milliseconds>(now_ - start).count();
+  return first + std::chrono::floor<std::chrono::milliseconds>(now_ - start + skipped_).count();
 }
 
 // SplitMix64. The standard library's distributions differ between implementations.

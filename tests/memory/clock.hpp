@@ -28,6 +28,8 @@ class Clock : public proxy::Scheduler {
     return task.result();
   }
   void run_for(Duration duration);
+  // Moves only timestamp(). That stands for a time in which nothing happens but that records and rows grow old.
+  void skip_dates(Duration duration) { skipped_ += duration; }
 
  private:
   static constexpr Time start{std::chrono::hours(1)};
@@ -36,6 +38,7 @@ class Clock : public proxy::Scheduler {
 
   std::uint64_t state_;
   Time now_ = start;
+  Duration skipped_ = {};
 };
 
 }  // namespace memory

@@ -249,10 +249,6 @@ std::vector<std::int32_t> Cluster::replicas(const Partition& partition) const {
   return state_->locate(partition).partition->replicas;
 }
 
-void Cluster::observe_first_batches(FirstBatchObserver observer) {
-  state_->on_first_batch = std::move(observer);
-}
-
 // ---- Transactions
 
 bool Cluster::add_to_transaction(const std::string& principal, const std::string& id, const Partition& partition) {

@@ -79,7 +79,6 @@ class Cluster : public Policies {
   std::int64_t size(const Partition& partition) const;    // bytes
   std::int32_t leader(const Partition& partition) const;  // -1 if it is offline
   std::vector<std::int32_t> replicas(const Partition& partition) const;
-  void observe_first_batches(FirstBatchObserver observer);
 
   // ---- Transactions
 

@@ -106,9 +106,9 @@ std::vector<kafka::GroupMember> Handler::describe_classic_group(const std::strin
   return found->members;
 }
 
-kafka::Subscription Handler::describe_consumer_group(const std::string& group) const {
-  const auto* found = described_group(group);
-  if (found == nullptr || found->type != GroupType::consumer) refuse(Code::group_id_not_found);
+kafka::Subscription Handler::describe_subscription(const kafka::Group& group) const {
+  const auto* found = described_group(group.id);
+  if (found == nullptr || found->type != group.type) refuse(Code::group_id_not_found);
   kafka::Subscription subscription;
   for (const auto& member : found->members)
     if (member.topics) subscription.topics.insert(member.topics->begin(), member.topics->end());
@@ -125,6 +125,8 @@ std::vector<kafka::GroupMember> Handler::describe_members(const kafka::Group& gr
 }
 
 std::vector<std::string> Handler::list_transactions(const kafka::TransactionFilter& filter) const {
+  constexpr std::int16_t api_key = 66;
+  require_api("ListTransactions", cluster_.options.lowest_versions.contains(api_key));
   std::vector<std::string> ids;
   for (const auto& [id, transaction] : cluster_.transactions.by_id)
     if ((!filter.is_unfinished || transaction.phase != Transactions::Phase::complete) &&
@@ -145,7 +147,7 @@ kafka::Transaction Handler::describe_transaction(const std::string& id) const {
   described.outcome = found->second.outcome;
   described.producer = {found->second.producer_id, found->second.epoch};
   described.timeout_ms = found->second.timeout_ms;
-  if (described.is_ongoing) described.start_time = found->second.start_time;
+  described.start_time = found->second.start_time;
   for (const auto& partition : found->second.partitions) described.topics.insert(partition.topic);
   if (!found->second.offsets.empty()) described.topics.insert(offsets_topic);
   std::erase_if(described.topics,

@@ -36,6 +36,7 @@ class Handler {
 
   kafka::Features features() const { return cluster_.options.features; }
   kafka::FeatureLevels feature_levels() const { return cluster_.options.feature_levels; }
+  kafka::LowestVersions lowest_versions() const { return cluster_.options.lowest_versions; }
   Nothing require_apis() const { return {}; }
   kafka::Metadata metadata(const std::optional<std::set<std::string>>& topics) const;
   kafka::TopicConfig describe_broker_config(std::int32_t node) const;
@@ -56,7 +57,7 @@ class Handler {
                                                         const kafka::GroupOffsets& offsets) const;
   std::set<std::string> topics_with_pending_offsets(const std::string& group) const;
   std::vector<kafka::GroupMember> describe_classic_group(const std::string& group) const;
-  kafka::Subscription describe_consumer_group(const std::string& group) const;
+  kafka::Subscription describe_subscription(const kafka::Group& group) const;
   std::vector<kafka::GroupMember> describe_members(const kafka::Group& group) const;
   std::vector<std::string> list_transactions(const kafka::TransactionFilter& filter) const;
   kafka::Transaction describe_transaction(const std::string& id) const;
@@ -87,7 +88,7 @@ class Handler {
   kafka::Produced append(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch,
                          MinIsr min_isr) const;
   State::Located writable(const TopicPartition& partition, kafka::Leader leader) const;
-  kafka::Produced write(State::Located at, const TopicPartition& partition, const Bytes& batch, MinIsr min_isr) const;
+  kafka::Produced write(State::Located at, const Bytes& batch, MinIsr min_isr) const;
   void ask_coordinator(const std::string& id, kafka::ProducerEpoch producer, const TopicPartition& partition,
                        bool adds_partition) const;
   enum class Role { leader, replica };

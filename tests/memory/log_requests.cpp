@@ -84,7 +84,7 @@ kafka::Produced Handler::append(const TopicPartition& partition, kafka::Leader l
                                 MinIsr min_isr) const {
   if (batch.size() >= sizeof(Header) && codec::load<Header>(batch).is_transactional())
     refuse(kafka::Code::transactional_id_authorization_failed);  // the request names no transactional id
-  return write(writable(partition, leader), partition, batch, min_isr);
+  return write(writable(partition, leader), batch, min_isr);
 }
 
 kafka::Produced Handler::produce_in_transaction(const std::string& id, const TopicPartition& partition,
@@ -98,7 +98,7 @@ kafka::Produced Handler::produce_in_transaction(const std::string& id, const Top
   if (!log.has_open_transaction(producer)) ask_coordinator(id, producer, partition, adds_partition);
   if (adds_partition && !log.knows(producer.producer_id) && header.base_sequence != 0)
     refuse(code::out_of_order_sequence);
-  return write(at, partition, batch, MinIsr::required);
+  return write(at, batch, MinIsr::required);
 }
 
 // The leader turns the coordinator's errors into those that producers expect in a Produce response.
@@ -125,18 +125,14 @@ State::Located Handler::writable(const TopicPartition& partition, kafka::Leader 
   return hosted(partition, Role::leader);
 }
 
-kafka::Produced Handler::write(State::Located at, const TopicPartition& partition, const Bytes& batch,
-                               MinIsr min_isr) const {
+kafka::Produced Handler::write(State::Located at, const Bytes& batch, MinIsr min_isr) const {
   require_api("Produce", true);
   if (cluster_.policies.checks_crc_first && !has_valid_crc(batch)) refuse(Code::corrupt_message);
   if (min_isr == MinIsr::required && !cluster_.has_min_isr(at)) refuse(Code::not_enough_replicas);
-  const bool is_observed = cluster_.on_first_batch && batch.size() >= sizeof(Header) &&
-                           !at.partition->log.knows(codec::load<Header>(batch).producer_id);
   const auto appended =
       at.partition->log.append(batch, cluster_.settings(*at.topic, node_), cluster_.clock.timestamp());
   check(appended.error);
   cluster_.replicate(at);
-  if (is_observed) cluster_.on_first_batch(partition, batch);
   return appended.produced;
 }
 

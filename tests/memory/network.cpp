@@ -96,6 +96,7 @@ class MemoryBroker final : public kafka::Broker {
 
   Async<kafka::Features> features() override { return read("ApiVersions", &Handler::features); }
   Async<kafka::FeatureLevels> feature_levels() override { return read("ApiVersions", &Handler::feature_levels); }
+  Async<kafka::LowestVersions> lowest_versions() override { return read("ApiVersions", &Handler::lowest_versions); }
   Async<Nothing> require_apis(kafka::Use) override { return read("ApiVersions", &Handler::require_apis); }
   Async<kafka::Metadata> metadata(std::optional<std::set<std::string>> topics) override {
     return read("Metadata", &Handler::metadata, std::move(topics));
@@ -182,8 +183,9 @@ class MemoryBroker final : public kafka::Broker {
   Async<std::vector<kafka::GroupMember>> describe_classic_group(const std::string& group) override {
     return read("DescribeGroups", &Handler::describe_classic_group, group);
   }
-  Async<kafka::Subscription> describe_consumer_group(const std::string& group) override {
-    return read("ConsumerGroupDescribe", &Handler::describe_consumer_group, group);
+  Async<kafka::Subscription> describe_subscription(const kafka::Group& group) override {
+    return read(group.type == kafka::GroupType::streams ? "StreamsGroupDescribe" : "ConsumerGroupDescribe",
+                &Handler::describe_subscription, group);
   }
   Async<std::vector<kafka::GroupMember>> describe_members(const kafka::Group& group) override {
     return read("DescribeGroups", &Handler::describe_members, group);

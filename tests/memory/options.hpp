@@ -2,7 +2,6 @@
 #include <functional>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 
 #include "proxy/clusters/client/security_types.hpp"
@@ -25,6 +24,8 @@ struct Options {
   std::set<std::string> super_users = {"User:admin"};
   kafka::Features features = {};
   kafka::FeatureLevels feature_levels = {{"transaction.version", 2}, {"group.version", 1}, {"streams.version", 1}};
+  // Only the APIs whose presence or versions matter to a switch: Produce, Fetch and ListTransactions.
+  kafka::LowestVersions lowest_versions = {{0, 3}, {1, 4}, {66, 0}};
   // The longest time until a broker sees a topic configuration or an ACL that a request has changed.
   Duration propagation = std::chrono::milliseconds(100);
   Duration retention_check_interval = std::chrono::seconds(1);
@@ -47,12 +48,10 @@ inline Options as_kafka_3_9(Options options) {
   options.topic_defaults.try_emplace("message.timestamp.after.max.ms", std::to_string(INT64_MAX));
   options.features = {.has_two_phase_commit_acls = false, .matches_host_ranges = false};
   options.feature_levels.clear();
+  options.lowest_versions[0] = options.lowest_versions[1] = 0;
   options.is_kafka_3 = true;
   return options;
 }
-
-// Called when a leader has appended a Produce request's batch from a producer that the partition did not know.
-using FirstBatchObserver = std::function<void(const kafka::TopicPartition&, std::span<const std::byte> batch)>;
 
 // What the controller refuses to requests. The operations of Cluster are not subject to it.
 struct Policies {

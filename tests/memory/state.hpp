@@ -115,7 +115,6 @@ struct State {
   kafka::ScramUsers scram_users;
   Groups groups;
   Transactions transactions{*this};
-  FirstBatchObserver on_first_batch;
 
  private:
   void publish(Node::Change change);

@@ -1,4 +1,6 @@
 // A listener with `switch`: what its rewriters change, and what its gate lets pass.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "codec/switch_apis.hpp"
@@ -218,16 +220,76 @@ TEST_CASE("the gate empties Fetch, then withholds the response to EndTxn, then h
   CHECK(connection.receive(ended).undecided == ended.size());
   CHECK(connection.responses.is_withholding());
 
-  connection.gate = Gate::holding;
   const auto produce = produce_to("orders", batch_of(-1, -1, -1));
-  CHECK(connection.send(produce).undecided == produce.size());
-  CHECK(connection.requests.is_held());
+  for (const auto gate : {Gate::draining, Gate::holding}) {
+    connection.gate = gate;
+    CHECK(connection.send(produce).undecided == produce.size());
+    CHECK(connection.requests.is_held());
+  }
   CHECK(gate::traffic_of(connection.in_flight) == gate::Traffic::quiet);
 
-  connection.gate = Gate::open;
+  connection.gate = Gate::releasing;
   CHECK(connection.receive(ended).bytes == ended);
+  CHECK(connection.send(produce).undecided == produce.size());
+  connection.gate = Gate::open;
   CHECK(connection.send(produce).bytes == produce);
   CHECK(gate::traffic_of(connection.in_flight) == gate::Traffic::ending);
+}
+
+TEST_CASE("clients are not told of the switch's own topics") {
+  auto view = view_with();
+  const mapping::TopicId own{{std::byte{9}}};
+  view.own_topic_ids = {own};
+  const auto metadata = [](const std::vector<std::string>& names) {
+    Writer out(false);
+    out.array(0).integer(0).array(names.size());
+    for (const auto& name : names) out.integer<std::int16_t>(0).string(name).integer<std::int8_t>(0).array(0);
+    return framed_response(3, 1, out.data());
+  };
+  const auto assignment = [](const std::vector<mapping::TopicId>& ids) {
+    Writer out(true);
+    out.integer(0).integer<std::int16_t>(0).null_string().string("member").integer(1).integer(500);
+    out.integer<std::int8_t>(1).array(ids.size());
+    for (const auto& id : ids) out.raw(id.bytes).array(1).integer(0).no_tags();
+    return framed_response(68, 1, out.no_tags().no_tags().data());
+  };
+  Connection connection({.view = &view});
+  connection.expect(7, 3, 1);
+  CHECK(connection.receive(metadata({"__mirrorpid_switch", "orders", "__mirrorpid_topics"})).bytes ==
+        metadata({"orders"}));
+  connection.expect(7, 68, 1);
+  CHECK(connection.receive(assignment({own, new_topic})).bytes == assignment({old_topic}));
+}
+
+TEST_CASE("a replica reports members and producers for a while, and the lowest versions of open connections") {
+  const auto member = [](std::int16_t key, codec::Version version, bool is_flexible, int numbers) {
+    Writer out(is_flexible);
+    out.integer(key).integer(version).integer(7).classic_string("app").no_tags().string("billing");
+    for (int i = 0; i < numbers; ++i) out.integer(i);
+    return out.string(fmt::format("member-{}-{}", key, version)).frame();
+  };
+  ClientUsage usage;
+  {
+    ConnectionUsage connection(usage);
+    for (auto frame :
+         {member(11, 9, true, 2), member(11, 0, false, 1), member(11, 5, false, 2), member(12, 3, false, 1),
+          member(12, 4, true, 1), member(68, 1, true, 0), member(88, 0, true, 0)}) {
+      for (auto size = sizeof(codec::RequestHead); size < frame.size(); ++size)
+        ConnectionUsage(usage).note_request(std::span(frame).first(size));
+      connection.note_request(frame);
+    }
+    connection.note_producer({5});
+    const decltype(ClientReport::versions) versions{
+        {{11, 0}, {"app"}}, {{12, 3}, {"app"}}, {{68, 1}, {"app"}}, {{88, 0}, {"app"}}};
+    CHECK(usage.report().versions == versions);
+  }
+  usage.age();
+  ClientReport expected{.producers = {5}};
+  for (const auto* id : {"11-9", "11-0", "11-5", "12-3", "12-4", "68-1", "88-0"})
+    expected.members.insert(member_hash(std::string("member-") + id));
+  CHECK(usage.report() == expected);
+  usage.age();
+  CHECK(usage.report() == ClientReport());
 }
 
 TEST_CASE("only a first AddOffsetsToTxn of version 0 without an EndTxn counts as librdkafka's stall") {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plants bugs in copies of the mirror's sources, and fails unless a random simulation finds each one."""
+"""Plants bugs in copies of the program's sources, and fails unless a random simulation finds each one."""
 
 import argparse
 import json
@@ -23,7 +23,7 @@ class Bug(NamedTuple):
 REPLICATOR_BUGS = [
     Bug(
         "a hole from an empty response",
-        "replication/read.cpp",
+        "proxy/mirror/replication/read.cpp",
         "if (slice.to > slice.from || slice.from >=",
         "if (is_empty) slice.to = std::max(slice.to, slice.fetched.last_stable_offset);"
         "if (slice.to > slice.from || slice.from >=",
@@ -31,22 +31,59 @@ REPLICATOR_BUGS = [
     # Brokers check no sequence in the first batch of a producer id, so this gives each batch another id.
     Bug(
         "no sequence check",
-        "replication/destination_writer.cpp",
+        "proxy/mirror/replication/destination_writer.cpp",
         "header.producer_id = id.producer_id();",
         "static std::int64_t turn = 0; header.producer_id = id.producer_id() ^ (++turn % 256) << 32;",
     ),
     Bug(
         "a batch behind unconfirmed markers",
-        "replication/destination_writer.cpp",
+        "proxy/mirror/replication/destination_writer.cpp",
         "if (actual == end) co_return;",
         "co_return;",
     ),
-    Bug("a dropped epoch", "replication/recovery.cpp", "if (mark.epoch < 0)", "mark.epoch = -1; if (mark.epoch < 0)"),
+    Bug(
+        "a dropped epoch",
+        "proxy/mirror/replication/recovery.cpp",
+        "if (mark.epoch < 0)",
+        "mark.epoch = -1; if (mark.epoch < 0)",
+    ),
 ]
 STANDBY_BUGS = [
-    Bug("a fence without an owner", "lifecycle/fence_marks.cpp", 'cluster_id + "/" + copy', 'std::string("anybody")'),
-    Bug("retention.bytes restored blindly", "cutover/restoration.cpp", "size_limit(limit, *content)", "limit"),
-    Bug("Ready without a look at the ISR", "lifecycle/copy_settings.cpp", " || !has_quorum", ""),
+    Bug(
+        "a fence without an owner",
+        "proxy/mirror/lifecycle/fence_marks.cpp",
+        'cluster_id + "/" + copy',
+        'std::string("anybody")',
+    ),
+    Bug(
+        "retention.bytes restored blindly",
+        "proxy/mirror/cutover/restoration.cpp",
+        "size_limit(limit, *content)",
+        "limit",
+    ),
+    Bug("Ready without a look at the ISR", "proxy/mirror/lifecycle/copy_settings.cpp", " || !has_quorum", ""),
+]
+
+SWITCH_BUGS = [
+    Bug("a batch before the first one", "proxy/filters/first_batches.cpp", "if (has_ended())", "if (true)"),
+    Bug(
+        "a zombie one epoch behind",
+        "mapping/translation.cpp",
+        "(is_raising_end_txn ? 1 : 0)",
+        "1",
+    ),
+    Bug(
+        "a commit below the log start",
+        "proxy/switching/positions.cpp",
+        "commit >= range.start &&",
+        "commit >= 0 &&",
+    ),
+    Bug(
+        "a short lease between switches",
+        "proxy/switching/presence.cpp",
+        "std::max(lease_end_, idle_lease_end_)",
+        "lease_end_",
+    ),
 ]
 
 
@@ -66,7 +103,7 @@ def files_of(unit: str) -> list[Path]:
 
 def build_with(bug: Bug, target: str, build: Path, scratch: Path) -> Path:
     entries = json.loads((build / "compile_commands.json").read_text())
-    original = Path(__file__).resolve().parents[2] / "proxy/mirror" / bug.file
+    original = Path(__file__).resolve().parents[2] / bug.file
     entry = next(entry for entry in entries if original in files_of(entry["file"]))
     text = original.read_text()
     if text.count(bug.right) != 1:
@@ -94,14 +131,15 @@ def replicator_violation(program: Path, seed: str | None) -> re.Match[str] | Non
     return re.search(r"SIMULATION_SEED=(\d+): .*(?=')", result.stdout)
 
 
-def standby_violation(program: Path, seed: str | None) -> re.Match[str] | None:
+def seed_violation(program: Path, seed: str | None) -> re.Match[str] | None:
     result = subprocess.run([str(program), *([seed] if seed else [])], stdout=subprocess.PIPE, text=True, check=False)
     return re.search(r"^seed (\d+): .*", result.stdout, re.MULTILINE)
 
 
 SIMULATIONS = {
     "replicator": (Path("tests/simulation/simulation_tests"), REPLICATOR_BUGS, replicator_violation),
-    "standby": (Path("tests/standby/standby_simulation"), STANDBY_BUGS, standby_violation),
+    "standby": (Path("tests/standby/standby_simulation"), STANDBY_BUGS, seed_violation),
+    "switch": (Path("tests/switching/switch_simulation"), SWITCH_BUGS, seed_violation),
 }
 
 

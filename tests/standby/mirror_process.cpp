@@ -203,7 +203,7 @@ class Service final : public MirrorProcess {
   Async<> run(World& world, bool is_once) {
     for (;;) {
       instance_.emplace(world, route_, faults, is_once);
-      while (is_once || !instance_->is_replaced()) co_await world.clock.sleep(2s);
+      while (is_once || route_.config.is_of_switch() || !instance_->is_replaced()) co_await world.clock.sleep(2s);
     }
   }
 

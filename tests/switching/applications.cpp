@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "tests/switching/group_application.hpp"
 #include "tests/switching/transactional_producer.hpp"
 
 namespace switch_simulation {
@@ -98,8 +99,7 @@ class TransactionalApplication final : public Application {
   Instance start_producer() {
     const auto name = fmt::format("{}-{}", id_, ++instances_);
     environment_.world.note(name + " starts");
-    return std::make_unique<TransactionalProducer>(clock_, environment_.dial, environment_.oracle,
-                                                   environment_.expected_failures, id_, name, release_);
+    return std::make_unique<TransactionalProducer>(clock_, environment_.dial, environment_.oracle, id_, name, release_);
   }
 
   Async<> transact() {
@@ -149,7 +149,7 @@ proxy::Async<> Pace::pause() {
 
 std::vector<std::unique_ptr<Application>> start_applications(Environment& environment, const Workload& workload) {
   using Release = TransactionalProducer::Release;
-  std::vector<std::unique_ptr<Application>> all;
+  auto all = workload.has_groups ? start_groups(environment) : std::vector<std::unique_ptr<Application>>();
   if (workload.has_transactions) {
     all.push_back(std::make_unique<TransactionalApplication>(environment, workload, "pay", Release::java_3_9));
     all.push_back(std::make_unique<TransactionalApplication>(environment, workload, "ship", Release::java_4));

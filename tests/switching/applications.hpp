@@ -1,6 +1,7 @@
 #pragma once
-#include "tests/switching/expected_failures.hpp"
+#include "proxy/filters/gate.hpp"
 #include "tests/switching/listener.hpp"
+#include "tests/switching/oracle.hpp"
 
 namespace switch_simulation {
 
@@ -9,6 +10,7 @@ struct Workload {
   int idempotent_producers = 2;
   bool has_transactions = true;  // the ids `pay` with Java 3.9 and `ship` with Java 4
   bool has_zombies = false;      // their producers are replaced now and then, and the former ones wake up later
+  bool has_groups = false;       // see start_groups()
 };
 
 // Applications are busy around a switch, and slow otherwise, which keeps a run cheap.
@@ -27,11 +29,18 @@ class Pace {
   proxy::Signal hurried_;
 };
 
+// What a replica that forwards does with its clients at the moment.
+struct Service {
+  memory::Cluster& cluster;
+  mapping::Term term;
+  proxy::Gate gate;
+};
+
 struct Environment {
   standby::World& world;
   const Dial& dial;
   Oracle& oracle;
-  ExpectedFailures& expected_failures;
+  std::function<std::optional<Service>()> service;
   Pace pace{world.clock};
 };
 
@@ -43,7 +52,7 @@ class Application {
   // The transactional id, while a transaction has its records and is not being ended.
   virtual std::optional<std::string> open_transaction() const { return std::nullopt; }
 
-  bool has_progressed = false;  // set whenever a write succeeds
+  bool has_progressed = false;  // set whenever a write or a poll succeeds
 };
 
 std::vector<std::unique_ptr<Application>> start_applications(Environment& environment, const Workload& workload);

@@ -3,15 +3,16 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/switching/overview.hpp"
 
 namespace switch_simulation {
 
 using namespace std::chrono_literals;
 
-SwitchProcess::SwitchProcess(World& world, Sites clusters, SwitchVerb verb, std::size_t target,
+SwitchProcess::SwitchProcess(World& world, SwitchFile file, SwitchVerb verb, std::size_t target,
                              switching::SwitchOptions options)
-    : SiteProcess(world, clusters),
-      run_(world.clock, verb == SwitchVerb::move ? options.timeout : 90s, [] { return false; }),
+    : SiteProcess(world, std::move(file)),
+      run_(world.clock, 90s, [] { return false; }),
       journals_(sites_),
       command_{run_, journals_, fmt::format("command-{}", ++world.processes)},
       operation_(make_operation(verb, target, options)),
@@ -34,18 +35,25 @@ proxy::cutover::StartMirror SwitchProcess::mirror_starter(std::size_t source) {
 
 std::unique_ptr<proxy::cutover::Operation> SwitchProcess::make_operation(SwitchVerb verb, std::size_t target,
                                                                          const switching::SwitchOptions& options) {
-  auto& journal = target == 0 ? journals_.all().front() : journals_.all().back();
+  auto& journal = journals_.at(target);
   switch (verb) {
     case SwitchVerb::move: return make_switch(command_, journal, options, mirror_starter(1 - target));
     case SwitchVerb::failover: return make_switch_failover(command_, journal);
     case SwitchVerb::cancel: return make_switch_cancellation(command_);
-    case SwitchVerb::reverse: break;
+    case SwitchVerb::end: return make_deployment_end(command_);
+    case SwitchVerb::status: return nullptr;
+    default: break;
   }
-  return make_switch_reversal(command_, [this](switching::Journal& active, switching::Journal& former) {
+  return make_switch_reversal(command_, [this, verb](switching::Journal& active, switching::Journal& former) {
     reversal_.emplace(proxy::cutover::Context{run_, active.site().mirror, active.site().client, former.site().client,
-                                              mirror_starter(&active == &journals_.all().front() ? 0 : 1)});
-    return make_reversal(*reversal_, {true, ""});
+                                              mirror_starter(journals_.index_of(active))});
+    return make_reversal(*reversal_, {verb == SwitchVerb::reverse, ""});
   });
+}
+
+Async<> SwitchProcess::show_status() {
+  const auto overview = co_await look_at_switch(command_);
+  run_.report.findings = overview.problems;
 }
 
 Async<> SwitchProcess::run() {
@@ -54,7 +62,8 @@ Async<> SwitchProcess::run() {
   const auto& report = run_.report;
   Outcome outcome{3};
   try {
-    co_await operation_->plan();
+    auto planning = operation_ ? operation_->plan() : show_status();
+    co_await planning;
     run_.restart_timeout();
     if (!report.is_refused() && !report.plan.empty()) co_await operation_->execute();
     if (!report.is_refused()) outcome.exit_code = 0;

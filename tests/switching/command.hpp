@@ -6,12 +6,12 @@ namespace switch_simulation {
 
 using standby::Outcome;
 
-enum class SwitchVerb { move, failover, cancel, reverse };
+enum class SwitchVerb { move, failover, cancel, reverse, reverse_without_recopy, end, status };
 
 // As proxy/commands/switch.cpp runs it with --yes.
 class SwitchProcess final : public SiteProcess {
  public:
-  SwitchProcess(World& world, Sites clusters, SwitchVerb verb, std::size_t target, switching::SwitchOptions options);
+  SwitchProcess(World& world, SwitchFile file, SwitchVerb verb, std::size_t target, switching::SwitchOptions options);
 
   const std::optional<Outcome>& outcome() const;
 
@@ -20,6 +20,7 @@ class SwitchProcess final : public SiteProcess {
                                                             const switching::SwitchOptions& options);
   proxy::cutover::StartMirror mirror_starter(std::size_t source);
   Async<> run();
+  Async<> show_status();
 
   proxy::cutover::Run run_;
   switching::Journals journals_;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "tests/switching/group_application.hpp"
+
 namespace switch_simulation {
 
 using namespace std::chrono_literals;
@@ -17,7 +19,9 @@ memory::Options with_name(const char* name, memory::Options options) {
 
 Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options at_b, const Workload& workload)
     : World(seed), a(add(with_name("a", std::move(at_a)))), b(add(with_name("b", std::move(at_b)))) {
-  a.create_topic(topic_name, workload.partitions, static_cast<std::int16_t>(a.options().brokers));
+  const auto factor = static_cast<std::int16_t>(a.options().brokers);
+  a.create_topic(topic_name, workload.partitions, factor, {{"retention.ms", "-1"}});
+  if (workload.has_groups) a.create_topic(quiet_topic, 1, factor, {{"retention.ms", "-1"}});
   if (a.options().has_authorizer) {
     using standby::allow;
     constexpr auto write = kafka::Acl::Operation::write;
@@ -26,7 +30,6 @@ Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options
     a.add_acl(allow(proxied_user, write, "*", transactional_id));
     for (auto* cluster : sites) cluster->add_acl(allow(standby::mirror_user, write, "*", transactional_id));
   }
-  for (auto* cluster : sites) expected_failures.observe(*cluster);
   start_replica(0);
   start_replica(1);
   watching_ = watch();
@@ -44,16 +47,63 @@ Deployment::~Deployment() {
 
 void Deployment::start_replica(std::size_t index) {
   kill_replica(index);
-  replicas.at(index) = std::make_unique<SimulatedReplica>(*this, sites, oracle);
+  replicas.at(index) = std::make_unique<SimulatedReplica>(*this, file, oracle);
 }
 
 void Deployment::kill_replica(std::size_t index) {
   if (replicas.at(index)) note(fmt::format("replica {} is killed", index));
+  if (cut_connections_) cut_connections_->erase(replicas.at(index).get());
   replicas.at(index).reset();
 }
 
+void Deployment::restart_replica(std::size_t index) {
+  auto former = std::move(replicas.at(index));
+  if (cut_connections_) cut_connections_->erase(former.get());
+  clock.run(former->stop());
+  former.reset();
+  start_replica(index);
+  if (!run_until([&] { return replicas.at(index)->has_started(); }, 1min)) oracle.report("a replica does not start");
+}
+
+void Deployment::misname(Cluster& cluster, Cluster& other) {
+  note(fmt::format("the addresses of {} lead to {}", cluster.options().name, other.options().name));
+  const auto nodes = cluster.nodes();
+  if (&cluster != &other) {
+    listeners_[&cluster].clear();
+    for (const auto node : nodes) listeners_[&cluster].push_back(network.find(cluster.address(node)));
+    cluster.stop();
+  }
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    network.listen(cluster.address(nodes[i]), &cluster == &other ? listeners_.at(&cluster).at(i)
+                                                                 : network.find(other.address(other.nodes().front())));
+  if (&cluster == &other) cluster.start();
+}
+
+void Deployment::expect_service(const std::function<void()>& incident) {
+  cut_connections_.emplace();
+  incident();
+  cut_connections_.reset();
+}
+
+void Deployment::check_service() {
+  for (const auto& replica : replicas) {
+    if (!replica || !replica->has_started()) continue;
+    const auto before = cut_connections_->try_emplace(replica.get(), replica->cut_connections()).first->second;
+    const auto* orders = replica->forwarding();
+    if (orders == nullptr || orders->gate != proxy::Gate::open || replica->cut_connections() != before)
+      oracle.report("a replica does not serve a client that the active cluster would");
+  }
+}
+
+std::optional<Service> Deployment::service() {
+  for (const auto& replica : replicas)
+    if (const auto* orders = replica ? replica->forwarding() : nullptr)
+      return Service{*sites.at(orders->site), orders->view.translation->term(), orders->gate};
+  return std::nullopt;
+}
+
 std::unique_ptr<SwitchProcess> Deployment::begin(SwitchVerb verb, std::size_t target) {
-  return std::make_unique<SwitchProcess>(*this, sites, verb, target, options);
+  return std::make_unique<SwitchProcess>(*this, file, verb, target, options);
 }
 
 Outcome Deployment::finish(const SwitchProcess& command) {
@@ -108,13 +158,13 @@ Async<> Deployment::watch() {
       if (orders->view.translation->term() > term_) begin_term(*orders);
     }
     if (is_served[0] && is_served[1]) oracle.report_unless_failed_over("both clusters are active");
+    if (cut_connections_) check_service();
     if (is_switching) environment_.pace.hurry();
   }
 }
 
 void Deployment::begin_term(const switching::Orders& orders) {
   term_ = orders.view.translation->term();
-  expected_failures.note_tables(orders.view.translation);
   for (const auto& application : applications_)
     if (const auto id = application->open_transaction(); id && sites.at(1 - orders.site)->has_open_transaction(*id))
       oracle.report_unless_failed_over("a transaction was open during the switch");
@@ -123,7 +173,7 @@ void Deployment::begin_term(const switching::Orders& orders) {
 std::string Deployment::violation() {
   if (has_logged("internal error")) oracle.report("an internal error was logged");
   oracle.check_records(*sites.at(active()));
-  return expected_failures.first_unexpected();
+  return oracle.violations().empty() ? "" : oracle.violations().front();
 }
 
 }  // namespace switch_simulation

@@ -17,6 +17,8 @@ class Deployment : public World {
   // Kills the replica first, if it runs.
   void start_replica(std::size_t index);
   void kill_replica(std::size_t index);
+  // Stops it as a rollout does, and starts it again.
+  void restart_replica(std::size_t index);
   std::unique_ptr<SwitchProcess> begin(SwitchVerb verb, std::size_t target = 0);
   Outcome finish(const SwitchProcess& command);
   Outcome command(SwitchVerb verb, std::size_t target = 0) { return finish(*begin(verb, target)); }
@@ -27,13 +29,17 @@ class Deployment : public World {
   bool reach(switching::Phase phase);
   // Waits until the switch is over, all replicas forward, and every application makes progress.
   bool recover();
-  // The first violation of an invariant that is no expected failure, or nothing.
+  // From now on the addresses of `cluster` lead to `other`, until it is rebuilt or misnamed as itself.
+  void misname(Cluster& cluster, Cluster& other);
+  // Runs `incident`, during which the replicas must keep serving and close no connection.
+  void expect_service(const std::function<void()>& incident);
+  // The first violation of an invariant, or nothing.
   std::string violation();
 
   Cluster &a, &b;
   const Sites sites{&a, &b};
+  SwitchFile file{sites};  // of the replicas and commands that start from now on
   Oracle oracle{*this};
-  ExpectedFailures expected_failures{oracle};
   std::array<std::unique_ptr<SimulatedReplica>, 2> replicas;
   const Dial dial = std::bind_front(&Deployment::connect, this);
   switching::SwitchOptions options{.settle = std::chrono::seconds(1), .timeout = std::chrono::seconds(20)};
@@ -42,8 +48,12 @@ class Deployment : public World {
   std::unique_ptr<wire::Socket> connect(std::uint16_t port);
   Async<> watch();
   void begin_term(const switching::Orders& orders);
+  void check_service();
+  std::optional<Service> service();
 
-  Environment environment_{*this, dial, oracle, expected_failures};
+  Environment environment_{*this, dial, oracle, std::bind_front(&Deployment::service, this)};
+  std::map<const Cluster*, std::vector<memory::Network::Listener>> listeners_;  // of those that are misnamed
+  std::optional<std::map<const SimulatedReplica*, int>> cut_connections_;       // while service is expected
   std::vector<std::unique_ptr<Application>> applications_;
   mapping::Term term_;
   Async<> watching_;

@@ -1,7 +1,6 @@
 // switch_simulation [FIRST_SEED [COUNT]]. With one seed it prints the log.
 #include <fmt/format.h>
 
-#include "tests/switching/expected_failures.hpp"
 #include "tests/switching/random_run.hpp"
 
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
@@ -21,14 +20,5 @@ int main(int count, char** arguments) {
     std::fflush(stdout);
   }
   for (const auto& [name, number] : totals) fmt::print("{}: {}\n", name, number);
-  if (failures > 0) return 1;
-
-  // Fewer runs may miss one by chance.
-  if (runs < default_runs) return 0;
-  for (const auto name : switch_simulation::ExpectedFailures::names) {
-    if (totals.contains(std::string(name))) continue;
-    ++failures;
-    fmt::print("{}: it no longer occurs. If it is fixed, remove it from expected_failures.cpp\n", name);
-  }
   return failures == 0 ? 0 : 1;
 }

@@ -23,20 +23,19 @@ RecordId Oracle::add_record(ProducerIndex producer, std::int32_t partition) {
 
 void Oracle::acknowledge(RecordId id, std::int64_t offset) {
   auto& record = records_.at(id);
-  record.is_finished = true;
   record.is_promised = producers_.at(record.producer).transactional_id.empty();
   record.offset = offset;
   ++counts[offset < 0 ? "retries recognised after a switch" : "records acknowledged"];
-  if (record.is_from_zombie) report(Violation::Kind::written_by_zombie, id, "was acknowledged to a zombie");
+  if (record.is_from_zombie) report(id, "was acknowledged to a zombie");
 }
 
 // A transactional producer recovers from a wrong sequence by aborting. An idempotent one has lost the record.
 void Oracle::fail(RecordId id, Code error) {
-  auto& record = records_.at(id);
-  record.is_finished = true;
+  const auto& record = records_.at(id);
   note_error(error);
-  if (error == Code::out_of_order_sequence_number && producers_.at(record.producer).transactional_id.empty())
-    report(Violation::Kind::refused_for_sequence, id, "was refused for its sequence until it expired");
+  const bool is_for_sequence = error == Code::out_of_order_sequence_number || error == Code::not_enough_replicas;
+  if (is_for_sequence && producers_.at(record.producer).transactional_id.empty())
+    report(id, "was refused for its sequence until it expired");
 }
 
 void Oracle::note_error(Code error) {
@@ -55,18 +54,17 @@ void Oracle::check_records(const memory::Cluster& cluster) {
 }
 
 void Oracle::check_partition(const memory::Cluster& cluster, std::int32_t index) {
-  using enum Violation::Kind;
   const proxy::kafka::TopicPartition partition{topic_name, index};
   std::vector<bool> is_stored(records_.size()), is_in_place(records_.size());
   std::vector<RecordId> newest(producers_.size());
   for (const auto& stored : cluster.read(partition)) {
     const RecordId id = std::stoull(stored.key.value());
     const auto& record = records_.at(id);
-    if (record.is_from_zombie) report(written_by_zombie, id, "was committed by a zombie");
+    if (record.is_from_zombie) report(id, "was committed by a zombie");
     if (is_stored[id])
-      report(duplicated, id, "is in the log twice");
+      report(id, "is in the log twice");
     else if (id < newest[record.producer])
-      report(reordered, id, "follows a later record of its producer");
+      report(id, "follows a later record of its producer");
     newest[record.producer] = std::max(newest[record.producer], id);
     is_stored[id] = true;
     if (record.offset < 0 || record.offset == stored.offset) is_in_place[id] = true;
@@ -76,7 +74,7 @@ void Oracle::check_partition(const memory::Cluster& cluster, std::int32_t index)
     const auto& record = records_[id];
     const bool is_behind_open_transaction = record.offset >= stable && record.offset < end;
     if (record.partition == index && record.is_promised && !is_in_place[id] && !is_behind_open_transaction)
-      report(lost, id, "was acknowledged, and is not at its offset");
+      report(id, "was acknowledged, and is not at its offset");
   }
 }
 
@@ -84,18 +82,16 @@ void Oracle::report_unless_failed_over(const std::string& text) {
   if (!has_failed_over) report(text);
 }
 
-void Oracle::report(Violation::Kind kind, RecordId id, std::string_view what) {
-  if (has_failed_over) return;
+void Oracle::report(RecordId id, std::string_view what) {
   const auto& record = records_.at(id);
-  add({kind, id,
-       fmt::format("record {} of {} in partition {} {}", id, producers_.at(record.producer).name, record.partition,
-                   what)});
+  report_unless_failed_over(fmt::format("record {} of {} in partition {} {}", id, producers_.at(record.producer).name,
+                                        record.partition, what));
 }
 
-void Oracle::add(Violation violation) {
-  if (std::ranges::count(violations_, violation.text, &Violation::text) > 0) return;
-  world_.note("violation: " + violation.text);
-  violations_.push_back(std::move(violation));
+void Oracle::report(const std::string& text) {
+  if (std::ranges::count(violations_, text) > 0) return;
+  world_.note("violation: " + text);
+  violations_.push_back(text);
 }
 
 }  // namespace switch_simulation

@@ -20,16 +20,8 @@ class Oracle {
     ProducerIndex producer;
     std::int32_t partition;
     bool is_from_zombie;       // it was sent after a successor had initialised
-    bool is_finished = false;  // its batch was acknowledged or has failed
     bool is_promised = false;  // it was acknowledged, and its transaction committed
     std::int64_t offset = -1;  // DUPLICATE_SEQUENCE_NUMBER acknowledges without one
-  };
-  struct Violation {
-    enum class Kind { lost, duplicated, reordered, refused_for_sequence, written_by_zombie, other };
-
-    Kind kind;
-    RecordId record;  // not for Kind::other
-    std::string text;
   };
 
   explicit Oracle(standby::World& world) : world_(world) {}
@@ -49,25 +41,22 @@ class Oracle {
 
   // Compares the active cluster's log with what the producers were told.
   void check_records(const memory::Cluster& cluster);
-  void report(const std::string& text) { add({Violation::Kind::other, 0, text}); }
+  void report(const std::string& text);
   void report_unless_failed_over(const std::string& text);
 
-  const std::vector<Producer>& producers() const { return producers_; }
-  const std::vector<Record>& records() const { return records_; }
-  const std::vector<Violation>& violations() const { return violations_; }
+  const std::vector<std::string>& violations() const { return violations_; }
 
   bool has_failed_over = false;       // a failover promises nothing about records
   std::map<std::string, int> counts;  // of what has happened, to show what the runs cover
 
  private:
   void check_partition(const memory::Cluster& cluster, std::int32_t index);
-  void report(Violation::Kind kind, RecordId id, std::string_view what);
-  void add(Violation violation);
+  void report(RecordId id, std::string_view what);
 
   standby::World& world_;
   std::vector<Producer> producers_;
   std::vector<Record> records_;
-  std::vector<Violation> violations_;
+  std::vector<std::string> violations_;
   mapping::Term newest_term_;
 };
 

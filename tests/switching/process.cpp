@@ -2,18 +2,22 @@
 
 namespace switch_simulation {
 
-SiteProcess::SiteProcess(World& world, Sites clusters) : world_(world), clusters_(clusters) {
-  for (std::size_t site = 0; site < clusters.size(); ++site) {
-    auto& client = clients_.emplace_back(world.network.transport(standby::mirror_user, faults),
-                                         clusters[site]->config(), "cluster " + clusters[site]->id());
-    sites_.push_back({client, route_from(site).config});
-  }
+SiteProcess::SiteProcess(World& world, SwitchFile file) : world_(world), file_(std::move(file)) {
+  for (std::size_t site = 0; site < clusters_.size(); ++site) sites_.push_back(connect(site));
+}
+
+switching::Site SiteProcess::connect(std::size_t site) {
+  auto& client = clients_.emplace_back(world_.network.transport(standby::mirror_user, faults),
+                                       clusters_[site]->config(), "cluster " + clusters_[site]->options().name);
+  return {client, route_from(site).config};
 }
 
 standby::Route SiteProcess::route_from(std::size_t site) const {
   auto path = standby::route(*clusters_[site], *clusters_[1 - site]);
   path.config.origin = config::Origin::switching;
   path.config.name = "switch";
+  path.config.topics = file_.topics;
+  path.config.exclude = file_.exclude;
   return path;
 }
 

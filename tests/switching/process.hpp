@@ -12,6 +12,12 @@ using proxy::Async;
 using standby::World;
 using Sites = std::array<Cluster*, 2>;  // the destination and the peer
 
+// The part of the replicas' YAML file that differs between deployments.
+struct SwitchFile {
+  Sites clusters;
+  std::vector<std::string> topics = {".*"}, exclude = {};
+};
+
 // A process with connections to both clusters.
 class SiteProcess : public standby::Process {
  public:
@@ -19,11 +25,13 @@ class SiteProcess : public standby::Process {
   void cut_off(std::vector<const Cluster*> clusters);
 
  protected:
-  SiteProcess(World& world, Sites clusters);
+  SiteProcess(World& world, SwitchFile file);
+  switching::Site connect(std::size_t site);
   standby::Route route_from(std::size_t site) const;
 
   World& world_;
-  Sites clusters_;
+  SwitchFile file_;
+  const Sites& clusters_ = file_.clusters;
   std::list<proxy::kafka::Client> clients_;
   std::vector<switching::Site> sites_;
 };

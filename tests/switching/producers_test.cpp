@@ -1,11 +1,11 @@
 // What single requests of producers meet after a switch.
-#include "tests/support/catch.hpp"
 #include "tests/switching/client.hpp"
-#include "tests/switching/deployment.hpp"
+#include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {
 namespace {
 
+using namespace std::chrono_literals;
 using kafka::Code;
 using kafka::ProducerEpoch;
 
@@ -13,9 +13,7 @@ using kafka::ProducerEpoch;
 struct ScriptedProducer : Deployment {
   ScriptedProducer()
       : Deployment(1, {}, {.leader_shift = 1},
-                   {.partitions = 1, .idempotent_producers = 0, .has_transactions = false}) {
-    b.observe_first_batches({});  // the oracle does not know these records
-  }
+                   {.partitions = 1, .idempotent_producers = 0, .has_transactions = false}) {}
 
   wire::Message call(std::optional<std::uint16_t> port, const wire::Request& request) {
     NetworkClient::Response response;
@@ -72,32 +70,98 @@ TEST_CASE_METHOD(ScriptedProducer, "a retry of a batch that the former cluster h
   CHECK(values_at_b() == "first second");
 }
 
-// The right result: the third batch gets a retriable error until the second is appended.
-TEST_CASE_METHOD(ScriptedProducer, "expected failure: a batch overtakes one that has gone to the former leader") {
+TEST_CASE_METHOD(ScriptedProducer, "no batch overtakes one that has gone to the former leader") {
   const auto producer = call({}, wire::init_producer_id_request("")).producer();
   REQUIRE(produce(1, producer, 0, "first") == Code::none);
   move_to_b();
   REQUIRE(produce(1, producer, 1, "second") == Code::not_leader_or_follower);
+  for (int retry = 0; retry < 10; ++retry, run_for(1s))
+    CHECK(produce(2, producer, 2, "third") == Code::not_enough_replicas);
+  CHECK(produce(2, producer, 1, "second") == Code::none);
+
+  // The next one has not seen the first batch.
+  for (const std::size_t index : {0U, 1U}) restart_replica(index);
+  CHECK(produce(2, producer, 2, "third") == Code::not_enough_replicas);
+  run_for(100ms);
   CHECK(produce(2, producer, 2, "third") == Code::none);
-  CHECK(produce(2, producer, 1, "second") == Code::out_of_order_sequence_number);
-  CHECK(values_at_b() == "first third");
+  CHECK(values_at_b() == "first second third");
 }
 
-// The right result: the zombie gets PRODUCER_FENCED after the switch, as it does before.
-TEST_CASE_METHOD(ScriptedProducer,
-                 "expected failure: a zombie initialises again, and displaces its successor's record") {
+TEST_CASE_METHOD(ScriptedProducer, "a producer that the former cluster did not know begins with its lowest sequence") {
+  const auto first = GENERATE(0, 40);  // it has never written there, or its state has expired
+  const auto producer = call({}, wire::init_producer_id_request("")).producer();
+  move_to_b();
+  kill_replica(1);
+  CHECK(produce(2, producer, first + 1, "second") == Code::not_enough_replicas);
+  REQUIRE(produce(1, producer, first, "first") == Code::not_leader_or_follower);
+  run_for(6s);
+  CHECK(produce(2, producer, first + 1, "second") == Code::not_enough_replicas);
+  CHECK(produce(2, producer, first, "first") == Code::none);
+  run_for(100ms);
+  CHECK(produce(2, producer, first + 1, "second") == Code::none);
+  CHECK(values_at_b() == "first second");
+}
+
+TEST_CASE_METHOD(ScriptedProducer, "long after a switch, no batch waits") {
+  const auto producer = call({}, wire::init_producer_id_request("")).producer();
+  move_to_b();
+  clock.skip_dates(11min);
+  restart_replica(0);
+  CHECK(produce(2, producer, 40, "late") == Code::none);
+}
+
+TEST_CASE_METHOD(ScriptedProducer, "a zombie stays fenced after a switch") {
   const auto zombie = to_coordinator(wire::init_producer_id_request("pay")).producer();
   const auto successor = to_coordinator(wire::init_producer_id_request("pay")).producer();
   REQUIRE(commit(successor, 0, "before") == Code::none);
   REQUIRE(to_coordinator(wire::init_producer_id_request("pay", zombie)).error() == memory::code::producer_fenced);
   move_to_b();
-  REQUIRE(commit(zombie, 0, "zombie") == memory::code::producer_fenced);
-
-  const auto readmitted = to_coordinator(wire::init_producer_id_request("pay", zombie));
-  REQUIRE(readmitted.error() == Code::none);
-  CHECK(commit(readmitted.producer(), 0, "zombie") == Code::none);
+  CHECK(commit(zombie, 0, "zombie") == memory::code::producer_fenced);
+  CHECK(to_coordinator(wire::init_producer_id_request("pay", zombie)).error() == memory::code::producer_fenced);
   CHECK(commit(successor, 1, "after") == Code::none);
-  CHECK(values_at_b() == "before zombie");
+  CHECK(values_at_b() == "before after");
+}
+
+TEST_CASE_METHOD(ScriptedProducer, "a withheld EndTxn gets its response, also with another request behind it") {
+  const auto producer = to_coordinator(wire::init_producer_id_request("pay")).producer();
+  REQUIRE(to_coordinator(wire::add_partitions_request("pay", producer, topic_name, {0})).error() == Code::none);
+  REQUIRE(produce(1, producer, 0, "once", "pay") == Code::none);
+  const auto port = static_cast<std::uint16_t>(call({}, wire::find_coordinator_request("pay"))["Port"].number);
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::drain));
+  run_for(200ms);
+
+  auto ending = client.call(port, wire::end_txn_request("pay", {producer, kafka::TransactionOutcome::commit, false}));
+  const auto behind = client.call(port, wire::metadata_request(topic_name));
+  const auto response = clock.run(std::move(ending));
+  CHECK(latest().phase == SwitchPhase::commit);
+  REQUIRE(response);
+  CHECK(response->error() == Code::none);
+  CHECK(finish(*moving).exit_code == 0);
+  CHECK(values_at_b() == "once");
+}
+
+TEST_CASE_METHOD(ScriptedProducer, "a loop that commits only after more records is fed, and stops at its commit") {
+  const auto producer = to_coordinator(wire::init_producer_id_request("pay")).producer();
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::prepare));
+  const auto can_fetch = [&] {
+    const auto* orders = replicas[0]->forwarding();
+    return orders != nullptr && orders->gate < proxy::Gate::settling;
+  };
+  std::int32_t transactions = 0;
+  for (; !moving->outcome(); ++transactions) {
+    REQUIRE(to_coordinator(wire::add_partitions_request("pay", producer, topic_name, {0})).error() == Code::none);
+    REQUIRE(produce(sites.at(active())->leader(partition), producer, transactions, "x", "pay") == Code::none);
+    for (int polls = 0; polls < 10; run_for(100ms)) polls += can_fetch() ? 1 : 0;
+    REQUIRE(
+        to_coordinator(wire::end_txn_request("pay", {producer, kafka::TransactionOutcome::commit, false})).error() ==
+        Code::none);
+  }
+  INFO(moving->outcome()->text());
+  CHECK(moving->outcome()->exit_code == 0);
+  CHECK(has_logged("step=feed"));
+  CHECK(std::ssize(b.read(partition)) == transactions);
 }
 
 }  // namespace switch_simulation

@@ -1,6 +1,6 @@
 #include "tests/switching/random_run.hpp"
 
-#include "tests/switching/deployment.hpp"
+#include "tests/switching/incidents.hpp"
 
 namespace switch_simulation {
 namespace {
@@ -12,13 +12,15 @@ class RandomSwitches {
   RandomSwitches(Deployment& world, std::map<std::string, int>& counts) : world_(world), counts_(counts) {}
 
   void run() {
-    for (int episode = 0; episode < 3; ++episode) attempt();
-    // Whatever has happened, a switch without faults succeeds.
-    world_.run_for(1min);
-    const auto target = 1 - world_.active();
-    const auto outcome = world_.command(SwitchVerb::move, target);
-    expect(outcome.exit_code == 0, "a switch without faults has failed: " + outcome.text());
-    check_end(outcome, target);
+    const auto quiet_episode = below(3);
+    for (std::uint32_t episode = 0; episode < 3; ++episode) {
+      if (episode == quiet_episode) cause(world_, static_cast<Incident>(below(incident_kinds)));
+      attempt();
+    }
+    switch_without_faults();
+    if (below(3) > 0) return;
+    fail_over();
+    switch_without_faults();
   }
 
  private:
@@ -27,6 +29,36 @@ class RandomSwitches {
   }
 
   std::uint32_t below(std::uint32_t count) { return world_.clock.random() % count; }
+
+  // Whatever has happened, it succeeds.
+  void switch_without_faults() {
+    world_.run_for(1min);
+    const auto target = 1 - world_.active();
+    const auto outcome = world_.command(SwitchVerb::move, target);
+    expect(outcome.exit_code == 0, "a switch without faults has failed: " + outcome.text());
+    check_end(outcome, target);
+  }
+
+  // It comes last, because it promises nothing about the records before it.
+  void fail_over() {
+    world_.oracle.has_failed_over = true;
+    const auto target = 1 - world_.active();
+    auto& lost = *world_.sites.at(1 - target);
+    const bool loses_replicas = below(2) == 0;
+    lost.stop();
+    for (std::size_t index = 0; loses_replicas && index < world_.replicas.size(); ++index) world_.kill_replica(index);
+    const auto outcome = world_.command(SwitchVerb::failover, target);
+    expect(outcome.exit_code == 0, "a failover has failed: " + outcome.text());
+    const auto end = lost.log_end({topic_name, 0});
+    repair();
+    expect(world_.recover() && world_.active() == target, "the clients cannot write after a failover");
+    // Its coordinator may still abort a transaction.
+    for (const auto& record : lost.read({topic_name, 0}))
+      expect(record.offset < end, "the lost cluster was served after the failover");
+    ++counts_["failovers"];
+    world_.run_for(90s);
+    make_standby(lost);
+  }
 
   void attempt() {
     using enum switching::Phase;
@@ -93,10 +125,14 @@ class RandomSwitches {
     if (!has_moved) return;
     expect(!world_.sites.at(1 - target)->accepts_writes(proxied_user, {topic_name, 0}),
            "the former cluster takes writes");
+    make_standby(*world_.sites.at(1 - target));
+  }
+
+  void make_standby(Cluster& former) {
     const auto reversal = world_.command(SwitchVerb::reverse);
     expect(reversal.exit_code == 0, "reverse has failed: " + reversal.text());
     // A frozen replica's late request can begin a transaction behind the fence. The preflight names this remedy.
-    if (auto& former = *world_.sites.at(1 - target); !former.hanging_transactions().empty()) {
+    if (!former.hanging_transactions().empty()) {
       ++counts_["coordinators restarted"];
       former.stop();
       former.start();
@@ -127,14 +163,14 @@ std::array<memory::Options, 2> clusters_of(std::uint64_t seed) {
 
 standby::RunResult run_random(std::uint64_t seed) {
   const auto [at_a, at_b] = clusters_of(seed);
-  Deployment world(seed, at_a, at_b, {.partitions = 4, .idempotent_producers = 4, .has_zombies = true});
+  Deployment world(seed, at_a, at_b,
+                   {.partitions = 4, .idempotent_producers = 4, .has_zombies = true, .has_groups = true});
   standby::RunResult result;
   try {
     RandomSwitches(world, result.counts).run();
   } catch (const std::runtime_error& error) {
     result.violation = error.what();
   }
-  for (const auto name : world.expected_failures.found()) ++result.counts[std::string(name)];
   result.counts.insert(world.oracle.counts.begin(), world.oracle.counts.end());
   result.log = world.log();
   return result;

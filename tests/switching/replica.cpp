@@ -6,15 +6,14 @@ namespace switch_simulation {
 
 using namespace std::chrono_literals;
 
-SimulatedReplica::SimulatedReplica(World& world, Sites clusters, Oracle& oracle)
-    : SiteProcess(world, clusters),
-      name_(fmt::format("replica-{}", ++world.processes)),
-      context_{world, clusters, oracle, *faults, std::bind_front(&SimulatedReplica::advertise, this)},
-      replica_(sites_, *this),
+SimulatedReplica::SimulatedReplica(World& world, SwitchFile file, Oracle& oracle)
+    : SiteProcess(world, std::move(file)),
+      context_{world, clusters_, oracle, *faults, std::bind_front(&SimulatedReplica::advertise, this)},
+      replica_(sites_, *this, context_.usage, fmt::format("replica-{}", ++world.processes)),
       mirroring_(run_mirror()) {}
 
 std::unique_ptr<wire::Socket> SimulatedReplica::accept(std::uint16_t port) {
-  if (!context_.orders || (!context_.has_lease() && !context_.is_frozen)) return nullptr;
+  if (!context_.orders || (context_.has_lost_lease() && !context_.is_frozen)) return nullptr;
   sessions_.remove_if(std::mem_fn(&SimulatedSession::is_closed));
   auto [near, far] = wire::Socket::pair(world_.clock);
   sessions_.emplace_back(context_, std::move(far), port);
@@ -37,11 +36,13 @@ bool SimulatedReplica::has_request_in_flight() const {
 }
 
 void SimulatedReplica::apply(const switching::Orders& orders) {
+  const bool had_lease = context_.has_lease();
   const auto before = std::exchange(context_.orders, orders);
   context_.gate = orders.gate;
+  context_.paused = orders.paused;
   const bool is_renewal =
-      before && before->gate == orders.gate && before->view.translation->term() == orders.view.translation->term();
-  if (is_renewal && context_.has_lease()) return;
+      before && before->gate == orders.gate && before->paused == orders.paused && before->tenure == orders.tenure;
+  if (is_renewal && had_lease && context_.has_lease()) return;
   for (auto& session : sessions_) session.follow_context();
   obeying_ = await_quiet();
 }
@@ -53,15 +54,16 @@ Async<> SimulatedReplica::await_quiet() {
   for (bool is_quiet = false; !is_quiet;) {
     co_await world_.clock.sleep(2ms);
     while (context_.is_frozen) co_await world_.clock.wait(thawed_);
-    if (context_.gate != proxy::Gate::holding) co_return;
+    if (context_.gate < proxy::Gate::holding) co_return;
     is_quiet = true;
     for (auto& session : sessions_) is_quiet &= session.become_quiet(world_.clock.now() < deadline);
   }
 }
 
-void SimulatedReplica::describe(switching::Member& member) const {
-  member.name = name_;
-  member.uses_transaction_version_2 = context_.usage.uses_transaction_version_2();
+Async<> SimulatedReplica::stop() {
+  sessions_.clear();
+  replica_.withdraw();
+  return replica_.leave();
 }
 
 const codec::Endpoint* SimulatedReplica::advertise(std::int32_t node) {
@@ -69,11 +71,12 @@ const codec::Endpoint* SimulatedReplica::advertise(std::int32_t node) {
 }
 
 Async<> SimulatedReplica::run_mirror() {
-  for (std::optional<std::size_t> source;;) {
+  for (std::pair<std::optional<std::size_t>, std::string> running;;) {
     co_await world_.clock.sleep(250ms);
     // The model of the mirror's group has no faults, so a frozen instance leaves it like a dead one.
-    const auto wanted = context_.is_frozen ? std::nullopt : replica_.status().mirrored_site;
-    if (std::exchange(source, wanted) == wanted) continue;
+    const auto status = context_.is_frozen ? switching::ReplicaStatus() : replica_.status();
+    const auto source = status.mirrored_site;
+    if (const std::pair wanted(source, status.standby); std::exchange(running, wanted) == wanted) continue;
     mirror_.reset();
     if (!source) continue;
     mirror_ = start_mirror(world_, route_from(*source));

@@ -6,9 +6,9 @@ namespace switch_simulation {
 // The real switching::Replica and its mirror, and the sessions that it steers.
 class SimulatedReplica final : public SiteProcess, private switching::Host {
  public:
-  SimulatedReplica(World& world, Sites clusters, Oracle& oracle);
+  SimulatedReplica(World& world, SwitchFile file, Oracle& oracle);
 
-  // Returns the client's end of a new connection. Null if the replica has no lease.
+  // Returns the client's end of a new connection. Null if the replica has lost its lease.
   std::unique_ptr<wire::Socket> accept(std::uint16_t port);
   // The orders under which it forwards at this moment, if it does.
   const switching::Orders* forwarding() const;
@@ -17,18 +17,21 @@ class SimulatedReplica final : public SiteProcess, private switching::Host {
   // From now on, half of its Produce responses are lost during a drain, so that retries cross the switch.
   void lose_last_responses() { context_.loses_last_responses = true; }
   bool has_request_in_flight() const;
+  bool has_started() const { return context_.orders.has_value(); }
+  int cut_connections() const { return context_.cut_connections; }
+  // As on SIGTERM. It is to be destroyed afterwards.
+  Async<> stop();
   switching::ReplicaStatus status() { return replica_.status(); }
 
  private:
   void apply(const switching::Orders& orders) override;
   bool has_obeyed() const override { return !context_.is_frozen && obeying_.is_done(); }
   Async<std::vector<std::string>> check_route(std::size_t) override { co_return std::vector<std::string>(); }
-  void describe(switching::Member& member) const override;
+  switching::Site reconnect(std::size_t site) override { return connect(site); }
   const codec::Endpoint* advertise(std::int32_t node);
   Async<> await_quiet();
   Async<> run_mirror();
 
-  std::string name_;
   std::map<std::int32_t, codec::Endpoint> endpoints_;
   SessionContext context_;
   std::list<SimulatedSession> sessions_;

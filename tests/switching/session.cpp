@@ -3,7 +3,6 @@
 #include "codec/api_names.hpp"
 #include "codec/frame.hpp"
 #include "codec/switch_apis.hpp"
-#include "proxy/filters/gate_rules.hpp"
 #include "tests/memory/wire/front.hpp"
 
 namespace switch_simulation {
@@ -16,6 +15,7 @@ SimulatedSession::SimulatedSession(SessionContext& context, std::unique_ptr<wire
       port_(port),
       cluster_(*context.clusters.at(context.orders->site)),
       view_(context.orders->view),
+      tenure_(context.orders->tenure),
       client_(std::move(client)),
       pipeline_({.mapper = context.mapper,
                  .advertise = context.advertise,
@@ -24,6 +24,7 @@ SimulatedSession::SimulatedSession(SessionContext& context, std::unique_ptr<wire
                  .frame_size_max = 1 << 20,
                  .apis = codec::switch_apis,
                  .gate = context.gate,
+                 .paused = &context.paused,
                  .clock = &clock_},
                 &view_, &context.usage),
       running_(run()) {}
@@ -52,14 +53,20 @@ Async<> SimulatedSession::run() {
 
 memory::Time SimulatedSession::next_event() const {
   if (context_.is_frozen) return memory::Time::max();
-  const auto lease_end = context_.has_lease() ? memory::Time(context_.orders->lease_end) : clock_.now();
+  if (context_.has_lost_lease()) return clock_.now();
+  const memory::Time lease_end(context_.orders->lease_end);
+  if (!context_.has_lease()) return lease_end + proxy::gate::lapse_hold_max;
   const bool has_local = !in_flight_.empty() && in_flight_.front().is_local;
   return std::min({lease_end, client_->next_arrival(), broker_ ? broker_->next_arrival() : memory::Time::max(),
                    has_local ? next_tick_ : memory::Time::max()});
 }
 
 void SimulatedSession::relay() {
-  if (!context_.has_lease() || context_.orders->view.translation->term() != view_.translation->term()) return close();
+  if (context_.has_lost_lease() || context_.orders->tenure != tenure_) {
+    ++context_.cut_connections;
+    return close();
+  }
+  if (!context_.has_lease()) return;
   if (!broker_ && client_->input().empty() && !client_->has_ended()) return;
   if (!broker_ && !dial_broker()) return close();
 

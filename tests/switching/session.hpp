@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/filters/gate_rules.hpp"
 #include "proxy/filters/pipeline.hpp"
 #include "proxy/switching/replica.hpp"
 #include "tests/switching/listener.hpp"
@@ -15,13 +16,19 @@ struct SessionContext {
   const memory::Faults& faults;
   codec::Advertise advertise;
   std::optional<switching::Orders> orders = {};
-  proxy::Gate gate = proxy::Gate::open;  // that of the orders, at an address that the streams can keep
+  // Those of the orders, at addresses that the streams can keep.
+  proxy::Gate gate = proxy::Gate::open;
+  proxy::PausedProducers paused = {};
+  int cut_connections = 0;  // closed because of the orders or the lease
   bool is_frozen = false;
   bool loses_last_responses = false;
   proxy::ClientUsage usage = {};
   mapping::PidMapper mapper{{1}};
 
   bool has_lease() const { return orders && world.clock.uptime() < orders->lease_end; }
+  bool has_lost_lease() const {
+    return !orders || world.clock.uptime() - proxy::gate::lapse_hold_max >= orders->lease_end;
+  }
 };
 
 // One client connection and its broker connection, with the real streams, translators and gate between them. It stands
@@ -54,6 +61,7 @@ class SimulatedSession final : private proxy::TrafficObserver {
   const std::uint16_t port_;
   const Cluster& cluster_;
   const proxy::ClientView view_;
+  const std::uint64_t tenure_;
   proxy::Signal woken_;
   std::unique_ptr<wire::Socket> client_, broker_;
   config::HostPort broker_address_;

@@ -2,7 +2,7 @@
 #include "proxy/switching/formats.hpp"
 #include "proxy/switching/transaction_mover.hpp"
 #include "tests/standby/pair.hpp"
-#include "tests/switching/deployment.hpp"
+#include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {
 namespace {
@@ -11,29 +11,6 @@ using namespace std::chrono_literals;
 using standby::app;
 using standby::orders;
 using standby::secured;
-using SwitchPhase = switching::Phase;
-
-void expect_clients_at(Deployment& world, std::size_t site) {
-  REQUIRE(world.recover());
-  CHECK(world.active() == site);
-  const auto violation = world.violation();
-  INFO(violation);
-  CHECK(violation.empty());
-}
-
-std::string expect_command(Deployment& world, int exit_code, SwitchVerb verb, std::size_t target = 0) {
-  const auto outcome = world.command(verb, target);
-  INFO(outcome.text());
-  REQUIRE(outcome.exit_code == exit_code);
-  return outcome.text();
-}
-
-std::set<std::string> codes_of(const Outcome& outcome, proxy::Severity severity) {
-  std::set<std::string> codes;
-  for (const auto& finding : outcome.report.findings.with(severity)) codes.insert(finding.type->code);
-  return codes;
-}
-
 }  // namespace
 
 TEST_CASE("clients move there, back and there again, with their group offsets and transactional ids") {
@@ -112,34 +89,6 @@ TEST_CASE("a transaction that hangs behind the former cluster's fence is named b
   world.a.delete_topic("orders");
   world.run_for(2min);
   expect_command(world, 0, SwitchVerb::move, 0);
-}
-
-TEST_CASE("a group without a commit in an empty partition resumes at its start") {
-  Deployment world;
-  world.a.create_topic("quiet", 1, 3);
-  world.a.set_members("billing", {{"app", "/127.0.0.1", std::set<std::string>{"quiet"}}});
-  world.run_for(30s);
-  const auto command = world.begin(SwitchVerb::move, 1);
-  REQUIRE(world.reach(SwitchPhase::settle));
-  world.run_for(500ms);
-  REQUIRE(world.a.produce(app, {"quiet", 0}, {{world.clock.timestamp(), "key", "value"}}));
-  REQUIRE(world.finish(*command).exit_code == 0);
-  CHECK(world.b.committed("billing", {"quiet", 0}) == 0);
-}
-
-TEST_CASE("switch --accept-uncommitted lets a group without a commit move, with a warning and still without one") {
-  Deployment world;
-  world.options.accepts_uncommitted = true;
-  world.a.set_members("billing", {{"app", "/127.0.0.1", std::set<std::string>{"orders"}}});
-  world.a.commit("billing", orders, 1);
-  const auto command = world.begin(SwitchVerb::move, 1);
-  REQUIRE(world.reach(SwitchPhase::open));
-  world.b.set_members("billing", {{"app", "/127.0.0.1", std::set<std::string>{"orders"}}});
-  const auto outcome = world.finish(*command);
-  CHECK(outcome.exit_code == 0);
-  CHECK_THAT(outcome.text(), mentions("group billing in orders-1: has no committed offset"));
-  CHECK(world.b.committed("billing", orders) == 1);
-  CHECK(world.b.committed("billing", {"orders", 1}) == -1);
 }
 
 TEST_CASE("a moved transactional id has room for the epochs of zombies, and is moved only once") {
@@ -222,156 +171,21 @@ TEST_CASE("clients keep running while the standby is down, and a switch to it is
   expect_clients_at(world, 0);
 }
 
-TEST_CASE("a failover needs only the standby, and the former cluster is fenced when it returns") {
-  Deployment world;
-  world.oracle.has_failed_over = true;
-  world.a.stop();
-  CHECK_THAT(expect_command(world, 1, SwitchVerb::move, 1), mentions("use --failover"));
-  expect_command(world, 0, SwitchVerb::failover, 1);
-  expect_clients_at(world, 1);
-  CHECK(world.replicas[0]->forwarding()->view.translation->has_failed_over_since({}));
-
-  world.start_replica(0);
-  expect_clients_at(world, 1);
-  world.a.start();
-  CHECK(world.run_until([&] { return !world.a.accepts_writes(app, orders); }, 2min));
-  expect_command(world, 0, SwitchVerb::reverse);
-  world.run_for(1min);
-  expect_command(world, 0, SwitchVerb::move, 0);
-  expect_clients_at(world, 0);
-}
-
-TEST_CASE("a failover takes the clients back if the new cluster dies after the decision") {
-  Deployment world;
-  auto command = world.begin(SwitchVerb::move, 1);
-  REQUIRE(world.reach(SwitchPhase::commit));
-  command.reset();
-  world.b.stop();
-  world.run_for(1min);
-  CHECK(world.latest().phase == SwitchPhase::commit);
-  expect_command(world, 0, SwitchVerb::failover, 0);
-  expect_clients_at(world, 0);
-  world.b.start();
-  world.run_for(1min);
-  expect_clients_at(world, 0);
-}
-
-TEST_CASE("a journal record of a later release stops the replicas, until that journal is deleted") {
-  Deployment world;
-  expect_command(world, 0, SwitchVerb::move, 1);
-  expect_clients_at(world, 1);
-  const std::vector<codec::Record> records{{world.clock.timestamp(), "state/9/0", R"({"version": 2})"}};
-  REQUIRE(world.a.produce("User:admin", {proxy::switch_journal_name, 0}, records));
-  world.run_for(3s);
-  world.start_replica(1);
-  world.run_for(3s);
-  for (const auto& replica : world.replicas) {
-    CHECK(replica->forwarding() == nullptr);
-    CHECK_THAT(replica->status().problem, mentions("Upgrade mirrorpid"));
-  }
-  world.a.delete_topic(proxy::switch_journal_name);
-  expect_clients_at(world, 1);
-}
-
-TEST_CASE("the preflight names what a switch cannot carry") {
-  Deployment world(1, {}, memory::as_kafka_3_9({}));
-  const kafka::GroupMember proxied{"app-1", "/127.0.0.1", {}}, direct{"app-2", "/10.0.0.7", {}};
-  std::string code, expected;
-  SECTION("a missing replica") {
-    world.options.replicas = 3;
-    code = "replica_count";
-    expected = "--replicas is 3";
-  }
-  SECTION("a share group") {
-    world.a.set_members("jobs", {proxied}, kafka::GroupType::share);
-    code = "share_group";
-    expected = "share group jobs";
-  }
-  SECTION("a protocol that the destination lacks") {
-    world.a.set_members("billing", {proxied}, kafka::GroupType::consumer);
-    code = "group_protocol";
-    expected = "group billing: the destination lacks its protocol";
-  }
-  SECTION("a client that bypasses the proxy") {
-    world.a.set_members("billing", {direct});
-    code = "bypass";
-    expected = "client app-2 at /10.0.0.7 in group billing";
-  }
-  SECTION("members at the destination") {
-    world.a.commit("billing", orders, 1);
-    world.b.set_members("billing", {proxied});
-    code = "group_active";
-    expected = "group billing: has members at the destination";
-  }
-  SECTION("a partition with records and without a commit") {
-    world.a.commit("billing", orders, 1);
-    world.a.set_members("billing", {{"app", "/127.0.0.1", std::set<std::string>{"orders"}}});
-    code = "uncommitted";
-    expected = "group billing in orders-1: has no committed offset";
-  }
-  SECTION("a deleted group") {
-    world.a.commit("billing", orders, 1);
-    world.run_for(20s);
-    world.a.delete_group("billing");
-    code = "group_ahead";
-    expected = "group billing: has offsets at the destination";
-  }
-  SECTION("an old transaction") {
-    REQUIRE(world.a.add_to_transaction(app, "flink", orders));
-    world.run_for(25s);
-    code = "open_transaction";
-    expected = "transactional id flink";
-  }
-  SECTION("an under-replicated partition") {
-    world.a.stop_broker(3);
-    world.run_for(10s);
-    code = "under_replicated";
-    expected = "under-replicated at the source";
-  }
-  const auto outcome = world.command(SwitchVerb::move, 1);
-  CHECK(outcome.exit_code == 3);
-  CHECK_THAT(outcome.text(), mentions(expected));
-  CHECK(codes_of(outcome, proxy::Severity::problem).contains(code));
-  CHECK(world.latest().attempt.id.empty());
-}
-
-TEST_CASE("a switch advises for a foreign topic at the standby what its file allows, and that works") {
-  Deployment world;
-  for (auto* cluster : world.sites) {
-    cluster->create_topic("visits", 1, 1);
-    const std::vector<codec::Record> records{{world.clock.timestamp(), "key", cluster->id()}};
-    REQUIRE(cluster->produce("User:admin", {"visits", 0}, records));
-  }
-  world.run_for(40s);
-  const auto outcome = world.command(SwitchVerb::move, 1);
-  CHECK(codes_of(outcome, proxy::Severity::problem).contains("diverged"));
-  CHECK_THAT(outcome.text(), mentions("delete the topic at the standby"));
-  CHECK_THAT(outcome.text(), !mentions("prefix") && !mentions("mirrorpid failover"));
-
-  world.b.delete_topic("visits");
-  world.run_for(60s);
-  expect_command(world, 0, SwitchVerb::move, 1);
-  CHECK(standby::has_all_records(world.a, world.b, "visits"));
-}
-
-TEST_CASE("a switch's failover does not warn of a missing fence, and names its own way without loss") {
-  Deployment world;
-  const auto outcome = world.command(SwitchVerb::failover, 1);
-  REQUIRE(outcome.exit_code == 0);
-  const auto codes = codes_of(outcome, proxy::Severity::warning);
-  CHECK(codes.contains("data_loss"));
-  CHECK_FALSE(codes.contains("fence_risk"));
-  CHECK_THAT(outcome.text(), mentions("the source responds: without --failover, nothing would be lost"));
-}
-
 TEST_CASE("the journal's values are read back as written, and damaged ones are refused") {
   switching::State state{{{3}, 7}, "a", "b", SwitchPhase::commit, switching::Blob{{3}, "tables-1", 2, 0xfffffffe}, 1};
-  state.attempt = {"id", "b", "a", 5, true, true, state.tables, state.tables, "why \"not\""};
+  state.attempt = {"id", "b", "a", 5, true, true, state.tables, state.tables, "why \"not\"", {{4}, {9}}};
   state.former = "a";
   state.is_former_fenced = false;
   CHECK(switching::parse_switch_state(switching::serialize(state)) == state);
-  const switching::Member member{"id", false, "host:1", 9, {{3}, 7}, "a", {"no port"}, {"PLAIN"}, true, "waiting"};
+  const switching::Member member{"id",      true, "host:1",  9,      {{3}, 7}, "a",      {"no port"},
+                                 {"PLAIN"}, true, "waiting", "0a0b", 45s,      "c0ffee", state.tables};
   CHECK(switching::parse_member(switching::serialize(member)) == member);
+  const switching::Pairing pairing{{{"a", {"a-1:9092", "a-2:9092"}}, {"b", {"b-1:9092"}}}};
+  CHECK(switching::parse_pairing(switching::serialize(pairing)) == pairing);
+  proxy::ClientReport report{{1, UINT64_MAX}, {INT64_MAX}, false, {{{0, 2}, {"old"}}}};
+  CHECK(switching::parse_client_report(switching::serialize(report)) == report);
+  report.versions.begin()->second = {"\xff"};
+  CHECK(switching::parse_client_report(switching::serialize(report)).value().versions.at({0, 2}).contains("?"));
 
   mapping::Translation::Tables tables{
       {{"orders", {}, {}}}, {{{1}, {2}, 3, 4}}, {{{1}, {0, 5}, 3, 6}}, {{{0, 5}, {2}, 99}}};

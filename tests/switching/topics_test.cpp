@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 // `reverse --save-diverged FILE` from B to A, without --recopy.
 class SavingReversal final : public SiteProcess {
  public:
-  explicit SavingReversal(Deployment& world) : SiteProcess(world, world.sites) {}
+  explicit SavingReversal(Deployment& world) : SiteProcess(world, world.file) {}
 
   Async<proxy::cutover::Report> run(std::string file) {
     proxy::cutover::Run run(world_.clock, 90s, [] { return false; });

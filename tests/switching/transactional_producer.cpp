@@ -6,13 +6,8 @@ using kafka::Code;
 using proxy::Async;
 
 TransactionalProducer::TransactionalProducer(memory::Clock& clock, const Dial& dial, Oracle& oracle,
-                                             ExpectedFailures& expected_failures, const std::string& id,
-                                             const std::string& name, Release release)
-    : oracle_(oracle),
-      expected_failures_(expected_failures),
-      id_(id),
-      release_(release),
-      sender_(clock, dial, oracle, name, id) {}
+                                             const std::string& id, const std::string& name, Release release)
+    : oracle_(oracle), id_(id), release_(release), sender_(clock, dial, oracle, name, id) {}
 
 Async<> TransactionalProducer::initialise() {
   const kafka::ProducerEpoch none;
@@ -27,7 +22,6 @@ Async<> TransactionalProducer::init_producer_id(kafka::ProducerEpoch current) {
   const auto response = co_await calling;
   has_fatal_error_ = response.error() != Code::none;
   if (has_fatal_error_) co_return;
-  expected_failures_.note_initialised(sender_.index, current, response.producer());
   sender_.reset(response.producer());
 }
 

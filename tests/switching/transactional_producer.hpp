@@ -1,5 +1,4 @@
 #pragma once
-#include "tests/switching/expected_failures.hpp"
 #include "tests/switching/sender.hpp"
 
 namespace switch_simulation {
@@ -10,8 +9,8 @@ class TransactionalProducer {
   // Java 3.9 uses `transaction.version` 1. Java 4 uses version 2 if the cluster offers it at initialise().
   enum class Release { java_3_9, java_4 };
 
-  TransactionalProducer(memory::Clock& clock, const Dial& dial, Oracle& oracle, ExpectedFailures& expected_failures,
-                        const std::string& id, const std::string& name, Release release);
+  TransactionalProducer(memory::Clock& clock, const Dial& dial, Oracle& oracle, const std::string& id,
+                        const std::string& name, Release release);
 
   // initTransactions(), which fences all earlier instances.
   proxy::Async<> initialise();
@@ -33,7 +32,6 @@ class TransactionalProducer {
   bool has_version_2() const { return sender_.adds_partitions; }
 
   Oracle& oracle_;
-  ExpectedFailures& expected_failures_;
   std::string id_;
   Release release_;
   Sender sender_;

@@ -23,6 +23,7 @@ class Broker {
 
   virtual Async<Features> features() = 0;
   virtual Async<FeatureLevels> feature_levels() = 0;
+  virtual Async<LowestVersions> lowest_versions() = 0;
   // Throws `unsupported_api` unless the broker offers every API for `use`, apart from those in Features.
   virtual Async<Nothing> require_apis(Use use) = 0;
   // Without `topics`: all that the principal may describe.
@@ -72,7 +73,8 @@ class Broker {
                                                                 SendGuard guard) = 0;
   virtual Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) = 0;
   virtual Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) = 0;
-  virtual Async<Subscription> describe_consumer_group(const std::string& group) = 0;
+  // Of the consumer or the streams protocol. Its topics include those that a regular expression has matched.
+  virtual Async<Subscription> describe_subscription(const Group& group) = 0;
   // Of any protocol, and without their topics. None if the group does not exist.
   virtual Async<std::vector<GroupMember>> describe_members(const Group& group) = 0;
   // Omits the transactional ids that the principal may not describe.

@@ -79,6 +79,18 @@ Async<FeatureLevels> Client::feature_levels() {
                                          [](Broker& to) { return to.feature_levels(); });
 }
 
+Async<LowestVersions> Client::lowest_versions() {
+  std::vector<Async<LowestVersions>> pending;
+  for (const auto& broker : metadata().brokers)
+    pending.push_back(cluster_.request<LowestVersions>(broker.first, {"ApiVersions"},
+                                                       [](Broker& to) { return to.lowest_versions(); }));
+  const auto by_broker = co_await gather(std::move(pending));
+  LowestVersions common;
+  for (const auto& versions : by_broker)
+    for (const auto& [key, version] : versions) common[key] = std::max(common[key], version);
+  co_return common;
+}
+
 Async<> Client::refresh_metadata() {
   co_await cluster_.refresh_all();
 }

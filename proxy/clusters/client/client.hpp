@@ -53,9 +53,13 @@ class Client {
   Async<Features> platform_features();
 
   Async<FeatureLevels> feature_levels();
+  // What every broker accepts. Throws if one does not respond.
+  Async<LowestVersions> lowest_versions();
 
   // Fetches the metadata of all topics that the principal may describe.
   Async<> refresh_metadata();
+
+  Async<bool> have_servers_moved() { return cluster_.have_servers_moved(); }
 
   // The cache. It changes whenever the caller suspends.
   const Metadata& metadata() const { return cluster_.metadata(); }

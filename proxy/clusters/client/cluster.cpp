@@ -140,6 +140,21 @@ Async<Nothing> Cluster::send_refresh() {
                                        may_be_protocol ? " (check security.protocol and the port)" : ""));
 }
 
+Async<bool> Cluster::have_servers_moved() {
+  const std::set<std::string> no_topics;
+  bool has_found_another = false;
+  for (const auto& address : bootstrap_servers_) {
+    const auto server = transport_->broker(address, metadata_.cluster_id);
+    try {
+      co_await server->metadata(no_topics);
+      co_return false;
+    } catch (const Error& error) {
+      has_found_another = has_found_another || error.code() == Code::wrong_cluster;
+    }
+  }
+  co_return has_found_another;
+}
+
 void Cluster::avoid_as_controller(std::int32_t node) {
   avoided_controllers_.insert(node);
   choose_controller();

@@ -31,6 +31,10 @@ class Cluster {
   // the cluster that it first met, so every call fails.
   bool is_replaced() const { return is_replaced_; }
 
+  // Whether new connections to the bootstrap servers lead only to another cluster, although the known brokers may still
+  // respond.
+  Async<bool> have_servers_moved();
+
   // Throws if the broker is offline.
   std::shared_ptr<Broker> broker(std::int32_t node);
 

@@ -80,11 +80,11 @@ Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, Group
 }
 
 Async<Subscription> Client::subscription(Group group) {
-  if (group.is_empty || group.type == GroupType::share || group.type == GroupType::streams)
-    co_return Subscription{.is_complete = group.is_empty};
-  if (group.type == GroupType::consumer) {
-    auto pending = to_coordinator<Subscription>(group.id, "ConsumerGroupDescribe",
-                                                [&](Broker& to) { return to.describe_consumer_group(group.id); });
+  if (group.is_empty || group.type == GroupType::share) co_return Subscription{.is_complete = group.is_empty};
+  if (group.type != GroupType::classic) {
+    const auto* api = group.type == GroupType::streams ? "StreamsGroupDescribe" : "ConsumerGroupDescribe";
+    auto pending =
+        to_coordinator<Subscription>(group.id, api, [&](Broker& to) { return to.describe_subscription(group); });
     co_return co_await pending;
   }
   Subscription all;

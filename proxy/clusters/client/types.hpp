@@ -55,6 +55,9 @@ struct Features {
 // The finalized levels of features such as `transaction.version`. One that is missing has level 0.
 using FeatureLevels = std::map<std::string, std::int16_t>;
 
+// By API key.
+using LowestVersions = std::map<std::int16_t, std::int16_t>;
+
 // ---- Reading
 
 enum class OffsetSpec {
@@ -135,6 +138,7 @@ struct ProducerState {
   std::int32_t producer_epoch;
   std::int32_t last_sequence;
   std::int32_t coordinator_epoch;
+  std::int64_t last_timestamp = -1;  // of its last batch
 };
 
 // `count` abort markers, whose coordinator epochs rise by `step`.
@@ -206,6 +210,7 @@ struct GroupMember {
   std::string client_id;
   std::string host;
   std::optional<std::set<std::string>> topics;  // unknown during a rebalance
+  std::string id = {};
 };
 
 struct Subscription {
@@ -241,7 +246,7 @@ struct Transaction {
   TransactionOutcome outcome = TransactionOutcome::none;  // of the last one, unless it is ongoing
   ProducerEpoch producer = {};
   std::int32_t timeout_ms = 0;
-  std::int64_t start_time = -1;  // of an ongoing one, in milliseconds since 1970
+  std::int64_t start_time = -1;  // of the last one since InitProducerId, in milliseconds since 1970
 };
 
 // An EndTxn request.

@@ -238,8 +238,8 @@ struct DescribeGroups : DescribeApi<std::vector<GroupMember>> {
       Value members;
       if (group["ProtocolType"].text() == "consumer")
         for (const auto& member : group["Members"].elements)
-          members.push_back(
-              {string_of(member["ClientId"]), string_of(member["ClientHost"]), subscribed_topics(member)});
+          members.push_back({string_of(member["ClientId"]), string_of(member["ClientHost"]), subscribed_topics(member),
+                             string_of(member["MemberId"])});
       results.emplace(string_of(group["GroupId"]), result(group, std::move(members)));
     }
     return results;
@@ -256,6 +256,9 @@ struct ConsumerGroupDescribe : DescribeApi<Subscription> {
       for (const auto& member : group["Members"].elements) {
         for (const auto& topic : member["SubscribedTopicNames"].elements)
           subscription.topics.insert(string_of(topic["Value"]));
+        for (const auto* assignment : {"Assignment", "TargetAssignment"})
+          for (const auto& topic : member[assignment]["TopicPartitions"].elements)
+            subscription.topics.insert(string_of(topic["TopicName"]));
         if (const auto& regex = member["SubscribedTopicRegex"]; !regex.bytes.empty())
           subscription.patterns.push_back(string_of(regex));
       }
@@ -265,7 +268,24 @@ struct ConsumerGroupDescribe : DescribeApi<Subscription> {
   }
 };
 
-constexpr Call streams_group_describe{"StreamsGroupDescribe", {0, 0}, &codec::streams_group_describe::response};
+struct StreamsGroupDescribe : DescribeApi<Subscription> {
+  static constexpr Call call{"StreamsGroupDescribe", {0, 0}, &codec::streams_group_describe::response};
+
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    for (const auto& group : response["Groups"].elements) {
+      const auto& topology = group["Topology"];  // null until a member has sent it
+      Subscription subscription{.is_complete = !topology.elements.empty()};
+      for (const auto& one : (subscription.is_complete ? topology["Subtopologies"] : topology).elements) {
+        for (const auto& topic : one["SourceTopics"].elements) subscription.topics.insert(string_of(topic["Value"]));
+        for (const auto& topic : one["RepartitionSourceTopics"].elements)
+          subscription.topics.insert(string_of(topic["Name"]));
+      }
+      results.emplace(string_of(group["GroupId"]), result(group, std::move(subscription)));
+    }
+    return results;
+  }
+};
 
 // The three protocols' descriptions name their members alike.
 template <const Call& describing>
@@ -277,7 +297,8 @@ struct DescribeMembers : DescribeApi<std::vector<GroupMember>> {
     for (const auto& group : response["Groups"].elements) {
       Value members;
       for (const auto& member : group["Members"].elements)
-        members.push_back({string_of(member["ClientId"]), string_of(member["ClientHost"]), std::nullopt});
+        members.push_back({string_of(member["ClientId"]), string_of(member["ClientHost"]), std::nullopt,
+                           string_of(member["MemberId"])});
       results.emplace(string_of(group["GroupId"]),
                       code_of(group) == Code::group_id_not_found ? members : result(group, members));
     }
@@ -320,13 +341,14 @@ Async<std::vector<GroupMember>> WireBroker::describe_classic_group(const std::st
 }
 
 Async<std::vector<GroupMember>> WireBroker::describe_members(const Group& group) {
-  if (group.type == GroupType::streams) return submit<DescribeMembers<streams_group_describe>>(group.id, {});
+  if (group.type == GroupType::streams) return submit<DescribeMembers<StreamsGroupDescribe::call>>(group.id, {});
   if (group.type == GroupType::consumer) return submit<DescribeMembers<ConsumerGroupDescribe::call>>(group.id, {});
   return submit<DescribeMembers<DescribeGroups::call>>(group.id, {});
 }
 
-Async<Subscription> WireBroker::describe_consumer_group(const std::string& group) {
-  return submit<ConsumerGroupDescribe>(group, {});
+Async<Subscription> WireBroker::describe_subscription(const Group& group) {
+  if (group.type == GroupType::streams) return submit<StreamsGroupDescribe>(group.id, {});
+  return submit<ConsumerGroupDescribe>(group.id, {});
 }
 
 }  // namespace proxy::kafka

@@ -88,6 +88,22 @@ Async<FeatureLevels> WireBroker::feature_levels() {
   co_return levels;
 }
 
+Async<LowestVersions> WireBroker::lowest_versions() {
+  static constexpr Call call{"ApiVersions", {0, 2}, &codec::api_versions::response};
+  constexpr std::int16_t produce = 0, fetch = 1;
+  const BrokerConnection::WriteBody write = [](codec::Writer&, codec::Version) {};
+  auto& connection = channel(Lane::metadata);
+  co_await connection.ready(call);
+  const auto response = co_await connection.send(call, write);
+  if (const auto code = code_of(response->fields); code != Code::none) throw broker_error(code);
+  LowestVersions versions;
+  for (const auto& api : response->fields["ApiKeys"].elements)
+    versions[static_cast<std::int16_t>(api["ApiKey"].number)] = static_cast<std::int16_t>(api["MinVersion"].number);
+  // Kafka 4 has dropped the old message formats, but lists their Produce versions for librdkafka (KAFKA-18659).
+  if (versions[fetch] >= 4) versions[produce] = std::max<std::int16_t>(versions[produce], 3);
+  co_return versions;
+}
+
 Async<Nothing> WireBroker::require_apis(Use use) {
   std::vector<const Call*> apis;
   add_log_apis(apis, use);

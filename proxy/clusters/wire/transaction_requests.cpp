@@ -51,7 +51,7 @@ struct DescribeTransactions : Api<Lane::groups, std::string, Nothing, Transactio
       if (state.ends_with("Abort")) transaction.outcome = TransactionOutcome::abort;
       if (code_of(fields) == Code::none) transaction.producer = producer_in(fields);
       transaction.timeout_ms = int32_of(fields["TransactionTimeoutMs"]);
-      if (transaction.is_ongoing) transaction.start_time = fields["TransactionStartTimeMs"].number;
+      transaction.start_time = fields["TransactionStartTimeMs"].number;
       for (const auto& topic : fields["Topics"].elements) transaction.topics.insert(string_of(topic["Topic"]));
       results.emplace(transaction.id,
                       code_of(fields) == Code::transactional_id_not_found ? transaction : result(fields, transaction));

@@ -21,6 +21,7 @@ class WireBroker final : public Broker {
 
   Async<Features> features() override;
   Async<FeatureLevels> feature_levels() override;
+  Async<LowestVersions> lowest_versions() override;
   Async<Nothing> require_apis(Use use) override;
   Async<Metadata> metadata(std::optional<std::set<std::string>> topics) override;
   Async<TopicConfig> describe_broker_config(std::int32_t node) override;
@@ -50,7 +51,7 @@ class WireBroker final : public Broker {
                                                         SendGuard guard) override;
   Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) override;
   Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) override;
-  Async<Subscription> describe_consumer_group(const std::string& group) override;
+  Async<Subscription> describe_subscription(const Group& group) override;
   Async<std::vector<GroupMember>> describe_members(const Group& group) override;
   Async<std::vector<std::string>> list_transactions(TransactionFilter filter) override;
   Async<Transaction> describe_transaction(const std::string& id) override;

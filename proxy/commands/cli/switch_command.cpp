@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -38,6 +39,20 @@ std::size_t read_target(const Arguments& arguments, const config::Config& file) 
                                to_string(clusters.back()->bootstrap_servers.front())));
 }
 
+std::set<std::string> read_accepted(const Arguments& arguments) {
+  const auto known = switching::overridable_codes();
+  std::set<std::string> codes;
+  for (const auto& value : arguments.values("--accept"))
+    for (auto& code : config::split_list(value)) {
+      if (!known.contains(code))
+        throw UsageError(fmt::format("--accept: '{}' is not one of {}", code, fmt::join(known, ", ")));
+      codes.insert(std::move(code));
+    }
+  if (arguments.has("--accept-untested-logins")) codes.insert(switching::found::login_untested.code);
+  if (arguments.has("--accept-uncommitted")) codes.insert(switching::found::uncommitted.code);
+  return codes;
+}
+
 int run_switch_command(const Arguments& arguments) {
   using namespace std::chrono_literals;
   SwitchCommand command;
@@ -46,8 +61,8 @@ int run_switch_command(const Arguments& arguments) {
     throw UsageError("--failover loses the records that were not copied: add --accept-data-loss");
   if (!command.is_failover && arguments.has("--accept-data-loss"))
     throw UsageError("--accept-data-loss belongs to --failover");
-  for (const auto* name :
-       {"--replicas", "--settle", "--timeout", "--client-config", "--accept-untested-logins", "--accept-uncommitted"})
+  for (const auto* name : {"--replicas", "--settle", "--timeout", "--client-config", "--accept",
+                           "--accept-untested-logins", "--accept-uncommitted"})
     if (command.is_failover && arguments.has(name))
       throw UsageError(fmt::format("{} has no effect with --failover", name));
 
@@ -59,8 +74,7 @@ int run_switch_command(const Arguments& arguments) {
   // Clients give up after a minute by default.
   arguments.read("--timeout", options.timeout,
                  [](std::string_view text) { return config::parse_duration(text, 1s, 1min); });
-  options.accepts_untested_logins = arguments.has("--accept-untested-logins");
-  options.accepts_uncommitted = arguments.has("--accept-uncommitted");
+  options.accepted = read_accepted(arguments);
   for (const auto& value : arguments.values("--client-config"))
     for (auto& file : config::split_list(value)) command.client_files.push_back(std::move(file));
   read_switch_file(arguments, Peer::required, command);
@@ -73,6 +87,7 @@ int run_switch_command(const Arguments& arguments) {
 Command switch_command() {
   const Option file{"-c,--config", "FILE", "The replicas' YAML file, with `switch`"};
   const Option yes{"-y,--yes", "", "Do not ask for confirmation"};
+  const Option dry_run{"--dry-run", "", "Print the plan and change nothing"};
   const Command status{.name = "status",
                        .summary = "Show the active cluster, the phase and the replicas",
                        .usages = {"--config FILE [OPTIONS]"},
@@ -84,7 +99,7 @@ Command switch_command() {
                          return switch_status(command);
                        }};
   const Command cancel{.name = "cancel",
-                       .summary = "Cancel a switch that is not committed",
+                       .summary = "Cancel a switch that is not committed, or lift a fence that one has left",
                        .usages = {"--config FILE [OPTIONS]"},
                        .options = {file, yes, log_level_option(), format_option()},
                        .examples = {"switch cancel --config mirrorpid.yaml"},
@@ -93,18 +108,29 @@ Command switch_command() {
                          read_switch_file(arguments, Peer::required, command);
                          return cancel_switch(std::move(command));
                        }};
+  const Command end{.name = "end",
+                    .summary = "Remove the journals of a deployment whose replicas have stopped",
+                    .usages = {"--config FILE [OPTIONS]"},
+                    .options = {file, dry_run, yes, log_level_option(), format_option()},
+                    .examples = {"switch end --config mirrorpid.yaml"},
+                    .run = [](const Arguments& arguments) {
+                      CutoverCommand command;
+                      read_switch_file(arguments, Peer::optional, command);
+                      return end_deployment(std::move(command));
+                    }};
   return {
       .name = "switch",
       .summary = "Move the proxy's running clients to the other cluster",
       .usages = {"--config FILE --to HOST:PORT [OPTIONS]", "SUBCOMMAND --config FILE [OPTIONS]"},
       .options = {file,
                   {"--to", "HOST:PORT", "A bootstrap server of the file's `destination` or `switch.peer`"},
-                  {"--dry-run", "", "Print the plan and change nothing"},
+                  dry_run,
                   yes,
                   {"--replicas", "N", "Refuse unless exactly this many replicas report"},
                   {"--settle", "DURATION", "Time for consumers to commit; above their commit interval (default: 6s)"},
-                  {"--timeout", "DURATION", "Cancel if producers are held for longer (default: 30s)"},
+                  {"--timeout", "DURATION", "Cancel if clients are held for longer, after --settle (default: 30s)"},
                   {"--client-config", "FILE,...", "Client properties of applications, to test their logins at --to"},
+                  {"--accept", "CODE,...", "Proceed despite the refusals with these codes"},
                   {"--accept-untested-logins", "", "Proceed although not all users have been tested"},
                   {"--accept-uncommitted", "", "Proceed although groups read partitions without committed offsets"},
                   {"--failover", "", "Switch without the active cluster"},
@@ -114,7 +140,7 @@ Command switch_command() {
       .examples = {"switch --config mirrorpid.yaml --to b:9092 --dry-run",
                    "switch --config mirrorpid.yaml --to b:9092"},
       .run = run_switch_command,
-      .subcommands = {status, cancel}};
+      .subcommands = {status, cancel, end}};
 }
 
 }  // namespace proxy::cli

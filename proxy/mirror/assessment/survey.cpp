@@ -100,7 +100,9 @@ class Survey {
     try {
       co_await check;
     } catch (const kafka::Error& error) {
-      const auto cause = error.is_retriable()               ? Cause::retriable
+      // Retention or a client has moved the log start since it was listed.
+      const bool has_moved = error.code() == kafka::Code::offset_out_of_range;
+      const auto cause = error.is_retriable() || has_moved  ? Cause::retriable
                          : error.is_authorization_failure() ? Cause::denied
                                                             : Cause::other;
       facts_.errors.push_back({subject, error.what(), cause});

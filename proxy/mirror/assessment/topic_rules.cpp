@@ -267,8 +267,7 @@ class TopicRules {
     if ((!owner.empty() && owner != fence_owner(facts_.destination.id, topic_.topic.destination_name)) ||
         (is_fenced(source.config) && !is_ours))
       return add(Kind::source_fenced, "the source is fenced, or about to be, by a promotion to another cluster",
-                 "If that has finished, mirror from there, and otherwise cancel it. If that cluster is lost, lift the "
-                 "fence by hand: see \"The fence\" in the manual.");
+                 facts_.remedy(Remedy::lift_foreign_fence));
     if (is_a_copy(source.record))
       add(Kind::source_is_copy,
           fmt::format("the source is itself a copy, of cluster {}, where applications could go on writing",

@@ -15,8 +15,10 @@ using namespace std::chrono_literals;
 
 class Activation {
  public:
-  Activation(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics)
-      : report_(run.report),
+  Activation(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics,
+             Applications applications)
+      : applications_(applications),
+        report_(run.report),
         destination_(destination),
         records_(records),
         claim_(claim),
@@ -26,6 +28,9 @@ class Activation {
 
   Async<> attempt() {
     co_await claim_.await_exclusive();
+    const auto began_at = destination_.scheduler().now();
+    if (!first_attempt_) first_attempt_ = began_at;
+    obstacles_.clear();
     std::exception_ptr error;
     try {
       auto restoring = for_each(remaining_, [this](const std::string& topic) { return restore(topic); });
@@ -46,6 +51,13 @@ class Activation {
     co_await release_access(usable_, AccessStage::unfinished);
     opened_.merge(usable_);
     if (error) std::rethrow_exception(error);
+    if (obstacles_.empty()) co_return;
+    constexpr std::chrono::seconds election_time{3};
+    if (applications_ == Applications::running || began_at < *first_attempt_ + election_time)
+      throw RetriableError(obstacles_.begin()->second);
+    for (const auto& [topic, obstacle] : obstacles_)
+      report_.refuse(found::unfinished, {topic}, "its promotion is not finished: " + obstacle,
+                     "Start its brokers, and the replicas finish it");
   }
 
   const std::set<std::string>& withheld() const { return withheld_; }
@@ -87,7 +99,10 @@ class Activation {
                                  work.obstacle.empty() ? std::optional(work.content) : std::nullopt);
     co_await apply(work, plan);
     usable_.insert(topic);
-    if (!work.obstacle.empty()) throw RetriableError(work.obstacle);
+    if (!work.obstacle.empty()) {
+      obstacles_[topic] = work.obstacle;
+      co_return;
+    }
     // The ACLs that are released next may keep this principal from the topic's settings.
     auto storing = claim_.update(topic, [&](TopicRecord& restored) {
       restored.unrestored = plan.unrestored;
@@ -169,6 +184,7 @@ class Activation {
     remaining_.erase(topic);
   }
 
+  Applications applications_;
   Report& report_;
   kafka::Client& destination_;
   TopicRecords& records_;
@@ -177,12 +193,15 @@ class Activation {
   std::set<std::string> remaining_;
   std::set<std::string> usable_, opened_;  // in part: before and after their ACLs are released
   std::set<std::string> withheld_;
+  std::map<std::string, std::string> obstacles_;  // of this attempt, by topic
+  std::optional<Scheduler::Time> first_attempt_;
 };
 
 }  // namespace
 
-Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics) {
-  Activation activation(run, destination, records, claim, topics);
+Async<> activate(Run& run, kafka::Client& destination, TopicRecords& records, Claim& claim, const Topics& topics,
+                 Applications applications) {
+  Activation activation(run, destination, records, claim, topics, applications);
   auto step = run.final_step("activate", "restoring settings and write access at the destination",
                              [&] { return activation.attempt(); });
   co_await step;

@@ -4,9 +4,6 @@
 
 namespace proxy::cutover {
 
-// What the applications do while their topics are drained. A switch holds them back in the proxy.
-enum class Applications { running, held };
-
 // Brings copies and their group offsets level with their sources. Each call is one attempt, and throws RetriableError
 // while something is behind. Lists of offsets are in the order of partitions_of().
 class Drain {

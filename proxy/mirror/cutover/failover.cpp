@@ -68,7 +68,8 @@ class Failover final : public Operation {
     Claim claim(destination_.scheduler(), records_);
     auto step = context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
     co_await step;
-    co_await activate(context_.run, destination_, records_, claim, pending_);
+    const auto applications = context_.config.is_of_switch() ? Applications::held : Applications::running;
+    co_await activate(context_.run, destination_, records_, claim, pending_, applications);
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
     if (!left_out_.empty()) throw FatalError("not all topics have failed over: " + left_out_.front().text());

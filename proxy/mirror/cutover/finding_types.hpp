@@ -24,6 +24,7 @@ inline constexpr FindingType padding_left{"padding_left", "{} "};
 inline constexpr FindingType unsealed{"unsealed"};
 inline constexpr FindingType foreign_records{"foreign_records", "topic {} "};
 inline constexpr FindingType acls{"acls"};
+inline constexpr FindingType unfinished{"unfinished", "topic {}: "};
 inline constexpr FindingType unrestored{"unrestored"};
 
 }  // namespace proxy::cutover::found

@@ -365,7 +365,7 @@ class Promotion final : public StagedPromotion {
     }
     report_.advice = "The promotion is past its commit point. Repeat the command to finish it.";
     committed_.insert(committed_.end(), moving_.begin(), moving_.end());
-    co_await activate(run_, destination_, records(), *claim_, committed_);
+    co_await activate(run_, destination_, records(), *claim_, committed_, applications_);
     if (fenced_at_)
       report_.writes_blocked_ms = (source_.scheduler().now() - *fenced_at_) / std::chrono::milliseconds(1);
     report_.advice = "Point producers and consumers at " + context_.destination_address() + ".";

@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-FatalError timed_out(const std::string& description, const std::string& last_error) {
-  return FatalError{"timed out while " + description + ": " + (last_error.empty() ? "no response" : last_error)};
+StepTimeout timed_out(const std::string& description, const std::string& last_error) {
+  return StepTimeout{"timed out while " + description + ": " + (last_error.empty() ? "no response" : last_error)};
 }
 
 }  // namespace

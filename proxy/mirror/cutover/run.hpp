@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/mirror/cutover/report.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/selection.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 
@@ -10,18 +11,26 @@ namespace proxy::cutover {
 using Topics = std::vector<SelectedTopic>;
 using State = TopicRecord::State;
 
+// What the applications do while their topics move. A switch holds them back in the proxy.
+enum class Applications { running, held };
+
 // A mirror that runs for as long as this function exists, which returns its status.
 using RunningMirror = std::function<MirrorStatus()>;
 // Starts a mirror to the command's destination. With `is_once` it ends when it has copied what the source had.
 using StartMirror = std::function<RunningMirror(config::Mirror config, bool is_once)>;
+
+// A step has failed again and again until its deadline.
+struct StepTimeout : FatalError {
+  using FatalError::FatalError;
+};
 
 // One run of a command: its report, and the limits of its steps.
 class Run {
  public:
   Run(Scheduler& scheduler, std::chrono::milliseconds timeout, std::function<bool()> is_interrupted);
 
-  // Logs the step and repeats `attempt` while it throws retriable errors, so it must be idempotent. Throws FatalError,
-  // with the last error, at the deadline or at a signal.
+  // Logs the step and repeats `attempt` while it throws retriable errors, so it must be idempotent. Throws StepTimeout,
+  // with the last error, at the deadline, and FatalError at a signal.
   Async<> step(std::string name, std::string description, std::function<Async<>()> attempt);
   // The same for a step that must not be left half done: it ignores signals, and has a deadline of its own.
   Async<> final_step(std::string name, std::string description, std::function<Async<>()> attempt);

@@ -13,8 +13,7 @@ struct RemedyTexts {
 };
 
 constexpr auto replicas_mirror_it = "Wait for the replicas, which mirror it within 30 s or log why they cannot.";
-constexpr auto cancel_by_hand =
-    "The replicas end a switch. If none is under way, run `mirrorpid promote --cancel` for it, with --from and --to.";
+constexpr auto cancel_by_hand = "The replicas end a switch. If none is under way, run `mirrorpid switch cancel`.";
 
 constexpr std::array remedies{
     RemedyTexts{Remedy::check_source,
@@ -74,7 +73,13 @@ constexpr std::array remedies{
         "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.",
         "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it."},
     RemedyTexts{Remedy::discard_promotion, "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.",
-                "Exclude it, or run `mirrorpid promote --cancel` for it, with --from and --to."},
+                "Exclude it, or discard the promotion with `mirrorpid switch cancel`."},
+    RemedyTexts{
+        Remedy::lift_foreign_fence,
+        "If that has finished, mirror from there, and otherwise cancel it. If that cluster is lost, lift the "
+        "fence by hand: see \"The fence\" in the manual.",
+        "If that was an earlier standby, run `mirrorpid switch cancel`. Otherwise exclude it, or lift the fence "
+        "by hand: see \"The fence\" in the manual."},
     RemedyTexts{
         Remedy::finish_commit, "Unless it is still running, repeat `mirrorpid promote` or `mirrorpid failover`.",
         "The replicas finish a switch. If none is under way, repeat `mirrorpid promote` for it, with --from and --to."},

@@ -28,6 +28,7 @@ enum class Remedy {
   make_copy,
   prepare_failback,
   discard_promotion,
+  lift_foreign_fence,
   finish_commit,
   finish_cancellation,
   finish_promotion,

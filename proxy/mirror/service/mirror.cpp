@@ -42,8 +42,10 @@ class Mirror::Runner {
   }
 
  private:
+  // The replica of a switch decides whether another cluster becomes the standby, and then starts a new mirror.
   bool is_replaced() const {
-    return !mirror_.is_once_ && (source_.cluster().is_replaced() || destination_.cluster().is_replaced());
+    return !mirror_.is_once_ && !config_.is_of_switch() &&
+           (source_.cluster().is_replaced() || destination_.cluster().is_replaced());
   }
 
   void end_work() {

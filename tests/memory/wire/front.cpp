@@ -33,6 +33,7 @@ class Responder {
       case ApiKey::produce: produce(); break;
       case ApiKey::metadata: metadata(); break;
       case ApiKey::find_coordinator: find_coordinator(); break;
+      case ApiKey::heartbeat: out_.integer(not_throttled).integer(std::int16_t{0}); break;  // tests set the members
       case ApiKey::init_producer_id: init_producer_id(); break;
       case ApiKey::add_partitions_to_txn: add_partitions_to_txn(); break;
       case ApiKey::end_txn: end_txn(); break;

@@ -18,6 +18,15 @@ constexpr codec::Message api_versions{"ApiVersionsRequest", 18, {3, 3}, 3, softw
 constexpr Field coordinator_key[] = {{"Key", Type::string}, {"KeyType", Type::int8}};
 constexpr codec::Message find_coordinator{"FindCoordinatorRequest", 10, {3, 3}, 3, coordinator_key};
 
+constexpr Field member[] = {{"GroupId", Type::string},
+                            {"GenerationId", Type::int32},
+                            {"MemberId", Type::string},
+                            {"GroupInstanceId", Type::string}};
+constexpr codec::Message heartbeat{"HeartbeatRequest", 12, {4, 4}, 4, member};
+constexpr Field result[] = {{"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16}};
+constexpr codec::Message heartbeat_result{"HeartbeatResponse", 12, {4, 4}, 4, result};
+constexpr codec::Api heartbeat_api{12, "Heartbeat", {4, 4}, &heartbeat, &heartbeat_result, codec::no_version, 4};
+
 constexpr Field partition[] = {{"PartitionIndex", Type::int32}, {"ErrorCode", Type::int16}};
 constexpr Field topic[] = {{"Name", Type::string}, {"PartitionResponses", Type::structs, {}, {}, partition}};
 constexpr Field added[] = {{"ThrottleTimeMs", Type::int32}, {"Responses", Type::structs, {}, {}, topic}};
@@ -25,6 +34,7 @@ constexpr codec::Message add_partitions{"AddPartitionsToTxnResponse", 24, {3, 3}
 }  // namespace unread
 
 const codec::Api& api_of(ApiKey key) {
+  if (key == ApiKey::heartbeat) return unread::heartbeat_api;
   const auto* api = codec::switch_apis.find(static_cast<std::int16_t>(key));
   if (api == nullptr) throw std::logic_error("the codec has no table for this API");
   return *api;
@@ -89,6 +99,11 @@ Request end_txn_request(const std::string& transactional_id, const kafka::Transa
   out.integer(end.producer.producer_id).integer(end.producer.epoch);
   out.integer(static_cast<std::int8_t>(end.outcome == kafka::TransactionOutcome::commit));
   return request_of(ApiKey::end_txn, end.raises_epoch ? 5 : 4, out);
+}
+
+Request heartbeat_request(const std::string& group, const std::string& member_id) {
+  codec::Writer out(true);
+  return request_of(ApiKey::heartbeat, 4, out.string(group).integer(std::int32_t{1}).string(member_id).null_string());
 }
 
 Request produce_request(const ProduceRequest& request) {

@@ -6,13 +6,15 @@
 #include "tests/memory/batch.hpp"
 #include "tests/memory/errors.hpp"
 
-// The requests of Java's producer as frames, and their responses. All of these versions are flexible.
+// The requests of Java's producer and a consumer's heartbeat as frames, and their responses. All of these versions are
+// flexible.
 namespace memory::wire {
 
 enum class ApiKey : std::int16_t {
   produce = 0,
   metadata = 3,
   find_coordinator = 10,
+  heartbeat = 12,
   api_versions = 18,
   init_producer_id = 22,
   add_partitions_to_txn = 24,
@@ -46,6 +48,7 @@ Request init_producer_id_request(const std::string& transactional_id, kafka::Pro
 Request add_partitions_request(const std::string& transactional_id, kafka::ProducerEpoch producer,
                                const std::string& topic, const std::set<std::int32_t>& partitions);
 Request end_txn_request(const std::string& transactional_id, const kafka::TransactionEnd& end);
+Request heartbeat_request(const std::string& group, const std::string& member_id);
 Request produce_request(const ProduceRequest& request);
 
 // A frame and its fields, which point into it. Reading throws std::logic_error if the frame is malformed.

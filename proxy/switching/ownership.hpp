@@ -1,0 +1,37 @@
+#pragma once
+#include <cstddef>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+
+#include "proxy/mirror/model/finding.hpp"
+#include "proxy/switching/state.hpp"
+
+// Which journal belongs to the deployment of a file, and whether the other cluster may be its standby. No I/O.
+namespace proxy::switching {
+
+// A cluster that the file names, and what has responded there.
+struct ClusterSighting {
+  std::set<std::string> servers;
+  std::string address;  // the first of them
+  std::string id = {};  // empty: its journal has not been read
+  std::optional<State> state = {};
+  std::optional<Pairing> pairing = {};
+  bool has_topics = false;  // of applications
+  std::string damage = {};
+
+  bool is_read() const { return !id.empty(); }
+};
+
+// The destination comes first. Nothing: no cluster has a journal that is this file's.
+std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clusters);
+
+// Without an own journal: why none may be created, with the remedy. Empty if one may.
+std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters);
+
+// Why a cluster that has been read is not part of the deployment that has this state.
+std::optional<Finding> judge_cluster(const ClusterSighting& cluster, bool is_destination, const State& state,
+                                     const std::optional<Pairing>& pairing);
+
+}  // namespace proxy::switching

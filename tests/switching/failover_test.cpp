@@ -1,0 +1,170 @@
+// A failover does what it can, and its exit code says what it could not.
+#include "tests/standby/pair.hpp"
+#include "tests/switching/expectations.hpp"
+
+namespace switch_simulation {
+
+using namespace std::chrono_literals;
+using standby::app;
+using standby::orders;
+
+TEST_CASE("a failover needs only the standby, and the former cluster is fenced when it returns") {
+  Deployment world;
+  world.oracle.has_failed_over = true;
+  world.a.stop();
+  CHECK_THAT(expect_command(world, 1, SwitchVerb::move, 1), mentions("use --failover"));
+  expect_command(world, 0, SwitchVerb::failover, 1);
+  expect_clients_at(world, 1);
+  CHECK(world.replicas[0]->forwarding()->view.translation->has_failed_over_since({}));
+
+  world.start_replica(0);
+  expect_clients_at(world, 1);
+  world.a.start();
+  CHECK(world.run_until([&] { return !world.a.accepts_writes(app, orders); }, 2min));
+  expect_command(world, 0, SwitchVerb::reverse);
+  world.run_for(1min);
+  expect_command(world, 0, SwitchVerb::move, 0);
+  expect_clients_at(world, 0);
+}
+
+TEST_CASE("a failover takes the clients back if the new cluster dies after the decision") {
+  Deployment world;
+  auto command = world.begin(SwitchVerb::move, 1);
+  REQUIRE(world.reach(SwitchPhase::commit));
+  command.reset();
+  world.b.stop();
+  world.run_for(1min);
+  CHECK(world.latest().phase == SwitchPhase::commit);
+  expect_command(world, 0, SwitchVerb::failover, 0);
+  expect_clients_at(world, 0);
+  world.b.start();
+  world.run_for(1min);
+  expect_clients_at(world, 0);
+}
+
+TEST_CASE("a switch's failover does not warn of a missing fence, and names its own way without loss") {
+  Deployment world;
+  const auto outcome = world.command(SwitchVerb::failover, 1);
+  REQUIRE(outcome.exit_code == 0);
+  const auto codes = codes_of(outcome, proxy::Severity::warning);
+  CHECK(codes.contains("data_loss"));
+  CHECK_FALSE(codes.contains("fence_risk"));
+  CHECK_THAT(outcome.text(), mentions("the source responds: without --failover, nothing would be lost"));
+}
+
+TEST_CASE("a failover to the former cluster is possible until reverse, and restores its own settings") {
+  Deployment world(1, standby::secured, standby::secured);
+  world.a.alter_config(topic_name, {{{"max.message.bytes", "5000000"}}});
+  world.run_for(30s);
+  world.oracle.has_failed_over = true;
+  if (GENERATE(false, true)) {
+    expect_command(world, 0, SwitchVerb::move, 1);
+  } else {
+    expect_command(world, 0, SwitchVerb::failover, 1);
+    REQUIRE(world.run_until([&] { return world.latest().is_former_fenced; }));
+  }
+  world.run_for(2min);
+  world.b.stop();
+  CHECK_THAT(expect_command(world, 0, SwitchVerb::failover, 0), mentions("since the switch are missing"));
+  expect_clients_at(world, 0);
+  CHECK(world.a.topic_config(topic_name).value("max.message.bytes") == "5000000");
+
+  world.b.start();
+  world.b.delete_topic(topic_name);
+  expect_command(world, 0, SwitchVerb::cancel);
+  world.run_for(3min);
+  expect_command(world, 0, SwitchVerb::move, 1);
+}
+
+TEST_CASE("a failover works although the lost cluster has been rebuilt") {
+  Deployment world;
+  world.oracle.has_failed_over = true;
+  world.rebuild(world.a, "a2");
+  world.run_for(10s);
+  expect_command(world, 0, SwitchVerb::failover, 1);
+  expect_clients_at(world, 1);
+}
+
+TEST_CASE("a partition without a leader holds up only its own promotion, which the replicas finish") {
+  Deployment world;
+  world.a.create_topic("single", 1, 1);
+  append(world, world.a, "single", "key", "value");
+  world.run_for(30s);
+  world.oracle.has_failed_over = true;
+  const auto node = world.b.leader({"single", 0});
+  world.a.stop();
+  world.b.stop_broker(node);
+  const auto began_at = world.clock.now();
+  CHECK_THAT(expect_problem(world, "unfinished", SwitchVerb::failover, 1), mentions("topic single:"));
+  CHECK(world.clock.now() < began_at + 1min);
+  expect_clients_at(world, 1);
+  expect_problem(world, "unfinished", SwitchVerb::failover, 1);
+  expect_problem(world, "unfinished", SwitchVerb::status);
+
+  world.b.start_broker(node);
+  CHECK(world.run_until([&] { return world.state(world.b, "single") == standby::State::promoted; }, 2min));
+  expect_command(world, 0, SwitchVerb::failover, 1);
+  CHECK(world.b.read({"single", 0}).size() == 1);
+}
+
+TEST_CASE("a replica that returns together with the lost cluster waits for the standby's journal") {
+  Deployment world;
+  world.oracle.has_failed_over = true;
+  world.kill_replica(0);
+  world.kill_replica(1);
+  world.a.stop();
+  expect_command(world, 0, SwitchVerb::failover, 1);
+  world.a.start();
+  world.start_replica(0);
+  world.replicas[0]->cut_off({&world.b});
+  CHECK_FALSE(world.run_until([&] { return world.replicas[0]->has_started(); }, 3s));
+  world.replicas[0]->cut_off({});
+  REQUIRE(world.run_until([&] { return world.replicas[0]->has_started(); }, 3s));
+  CHECK(world.replicas[0]->forwarding()->site == 1);
+}
+
+TEST_CASE("a failover names a topic that reverse has left diverged, and switch cancel opens it") {
+  Deployment world;
+  world.a.create_topic("events", 1, 3);
+  world.run_for(30s);
+  world.oracle.has_failed_over = true;
+  expect_command(world, 0, SwitchVerb::move, 1);
+  world.b.delete_topic("events");
+  world.b.create_topic("events", 1, 3);
+  append(world, world.b, "events", "key", "new");
+  const auto size_limit = world.a.topic_config("events").value("max.message.bytes");
+  world.a.alter_config("events", {{}, {"max.message.bytes"}});
+  append(world, world.a, "events", "key", "old");
+  world.a.alter_config("events", {{{"max.message.bytes", size_limit}}});
+  expect_command(world, 0, SwitchVerb::reverse_without_recopy);
+  world.run_for(30s);
+  CHECK_THAT(expect_problem(world, "diverged", SwitchVerb::status), mentions("topic events:"));
+
+  world.b.stop();
+  CHECK_THAT(expect_problem(world, "left_fenced", SwitchVerb::failover, 0),
+             mentions("topic events:") && mentions("mirrorpid switch cancel"));
+  expect_clients_at(world, 0);
+  CHECK_FALSE(world.a.accepts_writes(app, {"events", 0}));
+  expect_command(world, 0, SwitchVerb::cancel);
+  CHECK(world.a.accepts_writes(app, {"events", 0}));
+  expect_command(world, 0, SwitchVerb::failover, 0);
+}
+
+TEST_CASE("switch status has problems only while something is wrong, such as a commit that holds the clients") {
+  Deployment world;
+  expect_command(world, 0, SwitchVerb::status);
+  auto command = world.begin(SwitchVerb::move, 1);
+  REQUIRE(world.reach(SwitchPhase::commit));
+  command.reset();
+  for (const auto& replica : world.replicas)
+    replica->faults->decide = [](const auto&, std::string_view api) {
+      return api == "DescribeConfigs" ? memory::Fault::lose_request : memory::Fault::none;
+    };
+  world.run_for(20s);
+  expect_problem(world, "clients_held", SwitchVerb::status);
+  for (const auto& replica : world.replicas) replica->cut_off({});
+  expect_clients_at(world, 1);
+  expect_command(world, 0, SwitchVerb::status);
+}
+
+}  // namespace switch_simulation
