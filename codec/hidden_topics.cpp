@@ -8,8 +8,8 @@
 
 namespace codec {
 
-Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, const Api& api, Version version,
-                                             const IsHidden& is_hidden) {
+Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, Version version, std::string_view prefix) {
+  const auto& api = *find_api(metadata::response.api_key);
   using Kind = Walker::Step::Kind;
   const auto offset_of = [&](std::span<std::byte> part) {
     return static_cast<std::size_t>(part.data() - frame.data());
@@ -19,7 +19,8 @@ Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, const A
   bool hides_element = false;
   const auto see = [&](const Walker::Step& step, std::span<std::byte> behind) {
     if (step.kind == Kind::field) {
-      hides_element = hides_element || is_hidden(step.role, step.value);
+      hides_element =
+          std::string_view(reinterpret_cast<const char*>(step.value.data()), step.value.size()).starts_with(prefix);
       return ErrorCode{};
     }
     if (step.kind == Kind::array) {
@@ -30,8 +31,7 @@ Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, const A
     element = offset_of(behind);
     return ErrorCode{};
   };
-  if (const auto error = walk_response(frame, api, version, {Role::topics, Role::topic_name, Role::topic_id}, see))
-    return error;
+  if (const auto error = walk_response(frame, api, version, {Role::topics, Role::topic_name}, see)) return error;
   if (splices.size() < 2) return std::vector<std::byte>();
   Writer out(api.response->is_flexible(version));
   splices.front().replacement = std::move(out.array(count - (splices.size() - 1)).data());

@@ -69,7 +69,7 @@ enum class Role : std::uint8_t {
   features_epoch,
   feature_name,
   feature_level,
-  topics,  // an array from which a switch removes its own topics
+  topics,  // the array of a Metadata response
   nested,  // a tagged field whose own fields have roles
 };
 

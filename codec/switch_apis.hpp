@@ -32,7 +32,7 @@ inline constexpr std::array translated_apis = {
         {0, 1},
         &consumer_group_heartbeat::request,
         &consumer_group_heartbeat::response,
-        {0, 1},
+        no_version,
         0},
     Api{69, "ConsumerGroupDescribe", {0, 1}, nullptr, &consumer_group_describe::response, no_version, 0},
     Api{75, "DescribeTopicPartitions", {0, 0}, nullptr, &describe_topic_partitions::response, no_version, 0},

@@ -217,7 +217,7 @@ inline constexpr Field response_topic_partitions[] = {
     {"Partitions", Type::scalars, {}, Role::none, int32_element},
 };
 inline constexpr Field response_assignment[] = {
-    {"TopicPartitions", Type::structs, {}, Role::topics, response_topic_partitions},
+    {"TopicPartitions", Type::structs, {}, Role::none, response_topic_partitions},
 };
 inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},

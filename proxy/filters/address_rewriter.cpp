@@ -4,7 +4,6 @@
 
 #include "codec/api_versions.hpp"
 #include "codec/splice.hpp"
-#include "codec/translated_messages.hpp"
 #include "proxy/filters/response_reader.hpp"
 
 namespace proxy {
@@ -19,7 +18,7 @@ codec::ErrorCode AddressRewriter::edit(const codec::Api& api, const PendingRespo
     if (!clamped) return clamped.error();
     if (clamped->error_code == codec::error_rebootstrap_required) setup_.observer.on_rebootstrap_required();
     response.replace(std::move(clamped->frame));
-  } else if (api.response != &codec::consumer_group_heartbeat::response) {
+  } else {
     const auto edits = codec::rewrite_endpoints(response.frame(), api, pending.version, setup_.advertise);
     if (!edits) return edits.error();
     for (const auto node : edits->nodes_left_out) setup_.observer.on_node_left_out(node);

@@ -2,7 +2,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -21,7 +20,6 @@ struct ClientView {
   std::string cluster_id;                                // that of term 0
   std::optional<std::int16_t> transaction_version = {};  // the highest that the peer could continue
   mapping::TopicId journal_id = {};
-  std::set<mapping::TopicId> own_topic_ids = {};
   std::shared_ptr<FirstBatches> first_batches = {};  // null: no batch waits
 
   bool operator==(const ClientView&) const = default;

@@ -113,29 +113,18 @@ bool ResponseTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPl
   return true;
 }
 
-// Classic consumers match their pattern against Metadata. With the consumer protocol the coordinator does that.
-codec::ErrorCode ResponseTranslator::hide_own_topics(const codec::Api& api, codec::Version version,
-                                                     WholeResponse& response) const {
-  if (api.response != &codec::metadata::response && api.response != &codec::consumer_group_heartbeat::response)
-    return {};
-  auto rest = codec::remove_topics(response.frame(), api, version, [this](codec::Role role, auto value) {
-    if (role == codec::Role::topic_name)
-      return std::string_view(reinterpret_cast<const char*>(value.data()), value.size()).starts_with(own_topic_prefix);
-    mapping::TopicId id;
-    std::ranges::copy(value, id.bytes.begin());
-    return view_.own_topic_ids.contains(id);
-  });
-  if (!rest) return rest.error();
-  response.replace(std::move(*rest));
-  return {};
-}
-
 codec::ErrorCode ResponseTranslator::edit(const codec::Api& api, const PendingResponse& pending,
                                           WholeResponse& response) {
   if (api.response == &codec::api_versions::response)
     return codec::edit_features(response.frame(), pending.version,
                                 {mapping::term::features_epoch(term_), view_.transaction_version});
-  if (const auto error = hide_own_topics(api, pending.version, response)) return error;
+  // A coordinator that matches a pattern itself still assigns these topics, and its member then cannot fetch them.
+  // Taking them out of the assignment would keep the member from acknowledging their revocation.
+  if (api.response == &codec::metadata::response) {
+    auto rest = codec::remove_topics(response.frame(), pending.version, own_topic_prefix);
+    if (!rest) return rest.error();
+    response.replace(std::move(*rest));
+  }
   const bool names_cluster =
       api.response == &codec::metadata::response || api.response == &codec::describe_cluster::response;
   if (!names_cluster || term_ == mapping::Term{}) return {};

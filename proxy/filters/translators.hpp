@@ -69,7 +69,6 @@ class ResponseTranslator final : public ResponseRewriter {
  private:
   codec::Roles roles_after_a_switch(const codec::Api& api) const;
   std::int16_t translate_error(std::int16_t code, const BatchPlace& place);
-  codec::ErrorCode hide_own_topics(const codec::Api& api, codec::Version version, WholeResponse& response) const;
   const CarriedPartition* find_carried(const BatchPlace& place) const;
 
   const StreamSetup& setup_;

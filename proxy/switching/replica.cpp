@@ -93,10 +93,6 @@ Async<> Replica::watch_sites() {
 
 ClientView Replica::view_of(const State& state, const Journal& active) {
   ClientView view{journals_.translation(), state.first_cluster, state.transaction_version, active.topic_id()};
-  const auto& topics = active.site().client.metadata().topics;
-  for (auto at = topics.lower_bound(std::string(own_topic_prefix));
-       at != topics.end() && at->first.starts_with(own_topic_prefix); ++at)
-    if (at->second.id != mapping::TopicId()) view.own_topic_ids.insert(at->second.id);
   if (orders_ && orders_->view.translation == view.translation) {
     view.first_batches = orders_->view.first_batches;
   } else if (state.rank.term > mapping::Term()) {

@@ -12,10 +12,7 @@ inline const proxy::ClientView& switched_view() {
       std::make_shared<const Translation>(
           mapping::Term{2},
           Translation::Tables{{{"t", {}, {}}}, {{client, {7}, 0, 1}}, {{client, {}, 0, 3}}, {{{}, {1}, 9}}}),
-      "first-cluster",
-      1,
-      {},
-      {{{std::byte{1}}}}};
+      "first-cluster", 1};
   return view;
 }
 

@@ -237,28 +237,17 @@ TEST_CASE("the gate empties Fetch, then withholds the response to EndTxn, then h
 }
 
 TEST_CASE("clients are not told of the switch's own topics") {
-  auto view = view_with();
-  const mapping::TopicId own{{std::byte{9}}};
-  view.own_topic_ids = {own};
+  const auto view = view_with();
   const auto metadata = [](const std::vector<std::string>& names) {
     Writer out(false);
     out.array(0).integer(0).array(names.size());
     for (const auto& name : names) out.integer<std::int16_t>(0).string(name).integer<std::int8_t>(0).array(0);
     return framed_response(3, 1, out.data());
   };
-  const auto assignment = [](const std::vector<mapping::TopicId>& ids) {
-    Writer out(true);
-    out.integer(0).integer<std::int16_t>(0).null_string().string("member").integer(1).integer(500);
-    out.integer<std::int8_t>(1).array(ids.size());
-    for (const auto& id : ids) out.raw(id.bytes).array(1).integer(0).no_tags();
-    return framed_response(68, 1, out.no_tags().no_tags().data());
-  };
   Connection connection({.view = &view});
   connection.expect(7, 3, 1);
   CHECK(connection.receive(metadata({"__mirrorpid_switch", "orders", "__mirrorpid_topics"})).bytes ==
         metadata({"orders"}));
-  connection.expect(7, 68, 1);
-  CHECK(connection.receive(assignment({own, new_topic})).bytes == assignment({old_topic}));
 }
 
 TEST_CASE("a replica reports members and producers for a while, and the lowest versions of open connections") {
