@@ -21,7 +21,7 @@ RECORDS = 90
 LOCAL_LIMIT = 1 << 62  # from here on an id carries the mark, which must never reach a broker
 SERIES = ("committed", "second", "third")
 CLIENTS = [client for client in client_programs.all_clients() if IS_LONG or client.is_short]
-BROKERS = [("4.4.0", 3), ("3.9.2", 1)]
+BROKERS = [("4.4.0", 3)]
 if IS_LONG:
     BROKERS = [(version, nodes) for version in ("3.7.2", "3.9.2", "4.0.2", "4.4.0") for nodes in (1, 3)]
 

@@ -14,6 +14,7 @@ from tests.end_to_end.collisions import CONFIGS, FIRST, IS_LONG, PID_LIMIT, REGI
 from tests.end_to_end.collisions import Judgement, Proxy, sources
 from tests.end_to_end.salted_load import BY_ID, BY_NAME, NOT_ENOUGH_REPLICAS, OLD, Identity, Load
 from tests.end_to_end.topic_reader import StateTopic
+from tests.end_to_end.versions import long_only
 from tests.support import kafka_wire
 from tests.support.process import wait_until
 
@@ -113,6 +114,7 @@ class Faults(unittest.TestCase):
             self.stop(loads)
         self.judge_killed(loads)
 
+    @long_only
     def test_two_proxies_between_which_the_sources_change_agree_also_when_they_are_killed(self):
         self.create_topics()
         with self.proxy() as one, self.proxy() as other:

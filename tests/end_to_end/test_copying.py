@@ -6,8 +6,7 @@ import unittest
 import urllib.request
 
 from tests.end_to_end import copying, kafka
-from tests.end_to_end.replication_cases.case import long_only
-from tests.end_to_end.versions import IS_LONG
+from tests.end_to_end.versions import IS_LONG, long_only
 from tests.support import kafka_batch, ports
 from tests.support.mirrorpid import Mirrorpid
 from tests.support.process import wait_until
@@ -84,6 +83,7 @@ class Copying:
         self.assertIn("CreateTime", self.destination.tool("ConfigCommand", "--bootstrap-server",
             self.destination.bootstrap[0], "--describe", "--topic", topics[1], "--all"))
 
+    @long_only
     def test_a_compacted_topic(self):
         topic = f"compacted-{self.versions[0]}"
         self.source.create_topic(topic, 1, COMPACT_AT_ONCE)
@@ -99,6 +99,7 @@ class Copying:
         self.assertEqual(code, 0, out)
         self.assertEqual(self.destination.end_offset(topic, 0), self.source.end_offset(topic, 0))
 
+    @long_only
     def test_a_topic_that_has_lost_its_beginning(self):
         topic = f"late-{self.versions[0]}"
         self.source.create_topic(topic)
@@ -125,6 +126,7 @@ class Copying:
         after = copying.java("group", self.destination.bootstrap[0], topic, group, left)
         self.assertEqual(sorted(before + after), sorted(everybody))
 
+    @long_only
     def test_a_group_that_the_destination_forgets_is_told_to_it_again(self):
         """One that somebody has set back there stays where it is."""
         topic = f"idle-{self.versions[0]}"
@@ -145,6 +147,7 @@ class Copying:
         (row,) = [line.split() for line in groups("--describe", "--group", set_back).splitlines() if topic in line]
         self.assertEqual(row[3], "2")
 
+    @long_only
     def test_a_topic_of_somebody_else_is_refused_and_the_others_go_on(self):
         taken, free = (f"{name}-{self.versions[0]}" for name in ("taken", "free"))
         for topic in (taken, free):
@@ -188,6 +191,7 @@ class Copying:
         self.assertIn("another producer", mirror.log())
         self.assertIn("producer id 77", mirror.log())
 
+    @long_only
     def test_a_source_topic_that_was_made_anew_is_not_mixed_with_the_old_one(self):
         """Nor where the mirror, because of its rate, asks for nothing while that happens."""
         topic = f"renewed-{self.versions[0]}"
@@ -205,6 +209,7 @@ class Copying:
         self.wait_copied(topic)
         self.assert_same(topic)
 
+    @long_only
     def test_a_new_topic_is_copied_after_others_were_recreated_and_deleted(self):
         """A recreated topic must leave no freed entry in librdkafka's metadata cache."""
         prefix = f"churn-{self.versions[0]}"
@@ -234,6 +239,7 @@ class Copying:
         self.assert_same(*topics)
         self.assertEqual(mirror.terminate(), 0, mirror.log())
 
+    @long_only
     def test_a_copy_that_has_become_an_original_keeps_its_configuration(self):
         """The source's could delete what nobody else has."""
         original, copy = (f"{name}-{self.versions[0]}" for name in ("became-original", "still-a-copy"))
@@ -309,6 +315,7 @@ class Copying:
         self.assertIn("recreated", mirror.log())
         self.assertEqual(self.destination.end_offset(topic, 0), 10)
 
+    @long_only
     def test_a_batch_that_the_destination_does_not_take_is_named_and_copied_when_it_may_be(self):
         topic = f"heavy-{self.versions[0]}"
         self.source.create_topic(topic)
@@ -416,6 +423,7 @@ class Copying:
         wait_until(lambda: "is empty and ends at offset 5" in mirror.log(), TIMEOUT, "a line about it")
         self.assertEqual(self.destination.end_offset(topic, 0), 5)
 
+    @long_only
     def test_what_comes_later_follows_with_new_topics_partitions_and_configurations(self):
         first, second = (f"{name}-{self.versions[0]}" for name in ("grows", "grows-too"))
         self.source.create_topic(first)

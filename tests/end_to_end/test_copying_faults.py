@@ -1,6 +1,6 @@
 """Two instances of `mirrorpid mirror` while everything around them fails: nothing is lost, doubled or out of its place.
 
-What happens follows from MIRRORPID_SEED. Ten events; a hundred with MIRRORPID_LONG=1."""
+What happens follows from MIRRORPID_SEED. Seven events, one of each kind; a hundred with MIRRORPID_LONG=1."""
 
 import itertools
 import os
@@ -14,12 +14,12 @@ from tests.end_to_end import compacted_topics, copying, kafka, programs, secured
 from tests.end_to_end.hole_load import HoleLoad
 from tests.end_to_end.relays import RelayedCluster
 from tests.end_to_end.replication_cases.clusters import ALL_OPERATIONS
-from tests.end_to_end.versions import IS_LONG
+from tests.end_to_end.versions import IS_LONG, long_only
 from tests.support.mirrorpid import Mirrorpid
 from tests.support.process import wait_until
 
 SEED = int(os.environ.get("MIRRORPID_SEED") or 1)
-EVENTS = int(os.environ.get("MIRRORPID_EVENTS") or (100 if IS_LONG else 10))
+EVENTS = int(os.environ.get("MIRRORPID_EVENTS") or (100 if IS_LONG else 7))
 SESSION = 6  # seconds; the least that brokers take
 TIMEOUT = 180
 TOPICS = {"plain": ("none", {}), "packed": ("zstd", {}), "committed": ("lz4", {"transactional_id": "faults", "abort_every": 3}),
@@ -132,6 +132,7 @@ class Faults(unittest.TestCase):
         self.source.stop(1)
         self.source.start(1)
 
+    @long_only
     def test_a_removed_mirror_whose_source_hangs_does_not_hold_up_the_service(self):
         mirror = {"name": "gone", "source": {"bootstrap_servers": self.source.bootstrap}, "topics": ["plain"]}
         extra = {"mirrors": [{**mirror, "topic_prefix": "gone."}, {**mirror, "name": "kept", "topic_prefix": "kept."}]}
@@ -151,6 +152,7 @@ class Faults(unittest.TestCase):
         self.addCleanup(self.source.start, 1)
         self.addCleanup(self.source.kill, 1)
 
+    @long_only
     def test_who_asks_twice_for_the_end_does_not_wait_for_a_source_that_hangs(self):
         self.start_instance()
         mirror = self.instances[0]

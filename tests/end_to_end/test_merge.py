@@ -12,6 +12,7 @@ import unittest
 from tests.end_to_end import admin, collisions, kafka, merge_kills, merging, programs, shared_clusters, source_topics
 from tests.end_to_end.direct_copy import copy_directly
 from tests.end_to_end.mirror_runs import paused
+from tests.end_to_end.versions import long_only
 from tests.support.kafka_batch import TRANSACTIONAL
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Mirrorpid, Source
@@ -206,6 +207,7 @@ class OnKafka44(MirroredThrough, unittest.TestCase):
     version, via = "4.4.0", "3.9.2"
 
 
+@long_only
 class OnKafka39(MirroredThrough, unittest.TestCase):
     version, via = "3.9.2", "4.4.0"
 
@@ -262,6 +264,7 @@ class Running(unittest.TestCase):
             self.assertEqual(process.terminate(), 1, process.log_tail())
         self.assertIn("a batch was not acknowledged", process.log())
 
+    @long_only
     def test_partitions_that_are_refused_leave_the_memory_to_the_others(self):
         source, destination = SOURCES["eu"], DESTINATIONS["3.9.2"]
         for topic, partitions, min_in_sync in (("starving-refused", 16, 2), ("starving-healthy", 1, 1)):

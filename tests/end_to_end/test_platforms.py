@@ -9,6 +9,7 @@ import unittest
 
 from tests.end_to_end import admin, client_programs, copying, kafka, source_topics
 from tests.end_to_end.platforms import imitations
+from tests.end_to_end.versions import long_only
 from tests.proxy.test_released import assert_keeps
 from tests.support import mirrorpid, ports
 from tests.support.process import Process, temporary_directory, wait_until
@@ -92,6 +93,7 @@ class Platforms(unittest.TestCase):
         self.imitate(imitations.ApacheKafka())
         self.assertIn("phase=done", self.compare("apache", {}, _ALL))
 
+    @long_only
     def test_msk_express(self):
         self.imitate(imitations.MskExpress())
         self.compare("express", {"create": "limited", "seeding": "fails", "settings": "limited"}, _ALL)
@@ -104,12 +106,14 @@ class Platforms(unittest.TestCase):
         for text in ("does not offer DeleteRecords", "does not offer WriteTxnMarkers", "offset 0 has no committed"):
             self.assertIn(text, status)
 
+    @long_only
     def test_confluent_cloud(self):
         self.imitate(imitations.ConfluentCloud())
         self.compare("confluent", {"seeding": "fails", "settings": "limited"}, _ALL)
         for topic in ("confluent-late", "__mirrorpid_progress"):
             self.assertEqual(admin.configs(self.cluster, topic)["segment.bytes"], str(50 << 20))
 
+    @long_only
     def test_redpanda_as_destination_and_as_source(self):
         self.imitate(imitations.Redpanda())
         self.compare("redpanda", _NO_MARKERS, {"plain", "late"})
@@ -137,10 +141,12 @@ class Platforms(unittest.TestCase):
         self.assertIn("fails", {row["result"] for row in result["peer_trial"]})
         assert_keeps(self, "check --trial", result)
 
+    @long_only
     def test_aiven_diskless_topics(self):
         self.imitate(imitations.AivenDiskless())
         self.compare("aiven", _NO_MARKERS, {"plain", "late"})
 
+    @long_only
     def test_kfake(self):
         program = client_programs.build_go(pathlib.Path(imitations.__file__).with_name("kfake")) / "kfake"
         kfake = Process([program], temporary_directory("kfake-") / "log")

@@ -10,6 +10,7 @@ import unittest
 
 from tests.end_to_end import jvm, kafka, programs, shared_clusters
 from tests.end_to_end.collisions import IS_LONG
+from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch, kafka_wire
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Mirrorpid, Source
@@ -406,6 +407,7 @@ class OnKafka44(OwnProducers, unittest.TestCase):
     version = "4.4.0"
 
 
+@long_only
 class OnKafka39(OwnProducers, unittest.TestCase):
     version = "3.9.2"
 

@@ -13,6 +13,7 @@ from tests.end_to_end.collisions import check_built
 from tests.end_to_end.producer_load import JavaLoad, JavaReader, LibrdkafkaLoad
 from tests.end_to_end.programs import endpoint
 from tests.end_to_end.salted_load import BY_ID, OLD, Load
+from tests.end_to_end.versions import long_only
 from tests.support.process import wait_until
 
 PARTITIONS = 3
@@ -54,6 +55,7 @@ class ProxyIsKilled:
         self.cluster.create_topic("java", PARTITIONS)
         self.kill_under(lambda address: JavaLoad(self.cluster, endpoint(address), "java", NEVER_ENDING, JAVA_RATE))
 
+    @long_only
     def test_librdkafka_delivers_exactly_once_and_in_order(self):
         self.cluster.create_topic("librdkafka", PARTITIONS)
         self.kill_under(lambda address: LibrdkafkaLoad(self.cluster, address, "librdkafka", NEVER_ENDING, PARTITIONS, 10_000))

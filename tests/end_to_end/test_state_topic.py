@@ -16,6 +16,7 @@ import unittest
 
 from tests.end_to_end import kafka
 from tests.end_to_end.topic_reader import RegistrationKey, StateTopic, text_of
+from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch, kafka_wire, mirrorpid, ports, state_records
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Mirrorpid, Source
@@ -356,6 +357,7 @@ def login(password):
 class Loading(StateTopicCase):
     PARTITIONS = 50
 
+    @long_only
     def test_a_hundred_thousand_salts_are_loaded_before_anybody_is_served(self):
         count = 100_000
         cluster.create_topic(self.topic, self.PARTITIONS, configs={"cleanup.policy": "compact"})

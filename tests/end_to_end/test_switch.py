@@ -4,7 +4,7 @@ import unittest
 
 from tests.end_to_end.switching.case import SwitchCase, franz_go, java_and_librdkafka
 from tests.end_to_end.switching.deployment import SwitchCluster
-from tests.end_to_end.versions import IS_LONG
+from tests.end_to_end.versions import long_only
 
 
 class Switch(SwitchCase):
@@ -19,17 +19,18 @@ class Switch(SwitchCase):
         running.finish_and_check(self, b)
         self.assertIn("mirrorpid_switch_term 3", deployment.get("/metrics"))
 
+    @long_only
     def test_clients_move_three_times_between_two_clusters_of_kafka_4_4(self):
         self.move(java_and_librdkafka, "4.4.0")
 
-    @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
+    @long_only
     def test_clients_move_three_times_between_kafka_3_9_and_4_4(self):
         self.move(java_and_librdkafka, "3.9.2")
 
     def test_franz_go_moves_three_times_between_two_clusters_of_kafka_4_4(self):
         self.move(franz_go, "4.4.0")
 
-    @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
+    @long_only
     def test_franz_go_moves_three_times_between_kafka_3_9_and_4_4(self):
         self.move(franz_go, "3.9.2")
 

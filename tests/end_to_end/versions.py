@@ -1,11 +1,16 @@
-"""The broker versions that tests run on: two in every run, the others in the long one (MIRRORPID_LONG=1)."""
+"""The broker versions that tests run on: one in every run, the others in the long one (MIRRORPID_LONG=1)."""
 
 import os
 import unittest
 
 IS_LONG = bool(os.environ.get("MIRRORPID_LONG"))
 OLDEST = "3.0.2"  # that is supported
-VERSIONS = ("4.4.0", "3.9.2", *(("4.0.2", "3.7.2") if IS_LONG else ()))
+VERSIONS = ("4.4.0", "3.9.2", "4.0.2", "3.7.2") if IS_LONG else ("4.4.0",)
+
+
+def long_only(test):
+    """Leaves a test out unless MIRRORPID_LONG is set. It does not count as skipped, which means "could not run"."""
+    return test if IS_LONG else None
 
 
 def on_each_version(module, *mixins):

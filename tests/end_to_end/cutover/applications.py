@@ -100,7 +100,7 @@ def applications_move_there_and_back_with_every_record_once(drill):
     drill.assertEqual([drill.a.metadata(topic)["topic_id"] for topic in topics], ids)
 
 
-@scenario("older", "newer")
+@scenario("older", long=["newer"])
 def transactional_producers_that_never_stop_do_not_hang_at_a_source_that_is(drill, age):
     """Kafka 3.9 learns a transaction's partitions from AddPartitionsToTxn, and 4.x from Produce."""
     drill.begin_at_the(age)

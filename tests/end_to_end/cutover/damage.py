@@ -40,7 +40,7 @@ def assert_fails_over_at(drill, offsets):
     drill.assertEqual([row["end_offset"] for row in topic["partitions"]], offsets)
 
 
-@scenario()
+@scenario(long=True)
 def cancel_does_not_take_a_hidden_topic_for_deleted(drill):
     drill.mirrored()
     drill.call("promote")
@@ -60,14 +60,14 @@ def a_hidden_source_is_neither_ready_nor_promoted_nor_reversed(drill):
     drill.assertRegex(drill.call("reverse", exit_code=3).output(), "sibling.*may not be described")
 
 
-@scenario()
+@scenario(long=True)
 def failover_names_a_hidden_copy_and_moves_the_others(drill):
     hide(drill, drill.b, mirrored_with_sibling(drill))
     drill.assertRegex(drill.call("failover", exit_code=1).text(), "sibling.*may not be described")
     drill.assert_failed_over()
 
 
-@scenario()
+@scenario(long=True)
 def reverse_looks_past_the_holes_of_a_compacted_log_for_a_difference(drill):
     drill.mirrored({"cleanup.policy": "compact"}, partitions=1)
     drill.a.produce(drill.topic, logs.numbered(30))
@@ -101,7 +101,7 @@ def copied_records_that_the_promoted_topic_lost_are_saved(drill, policy):
     drill.assertEqual(json.loads(file.read_text())["offset"], lost)
 
 
-@scenario()
+@scenario(long=True)
 def verify_does_not_take_a_record_lost_in_a_failover_for_removed(drill):
     drill.mirrored({"cleanup.policy": "compact,delete"})
     lost = drill.a.append(drill.topic, kafka_batch.build([(b"key", b"lost")], timestamp=1))
@@ -112,7 +112,7 @@ def verify_does_not_take_a_record_lost_in_a_failover_for_removed(drill):
     drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
 
 
-@scenario()
+@scenario(long=True)
 def failover_of_an_adopted_copy_leaves_out_what_applications_already_wrote(drill):
     adopted(drill)
     drill.b.produce(drill.topic, [(b"early", b"")])
@@ -134,7 +134,7 @@ def failover_with_an_offline_partition_seals_the_others_once(drill):
     drill.assertEqual(drill.b.ends(drill.topic)[0], offset + 1)
 
 
-@scenario()
+@scenario(long=True)
 def failover_reports_no_lag_for_a_copy_whose_source_was_recreated(drill):
     drill.mirrored()
     drill.a.delete_topic(drill.topic)
@@ -146,7 +146,7 @@ def failover_reports_no_lag_for_a_copy_whose_source_was_recreated(drill):
     drill.assertNotRegex(output, "lag 0|delete it")
 
 
-@scenario()
+@scenario(long=True)
 def the_copy_of_a_deleted_topic_is_named_and_left_out(drill):
     deleted = mirrored_with_sibling(drill)
     drill.a.delete_topic(deleted)

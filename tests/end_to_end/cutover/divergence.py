@@ -130,7 +130,7 @@ def a_stray_record_after_the_reversal_is_saved_alone(drill):
     drill.assert_mirroring()
 
 
-@scenario("unfenced", long=["fenced"])
+@scenario(long=["unfenced", "fenced"])
 def promote_does_not_confirm_a_lossy_failover_from_a_source_that_is(drill, condition):
     drill.mirrored()
     drill.write()

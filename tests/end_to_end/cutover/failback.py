@@ -31,7 +31,7 @@ def two_cycles_with_mirrors_that_keep_running(drill, *names):
     drill.call("verify", "--groups", drill.group)
 
 
-@scenario("promote failover", long=["failover promote promote failover"])
+@scenario(long=["promote failover", "failover promote promote failover"])
 def the_real_settings_move_with(drill, *names):
     drill.mirrored(_REAL_SETTINGS)
     for name in names:
@@ -51,7 +51,7 @@ def the_real_settings_move_with(drill, *names):
     drill.assert_not_recopied()
 
 
-@scenario("promote", long=["failover"])
+@scenario(long=["promote", "failover"])
 def an_aborted_last_batch_and_an_empty_log_are_reversed_after(drill, name):
     drill.create()
     drill.written[0].append((drill.a.produce(drill.topic, [(b"first", b"")]), b"first"))
@@ -65,7 +65,7 @@ def an_aborted_last_batch_and_an_empty_log_are_reversed_after(drill, name):
     drill.call("verify")
 
 
-@scenario("compacted", "deleted", long=["deleted-with-later-ones"])
+@scenario("compacted", long=["deleted", "deleted-with-later-ones"])
 def reverse_continues_after_a_last_batch_that_was(drill, fate):
     drill.mirrored({"cleanup.policy": "compact"} if fate == "compacted" else {}, partitions=1)
     drill.call("promote")

@@ -13,7 +13,7 @@ def write_in(drill, transaction):
     drill.written[0].append((offset, b"transactional"))
 
 
-@scenario()
+@scenario(long=True)
 def promote_waits_for_an_open_transaction(drill):
     drill.mirrored()
     with admin.transaction(drill.a, drill.topic) as transaction:
@@ -75,7 +75,7 @@ def the_destination_fails_under_the_fence_at(drill, step):
     drill.assert_mirroring()
 
 
-@scenario("override", long=["default", "override-equal-to-the-default"])
+@scenario(long=["override", "default", "override-equal-to-the-default"])
 def cancel_restores_the(drill, kind):
     drill.mirrored({"override": _OVERRIDE, "default": {}}.get(kind, {"max.message.bytes": 1048588}))
     with drill.unchanged():
@@ -87,7 +87,7 @@ def cancel_restores_the(drill, kind):
         drill.assertIn("not prepared", drill.call("promote", "--commit", exit_code=3).output())
 
 
-@scenario()
+@scenario(long=True)
 def no_fence_serves_a_principal_that_may_not_alter_the_source(drill):
     drill.source_user = "reader"
     drill.mirrored()

@@ -47,7 +47,7 @@ def a_mirror_wakes_and_restarts_after(drill, name):
         drill.assertIn("promoted", drill.call("mirror", witness, "--once", exit_code=1).text())
 
 
-@scenario("Produce failover", "WriteTxnMarkers promote", long=["Produce promote", "WriteTxnMarkers failover"])
+@scenario("Produce failover", long=["WriteTxnMarkers promote", "Produce promote", "WriteTxnMarkers failover"])
 def a_held_request_arrives_late(drill, api, name):
     drill.create(partitions=1)
     drill.write()
@@ -83,7 +83,7 @@ def a_held_request_arrives_late(drill, api, name):
         drill.assert_not_recopied()
 
 
-@scenario()
+@scenario(long=True)
 def promote_refuses_while_an_older_instance_is_a_member(drill):
     drill.mirrored()
     older = copy.copy(drill.a)
@@ -108,7 +108,7 @@ def failover_refuses_after_a_mirror_has_reported_an_older_instance(drill):
     drill.assert_failed_over()
 
 
-@scenario()
+@scenario(long=True)
 def a_deleted_promoted_topic_is_mirrored_again_only_after_cancel(drill):
     drill.mirrored()
     drill.call("promote")
@@ -125,7 +125,7 @@ def a_deleted_promoted_topic_is_mirrored_again_only_after_cancel(drill):
     drill.assert_mirroring()
 
 
-@scenario()
+@scenario(long=True)
 def the_old_mirror_does_not_adopt_a_topic_created_after_the_promotion(drill):
     new, settings = f"{drill.topic}-new", {"compression.type": "gzip"}
     drill.selection += ".*"

@@ -37,7 +37,7 @@ def only_its_owner_commits_or_lifts_a_fence_set_by_the(drill, user):
     drill.assert_promoted()
 
 
-@scenario()
+@scenario(long=True)
 def the_middle_of_a_chain_is_not_promoted_from(drill):
     drill.mirrored()
     drill.turn()
@@ -47,7 +47,7 @@ def the_middle_of_a_chain_is_not_promoted_from(drill):
     drill.assertEqual(drill.a.state(_PREFIX + drill.topic), "mirroring")
 
 
-@scenario()
+@scenario(long=True)
 def recopy_does_not_delete_a_topic_that_is_still_in_use(drill):
     def write_first(exchange):
         if exchange.api == "ListOffsets":

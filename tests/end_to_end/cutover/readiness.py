@@ -7,7 +7,7 @@ from tests.end_to_end.secured import ALLOW, DENY, READ, TOPIC, WRITE
 _TWO_PHASE_COMMIT = 15  # an operation
 
 
-@scenario("promote", long=["failover"])
+@scenario(long=["promote", "failover"])
 def an_acl_that_the_destination_does_not_know_is_skipped_and_named_by(drill, name):
     writer, transactional_id = f"User:{drill.topic}-writer", f"pay-{drill.topic}"
     drill.begin_at_the("newer")
@@ -52,7 +52,7 @@ def a_partition_that_is_added_after_prepare_is_promoted_too(drill):
     drill.assert_promoted()
 
 
-@scenario()
+@scenario(long=True)
 def failover_names_a_listed_topic_without_a_copy_and_moves_the_others(drill):
     drill.mirrored()
     drill.assertIn(f"{drill.topic}-uncopied", drill.call("failover", f"{drill.topic}-uncopied", exit_code=1).output())

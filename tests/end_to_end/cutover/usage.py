@@ -37,7 +37,7 @@ def the_commands_of_the_manual_run_in_order(drill):
         drill.assert_complete(site)
 
 
-@scenario()
+@scenario(long=True)
 def the_reverse_command_that_a_dry_run_suggests_works_as_printed(drill):
     drill.mirrored()
     drill.call("promote")
@@ -102,7 +102,7 @@ def commands_take_a_configuration_file_and_print_json(drill):
     drill.assertEqual(drill.a.state(drill.topic), "mirroring")
 
 
-@scenario()
+@scenario(long=True)
 def a_single_run_with_fewer_options_does_not_narrow_a_promotion(drill):
     drill.source_user = "mirror"
     drill.mirror_options.append("--acls")

@@ -10,7 +10,6 @@ import urllib.request
 
 from tests.end_to_end import admin, copying, secured
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.versions import IS_LONG
 from tests.support import ports, prometheus
 from tests.support.mirrorpid import Mirrorpid
 from tests.support.process import Process, temporary_directory, wait_until
@@ -18,11 +17,6 @@ from tests.support.process import Process, temporary_directory, wait_until
 TIMEOUT = int(os.environ.get("MIRRORPID_CASE_TIMEOUT", "120"))  # seconds, for anything that the mirror has to do
 
 _numbers = itertools.count(1)
-
-
-def long_only(test):
-    """Leaves a test out unless MIRRORPID_LONG is set. It does not count as skipped, which means "could not run"."""
-    return test if IS_LONG else None
 
 
 def warnings(log, *phrases):

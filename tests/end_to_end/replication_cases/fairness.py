@@ -2,7 +2,8 @@
 
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.case import Case
+from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch
 
 RECORD_SIZE = 100_000  # bytes

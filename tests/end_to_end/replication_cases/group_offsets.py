@@ -6,7 +6,8 @@ import subprocess
 
 from tests.end_to_end import admin, kafka, kafka_jars, secured
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import Case, long_only, warnings
+from tests.end_to_end.replication_cases.case import Case, warnings
+from tests.end_to_end.versions import long_only
 from tests.support.process import temporary_directory
 
 COORDINATOR_LOAD_IN_PROGRESS = 14

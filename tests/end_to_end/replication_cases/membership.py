@@ -5,8 +5,9 @@ import re
 
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.replication_cases import logs
-from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.case import Case
 from tests.end_to_end.replication_cases.frame_relay import HEARTBEAT
+from tests.end_to_end.versions import long_only
 
 PARTITIONS = {"a": 1, "b": 3, "c": 7, "d": 2, "e": 12}  # by the topic's last letter
 EVERY_TOPIC = "".join(PARTITIONS)

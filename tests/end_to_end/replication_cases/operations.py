@@ -4,8 +4,9 @@ import json
 
 from tests.end_to_end import admin, kafka
 from tests.end_to_end.replication_cases import logs
-from tests.end_to_end.replication_cases.case import TIMEOUT, Case, long_only
+from tests.end_to_end.replication_cases.case import TIMEOUT, Case
 from tests.end_to_end.replication_cases.topic_records import RECORDS_TOPIC
+from tests.end_to_end.versions import long_only
 from tests.support.process import wait_until
 
 

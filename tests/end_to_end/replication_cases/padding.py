@@ -4,7 +4,8 @@ import re
 
 from tests.end_to_end import admin
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import TIMEOUT, Case, long_only
+from tests.end_to_end.replication_cases.case import TIMEOUT, Case
+from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch
 from tests.support.process import wait_until
 

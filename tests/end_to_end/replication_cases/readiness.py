@@ -15,8 +15,9 @@ import types
 
 from tests.end_to_end import admin, copying, released, secured
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import TIMEOUT, Case, long_only
+from tests.end_to_end.replication_cases.case import TIMEOUT, Case
 from tests.end_to_end.replication_cases.topic_records import RECORDS_TOPIC
+from tests.end_to_end.versions import long_only
 from tests.support.process import Process
 
 REPORTS_TOPIC = "__mirrorpid_progress"

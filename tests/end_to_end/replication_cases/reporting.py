@@ -6,7 +6,8 @@ import threading
 
 from tests.end_to_end import admin, secured
 from tests.end_to_end.replication_cases import logs
-from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.case import Case
+from tests.end_to_end.versions import long_only
 
 
 class Cases(Case):

@@ -4,8 +4,9 @@ import collections
 
 from tests.end_to_end import admin, compacted_topics
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.case import Case
 from tests.end_to_end.replication_cases.frame_relay import HEARTBEAT
+from tests.end_to_end.versions import long_only
 
 MANY = 100  # partitions
 

@@ -6,7 +6,8 @@ import json
 from tests.end_to_end import admin, compacted_topics
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.case import Case
+from tests.end_to_end.versions import long_only
 
 ALWAYS = ("--seeding", "always")
 

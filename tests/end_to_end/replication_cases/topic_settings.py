@@ -4,7 +4,8 @@ import gzip
 
 from tests.end_to_end import admin
 from tests.end_to_end.replication_cases import clusters, logs
-from tests.end_to_end.replication_cases.case import Case, long_only
+from tests.end_to_end.replication_cases.case import Case
+from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch
 
 DYNAMIC_TOPIC_CONFIG = 1
