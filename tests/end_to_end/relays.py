@@ -11,10 +11,10 @@ from tests.support import ports
 
 
 class _Connection(threading.Thread):
-    def __init__(self, client, target):
+    def __init__(self, client, target, source_host=None):
         super().__init__(daemon=True)
         self.client = client
-        self.broker = socket.create_connection(target, 10)
+        self.broker = socket.create_connection(target, 10, source_host and (source_host, 0))
         self.hold_for = None  # seconds; then what the client sends from now on is kept for so long
         self.is_cut = False
 
@@ -60,6 +60,7 @@ class Relay:
 
     def __init__(self, target):
         self.target = target
+        self.source_host = None  # the loopback address from which the target sees new connections come
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = self._listener.getsockname()[1]
         self._connections = []
@@ -67,7 +68,7 @@ class Relay:
         threading.Thread(target=self._accept, daemon=True).start()
 
     def _connect(self, client):
-        return _Connection(client, self.target)
+        return _Connection(client, self.target, self.source_host)
 
     def _accept(self):
         while True:

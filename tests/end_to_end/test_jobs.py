@@ -9,7 +9,7 @@ from tests.end_to_end import admin, kafka, merging, programs
 from tests.end_to_end.direct_copy import copy_directly
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.case import CLASSIC_ROLES, SwitchCase
-from tests.end_to_end.switching.deployment import SwitchCluster
+from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
 from tests.support.process import wait_until

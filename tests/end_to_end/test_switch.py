@@ -3,7 +3,7 @@
 import unittest
 
 from tests.end_to_end.switching.case import SwitchCase, franz_go, java_and_librdkafka
-from tests.end_to_end.switching.deployment import SwitchCluster
+from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.versions import long_only
 
 

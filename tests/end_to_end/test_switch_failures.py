@@ -7,7 +7,7 @@ import unittest
 from tests.end_to_end import admin, source_topics, topic_reader
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.case import SwitchCase
-from tests.end_to_end.switching.deployment import SwitchCluster
+from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.proxy.test_released import assert_keeps
 
 
@@ -46,7 +46,7 @@ class SwitchFailures(SwitchCase):
         wrong = self.deployment.run("check", "--connect", file="wrong.yaml", exit_codes=(3,))
         self.assertIn("both have the cluster id", str(wrong["problems"]))
 
-        command = self.begin_until("replicas")
+        command = self.begin_until("replicas", settle="10s")
         cancellation = self.deployment.run("switch", "cancel", "--yes")
         self.assertEqual(cancellation["result"], "done")
         assert_keeps(self, "switch cancel", cancellation)
@@ -55,7 +55,7 @@ class SwitchFailures(SwitchCase):
         assert_keeps(self, "switch, cancelled", cancelled)
         self.expect_clients_at(self.a)
 
-        command = self.begin_until("replicas", "--timeout", "12s")
+        command = self.begin_until("settle", "--timeout", "12s", settle="5s")
         with admin.transaction(self.a, "batch-job") as transaction:
             self.assertIn(transaction["transactional_id"], self.deployment.result(command, 1)["error"])
         self.expect_clients_at(self.a)

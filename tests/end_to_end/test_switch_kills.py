@@ -8,7 +8,7 @@ import unittest
 
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.case import SwitchCase
-from tests.end_to_end.switching.deployment import SwitchCluster
+from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.versions import IS_LONG
 
 SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "100"))

@@ -7,8 +7,8 @@ from tests.end_to_end import secured
 from tests.end_to_end.secured import ALTER, ALTER_CONFIGS, CREATE, DELETE, DESCRIBE, DESCRIBE_CONFIGS, READ, WRITE
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.case import CLASSIC_ROLES, SwitchCase
+from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.switching.connect import Connect
-from tests.end_to_end.switching.deployment import SwitchCluster
 from tests.end_to_end.versions import IS_LONG
 from tests.support.authority import Authority
 

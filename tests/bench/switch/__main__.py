@@ -3,9 +3,9 @@
 import argparse
 import contextlib
 
-from tests.bench.switch import pauses, throughput
+from tests.bench.switch import outages, pauses, throughput
 
-LOADS = {"small": pauses.small, "large": pauses.large, "throughput": throughput.compare}
+LOADS = {"small": pauses.small, "large": pauses.large, "outages": outages.compare, "throughput": throughput.compare}
 
 
 def main() -> None:

@@ -5,6 +5,7 @@ import unittest
 
 from tests.end_to_end import kafka
 from tests.end_to_end.switching import applications
+from tests.end_to_end.switching.client import Client
 from tests.end_to_end.switching.deployment import Deployment
 
 CLASSIC_ROLES = ("idempotent", "transactional", "classic", "static", "assign", "transform")
@@ -39,6 +40,9 @@ class SwitchCase(unittest.TestCase):
 
     def applications(self, deployment, **settings):
         return self.enterContext(contextlib.closing(applications.Applications(deployment, **settings)))
+
+    def client(self, deployment, program, *arguments):
+        return self.enterContext(contextlib.closing(Client(deployment, program, *arguments)))
 
     def start_clients(self, deployment, cluster, programs):
         """`programs` has a command and its roles for each name."""

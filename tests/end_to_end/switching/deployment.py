@@ -3,40 +3,23 @@
 import json
 import urllib.request
 
-from tests.end_to_end import kafka
 from tests.end_to_end.switching.balancer import Balancer
-from tests.support import mirrorpid, ports
+from tests.support import kafka_wire, mirrorpid, ports, prometheus
 from tests.support.process import Process, temporary_directory, wait_until
 
 TIMEOUT = 120  # seconds
 NODES = range(1, 5)
 
 
-class SwitchCluster(kafka.Cluster):
-    """A cluster whose node ids need not include 1. Its sessions are short, because going back waits for their end."""
-
-    def __init__(self, version, extra=None, session_ms=15_000, **options):
-        sessions = {
-            f"group.{protocol}.{key}": session_ms
-            for protocol in ("consumer", "streams")
-            for key in ("min.session.timeout.ms", "session.timeout.ms")
-        }
-        super().__init__(version, extra=sessions | (extra or {}), **options)
-
-    def connect(self, node=1, timeout=60.0):
-        if node not in self.nodes or not self.is_running(node):
-            node = next(filter(self.is_running, self.nodes), self.nodes[0])
-        return super().connect(node, timeout)
-
-    def settings(self):
-        """The cluster in the replicas' file."""
-        return {"bootstrap_servers": self.bootstrap}
+def findings(output, code):
+    """Those of a command's JSON that have the code."""
+    return [one for one in output.get("findings", ()) if one["code"] == code]
 
 
 class Deployment:
     def __init__(self, destination, peer, replicas=2, switch=None, listener=None):
         self.destination, self.peer = destination, peer
-        self._switch, self._listener = switch or {}, listener or {}
+        self.switch_settings, self._listener = switch or {}, listener or {}
         self.directory = temporary_directory("mirrorpid-switch-")
         # Each range has the bootstrap port, then those of the nodes, then the admin endpoint's.
         self._front = ports.free_ports(len(NODES) + 1)
@@ -44,6 +27,7 @@ class Deployment:
         self.balancer = Balancer({self._front + i: [first + i for first in self._firsts] for i in (0, *NODES)})
         self.replicas = [None] * replicas
         self.bootstrap = f"127.0.0.1:{self._front}"
+        self.program = mirrorpid.program()  # of the replicas and commands that start from now on
         self._commands = []
         self.write_files()
 
@@ -62,7 +46,7 @@ class Deployment:
             }
             source = {"name": "apps", "listen": f"127.0.0.1:{first}", "nodes": {"map": nodes}} | self._listener
             config = {"version": 1, "destination": self.destination.settings(), "state": "off", "sources": [source]}
-            config["switch"] = self._switch | ({"peer": self.peer.settings()} if self.peer else {})
+            config["switch"] = self.switch_settings | ({"peer": self.peer.settings()} if self.peer else {})
             config["admin"] = {"listen": f"127.0.0.1:{first + len(NODES) + 1}"}
             config["limits"] = {"threads": 2}
             new = self.directory / "new.yaml"
@@ -72,7 +56,7 @@ class Deployment:
     # ---- Replicas
 
     def launch(self, replica):
-        command = [mirrorpid.program(), "serve", "--config", self.file(replica)]
+        command = [self.program, "serve", "--config", self.file(replica)]
         self.replicas[replica] = Process(command, self.directory / f"replica-{replica}.log")
 
     def start(self, *replicas):
@@ -82,10 +66,21 @@ class Deployment:
         for replica in replicas:
             self.wait(lambda replica=replica: self.status(replica).get("ready"), f"replica {replica} to be ready")
 
-    def restart(self):
-        for replica, process in enumerate(self.replicas):
-            assert process.terminate() == 0, self.logs()
+    def stop(self, *replicas):
+        for replica in replicas or range(len(self.replicas)):
+            assert self.replicas[replica].terminate() == 0, self.logs()
+
+    def restart(self, *replicas):
+        for replica in replicas or range(len(self.replicas)):
+            self.stop(replica)
             self.start(replica)
+
+    def connect(self, node, replica=0):
+        """A client's connection to a broker, through one replica."""
+        return kafka_wire.Connection("127.0.0.1", self._firsts[replica] + node)
+
+    def metrics(self, replica=0):
+        return prometheus.Samples(self.get("/metrics", replica))
 
     def get(self, path, replica=0):
         url = f"http://127.0.0.1:{self._firsts[replica] + len(NODES) + 1}{path}"
@@ -122,7 +117,7 @@ class Deployment:
 
     def begin(self, *words, file="replica-0.yaml"):
         log = self.directory / f"command-{len(self._commands)}"
-        command = [mirrorpid.program(), *words, "--config", self.directory / file, "--format", "json"]
+        command = [self.program, *words, "--config", self.directory / file, "--format", "json"]
         self._commands.append(Process(command, log.with_suffix(".log"), stdout=log.with_suffix(".json")))
         return self._commands[-1]
 
@@ -140,6 +135,27 @@ class Deployment:
     @staticmethod
     def aimed_at(cluster):
         return "switch", "--to", cluster.settings()["bootstrap_servers"][0]
+
+    def wait_for_finding(self, code, subject, *words):
+        """Repeats a command until it reports the code and names the subject, and returns its output. It must exit
+        with 3 then."""
+        outputs = [None]
+
+        def is_reported():
+            command = self.begin(*words)
+            outputs[0] = self.result(command, 0, 1, 3)
+            return subject in json.dumps(findings(outputs[0], code)) and findings(outputs[0], code) and command
+
+        try:
+            command = self.wait(is_reported, f"{code} for {subject}")
+        except TimeoutError as error:
+            raise TimeoutError(f"{outputs[0]}: {error}") from None
+        return self.result(command, 3)
+
+    def wait_for_refusal(self, cluster, code, subject, *options):
+        output = self.wait_for_finding(code, subject, *self.aimed_at(cluster), "--dry-run", *options)
+        assert "problem" in {one["severity"] for one in findings(output, code)}, output
+        return output
 
     def wait_until_switchable(self, cluster, *options):
         self._wait_for_preflight(*self.aimed_at(cluster), *options)
