@@ -10,6 +10,7 @@ from tests.end_to_end.switching.deployment import findings
 from tests.end_to_end.versions import long_only
 
 
+@long_only
 class Failover(SwitchCase):
     def start(self, *topics):
         self.a, self.b = self.start_clusters(DefaultCluster("4.4.0"), DefaultCluster("4.4.0"))
@@ -21,6 +22,9 @@ class Failover(SwitchCase):
     def fail_over(self, cluster, exit_code):
         words = (*self.deployment.aimed_at(cluster), "--failover", "--accept-data-loss", "--yes")
         return self.deployment.run(*words, exit_codes=(exit_code,))
+
+    def status(self):
+        return self.deployment.run("switch", "status", exit_codes=(0, 3))
 
     def writer(self, topic):
         writer = self.client(self.deployment, client.librdkafka("writer"), self.deployment.bootstrap, topic)
@@ -45,7 +49,6 @@ class Failover(SwitchCase):
         writer.stop()
         self.expect_writes_at(self.a, "orders")
 
-    @long_only
     def test_clients_move_although_a_partition_has_no_leader_and_its_topic_is_finished_later(self):
         self.start("orders")
         self.deployment.wait_until_switchable(self.b)
@@ -53,7 +56,8 @@ class Failover(SwitchCase):
         self.b.add(2)
         self.a.create_topic("spread", 2)
         self.a.write("spread", b"first")
-        self.deployment.wait_until_switchable(self.b)
+        self.deployment.wait_for_refusal(self.b, "weak_topic", "__mirrorpid_switch")
+        self.deployment.wait_until_switchable(self.b, "--accept", "weak_topic")
         self.deployment.wait(lambda: self.b.values("spread") == [b"first"], "the copy")
         self.assertEqual(set(self.b.leaders("spread").values()), {1, 2})
         self.a.kill(1)
@@ -68,10 +72,6 @@ class Failover(SwitchCase):
         self.deployment.wait(lambda: not findings(self.status(), "unfinished"), "the replicas to finish the topic")
         self.expect_writes_at(self.b, "spread")
 
-    def status(self):
-        return self.deployment.run("switch", "status", exit_codes=(0, 3))
-
-    @long_only
     def test_a_topic_that_reverse_has_left_diverged_is_named_by_the_failover_and_opened_by_cancel(self):
         self.start("orders", "recreated")
         self.deployment.switch(self.b, "--settle", "0s")
@@ -80,10 +80,9 @@ class Failover(SwitchCase):
         self.b.write("recreated", b"other")
         self.b.write("orders", b"second")
         self.deployment.wait_for_phase("idle")
-        reversal = self.deployment.run("reverse", "--yes", exit_codes=(0, 1, 3))
-        self.assertEqual(
-            [one["topic"] for one in reversal["topics"] if "diverged" in str(one)], ["recreated"], reversal
-        )
+        reversal = self.deployment.run("reverse", "--yes", exit_codes=(3,))
+        states = {one["topic"]: one["state"] for one in reversal["topics"]}
+        self.assertEqual(states, {"orders": "mirroring", "recreated": "diverged"})
         self.deployment.wait(lambda: self.a.values("orders") == [b"first", b"second"], "the other topic's copy")
 
         self.b.kill(1)
@@ -94,7 +93,6 @@ class Failover(SwitchCase):
         self.deployment.run("switch", "cancel", "--yes")
         self.expect_writes_at(self.a, "recreated")
 
-    @long_only
     def test_status_exits_with_3_once_a_copy_has_diverged(self):
         self.start("orders")
         self.deployment.wait_until_switchable(self.b)

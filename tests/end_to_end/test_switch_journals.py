@@ -38,7 +38,7 @@ class Journals(SwitchCase):
         deployment = self.enterContext(contextlib.closing(Deployment(a, b, replicas=1)))
         deployment.launch(0)
         self.assertNotEqual(deployment.replicas[0].wait(TIMEOUT), 0)
-        for text in (x.cluster_id, b.cluster_id, "`destination`", "mirrorpid switch end"):
+        for text in (x.cluster_id, b.bootstrap[0], "`destination`", "mirrorpid switch end"):
             self.assertIn(text, deployment.replicas[0].log())
         self.assertEqual(a.topics(), {"orders"})
 
