@@ -148,6 +148,7 @@ rest() {
 long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
+  step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
   step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan

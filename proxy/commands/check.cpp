@@ -161,11 +161,10 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
 // Checks the journal, and the mirror that the replicas run or would run.
 void connect_switch(const config::Config& config, Connected& connected) {
   const auto journal = inspect_journal(config);
-  if (!journal.damage.empty()) {
-    preflight::Report report;
-    report.add(types::journal_damaged, Severity::problem, {}, journal.damage);
-    connected.add(report);
-  }
+  preflight::Report report;
+  if (!journal.damage.empty()) report.add(types::journal_damaged, Severity::problem, {}, journal.damage);
+  for (const auto& finding : journal.findings) report.findings.add(finding);
+  connected.add(report);
   if (!journal.mirrored_site || connected.exit_code == exit_failed) return;
   const auto clusters = config::clusters_of(config);
   const auto active = *journal.mirrored_site;

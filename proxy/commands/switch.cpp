@@ -143,8 +143,9 @@ JournalFacts inspect_journal(const config::Config& file) {
     JournalFacts facts{sites.journals.damage()};
     if (!facts.damage.empty() || !file.switching->peer) return facts;
     const auto& state = sites.journals.state();
-    const auto is_foreign = [&](const auto* one) { return sites.journals.finding_for(*one).has_value(); };
-    if (std::ranges::any_of(sites.journals.all(), is_foreign)) return facts;
+    for (const auto* journal : sites.journals.all())
+      if (auto finding = sites.journals.finding_for(*journal)) facts.findings.push_back(std::move(*finding));
+    if (!facts.findings.empty()) return facts;
     if (!state)
       facts.mirrored_site = 0;
     else if (const auto* active = sites.journals.find(state->active); active != nullptr &&

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "proxy/commands/commands.hpp"
+#include "proxy/mirror/model/finding.hpp"
 #include "proxy/switching/options.hpp"
 
 // The commands for a file with `switch`, which MirrorCommand::switch_file holds.
@@ -27,6 +28,7 @@ MirrorCommand from_active_cluster(MirrorCommand command);
 // What replicas with this file would do, as far as the clusters respond.
 struct JournalFacts {
   std::string damage;                             // why they would not serve, or empty
+  std::vector<Finding> findings = {};             // why a cluster cannot be their standby
   std::optional<std::size_t> mirrored_site = {};  // the index in config::clusters_of() of their mirror's source
 };
 JournalFacts inspect_journal(const config::Config& file);

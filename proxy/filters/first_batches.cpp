@@ -6,7 +6,8 @@ namespace proxy {
 namespace {
 
 // A cluster forgets a producer that is idle, or whose timestamps are old. Then its first sequence is not the expected
-// one, and the lowest that it keeps retrying counts. That is usual where the former cluster did not know it.
+// one, and the lowest that it keeps retrying counts. That is usual where the former cluster did not know it, and after
+// a failover. So that wait counts from the producer's first batch in any partition: its metadata is fresh by then.
 constexpr std::int64_t unknown_first_wait_ms = 5'000, known_first_wait_ms = 30'000;
 // After this, the producer has given up the batch with the lowest sequence.
 constexpr std::int64_t retry_wait_ms = 10'000;
@@ -20,7 +21,11 @@ bool FirstBatches::admits(const Batch& batch) {
   if (has_ended()) return true;
   const std::pair key(batch.partition, batch.producer_id);
   // What is forgotten is learnt again, at the price of a retry.
-  if (producers_.size() >= mapping::Translation::rows_max && !producers_.contains(key)) producers_.clear();
+  if (producers_.size() >= mapping::Translation::rows_max && !producers_.contains(key)) {
+    producers_.clear();
+    first_seen_at_.clear();
+  }
+  const auto first_seen_at = first_seen_at_.try_emplace(batch.producer_id, batch.arrived_at).first->second;
   auto& producer = producers_[key];
   if (producer.is_known) return true;
   asked_until_[batch.partition] = batch.arrived_at + question_time_ms;
@@ -29,8 +34,9 @@ bool FirstBatches::admits(const Batch& batch) {
   if (batch.epoch != producer.epoch || batch.arrived_at > producer.since + wait_ms + retry_wait_ms)
     producer = {.epoch = batch.epoch, .lowest = batch.sequence, .since = batch.arrived_at};
   producer.lowest = std::min(producer.lowest, batch.sequence);
+  const auto waits_since = batch.first_sequence ? producer.since : first_seen_at;
   return batch.sequence == batch.first_sequence.value_or(0) ||
-         (batch.sequence == producer.lowest && batch.arrived_at >= producer.since + wait_ms);
+         (batch.sequence == producer.lowest && batch.arrived_at >= waits_since + wait_ms);
 }
 
 std::vector<FirstBatches::Partition> FirstBatches::questions(std::int64_t now) {
@@ -52,6 +58,7 @@ void FirstBatches::end() {
   const std::lock_guard lock(mutex_);
   has_ended_ = true;
   producers_.clear();
+  first_seen_at_.clear();
   asked_until_.clear();
 }
 

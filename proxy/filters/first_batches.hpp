@@ -51,6 +51,7 @@ class FirstBatches {
   std::atomic<bool> has_ended_ = false;
   std::mutex mutex_;
   std::map<std::pair<Partition, mapping::ProducerId>, Producer> producers_;
+  std::map<mapping::ProducerId, std::int64_t> first_seen_at_;
   std::map<Partition, std::int64_t> asked_until_;
 };
 

@@ -38,7 +38,17 @@ class ReplicaThread::Runner final : private switching::Host {
     return {client, config::switch_mirror(config, cluster)};
   }
 
-  switching::Site reconnect(std::size_t site) override { return connect(site); }
+  switching::Site reconnect(std::size_t site) override {
+    constexpr int changes_max = 50;  // a name can alternate between two clusters for ever
+    if (changes_.at(site) == changes_max)
+      throw kafka::Error(kafka::Code::invalid_config,
+                         fmt::format("its cluster id has changed {} times. Give each cluster an address of its own, "
+                                     "and restart this replica",
+                                     changes_max));
+    auto fresh = connect(site);
+    ++changes_.at(site);
+    return fresh;
+  }
 
   Async<> follow() {
     switching::Replica replica(sites_, *this, thread_.server_.usage, process_name());
@@ -89,6 +99,7 @@ class ReplicaThread::Runner final : private switching::Host {
   EventLoop loop_;
   std::list<kafka::WireClient> clients_;
   std::array<kafka::Client*, 2> current_{};  // by site
+  std::array<int, 2> changes_{};             // of the cluster id, by site
   std::vector<switching::Site> sites_;       // as at the start
   Worker::Orders orders_{};
 };

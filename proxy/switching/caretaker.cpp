@@ -83,7 +83,7 @@ Async<> Caretaker::initialise() {
   };
   if (!may_begin()) co_return;
   const auto version = co_await common_transaction_version();
-  if (may_begin()) co_await journals_.advance(first_state(journals_.at(0).cluster_id(), version));
+  if (may_begin()) co_await journals_.advance(first_state(self_.id, journals_.at(0).cluster_id(), version));
   presence_.announce();
 }
 

@@ -86,6 +86,7 @@ Async<State> Command::load(Need need) {
   const auto failures = co_await journals.read_all();
   if (const auto damage = journals.damage(need); !damage.empty()) throw FatalError(damage);
   if (journals.state()) co_return *journals.state();
+  if (const auto doubt = journals.doubt(); !doubt.empty()) throw FatalError(doubt);
   if (failures.empty()) throw FatalError("no replica has run yet. Start `mirrorpid serve` with this file");
   throw FatalError(fmt::format("{}", fmt::join(failures, "; ")));
 }

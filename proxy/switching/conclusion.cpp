@@ -26,8 +26,20 @@ Async<> carry_out(cutover::Operation& operation, cutover::Run& run) {
   if (!run.report.plan.empty()) co_await operation.execute();
 }
 
-Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(const TopicRecord&)> condition) {
-  const auto& [client, config] = cluster.site();
+Async<std::set<std::string>> unfinished_topics(Journal& cluster) {
+  return topics_in(cluster, [](const TopicRecord& record) { return record.state == TopicRecord::State::committed; });
+}
+
+}  // namespace
+
+Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(const TopicRecord&)> condition,
+                                       Scope scope) {
+  auto& client = cluster.site().client;
+  auto config = cluster.site().mirror;
+  if (scope == Scope::all) {
+    config.topics = {".*"};
+    config.exclude.clear();
+  }
   co_await client.refresh_metadata();
   TopicRecords records(client, config.name);
   co_await cutover::read_records(records);
@@ -38,10 +50,14 @@ Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(cons
   co_return names;
 }
 
-}  // namespace
-
-Async<std::set<std::string>> unfinished_topics(Journal& cluster) {
-  return topics_in(cluster, [](const TopicRecord& record) { return record.state == TopicRecord::State::committed; });
+Async<> report_unfinished(Journal& cluster, cutover::Report& report) {
+  auto unfinished = co_await unfinished_topics(cluster);
+  for (const auto& finding : report.findings.all())
+    if (finding.is(cutover::found::unfinished)) unfinished.erase(*finding.subjects.begin());
+  if (!unfinished.empty())
+    report.refuse(cutover::found::unfinished, unfinished,
+                  "its promotion is not finished, because a partition has no leader or too few replicas in sync",
+                  "Start its brokers, and the replicas finish it");
 }
 
 Async<bool> cancel_promotions(Journal& from, Journal& to, kafka::AdminMode mode) {

@@ -7,8 +7,14 @@
 
 namespace proxy::switching {
 
-// The topics whose promotion is committed, and waits for a partition.
-Async<std::set<std::string>> unfinished_topics(Journal& cluster);
+enum class Scope { selected, all };  // by the file's `topics` and `exclude`
+
+// The topics whose record in this cluster meets the condition.
+Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(const TopicRecord&)> condition,
+                                       Scope scope = Scope::selected);
+
+// Adds a problem for the topics whose promotion is committed, and waits for a partition.
+Async<> report_unfinished(Journal& cluster, cutover::Report& report);
 
 // Gives the topics back to the mirror whose promotion to `to` is not committed, or whose promoted topic was deleted.
 // Returns whether there are any.

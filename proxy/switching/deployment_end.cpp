@@ -20,7 +20,7 @@ class DeploymentEnd final : public cutover::Operation {
     if (!failures.empty())
       throw FatalError(fmt::format("{}. If that cluster is gone, remove it from the file", fmt::join(failures, "; ")));
     for (auto* journal : journals_.all())
-      if (journal->exists() && journals_.is_own(*journal)) doomed_.push_back(journal);
+      if (journal->exists() && (journals_.is_own(*journal) || journal->is_damaged())) doomed_.push_back(journal);
     co_await refuse_replicas();
     for (const auto* journal : doomed_) {
       const auto& state = journal->state();
@@ -32,6 +32,7 @@ class DeploymentEnd final : public cutover::Operation {
     if (const auto& state = journals_.state(); state && !state->is_between_switches() && state->phase != Phase::open)
       report_.refuse(found::under_way, {}, fmt::format("a switch is in phase {}", to_string(state->phase)),
                      "Run a replica until it has ended");
+    warn_of_other_clusters();
     if (doomed_.empty()) report_.advice = "The clusters have no journal.";
   }
 
@@ -47,6 +48,17 @@ class DeploymentEnd final : public cutover::Operation {
   }
 
  private:
+  void warn_of_other_clusters() {
+    const auto& state = journals_.state();
+    if (!state) return;
+    std::set others{state->first_cluster, state->active, state->former, state->attempt.from, state->attempt.to};
+    others.erase("");
+    for (const auto* journal : journals_.all()) others.erase(journal->cluster_id());
+    if (!others.empty())
+      report_.warn(found::journal_remains, others, "is not in this file, and keeps its journal",
+                   "If it is used again, first run `mirrorpid switch end` with a file that names only it");
+  }
+
   Async<> refuse_replicas() {
     std::vector<Async<std::vector<Member>>> pending;
     pending.reserve(doomed_.size());

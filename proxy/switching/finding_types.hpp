@@ -29,6 +29,7 @@ inline constexpr FindingType foreign_cluster{"foreign_cluster", "{} "};
 inline constexpr FindingType damaged_journal{"journal_damaged", "{} "};
 inline constexpr FindingType not_fenced{"not_fenced", "{} "};
 inline constexpr FindingType diverged{"diverged", "topic {}: "};
+inline constexpr FindingType journal_remains{"journal_remains", "cluster {} "};
 inline constexpr FindingType copies_remain{"copies_remain", "{} "};
 
 // Topics

@@ -33,8 +33,8 @@ class ForcedSwitch final : public cutover::Operation {
     }
     if (is_retreat(state_, target_.cluster_id())) {
       co_await plan_retreat();
-    } else if (state_.active == target_.cluster_id()) {
-      co_return co_await report_remains();
+    } else if (is_repeat()) {
+      co_return co_await plan_repeat();
     } else if (state_.phase == Phase::commit) {
       report_.refuse(found::under_way, {},
                      "a switch to that cluster is committed, and the replicas finish it without loss");
@@ -74,6 +74,8 @@ class ForcedSwitch final : public cutover::Operation {
   }
 
  private:
+  bool is_repeat() const { return state_.active == target_.cluster_id() && !is_retreat(state_, target_.cluster_id()); }
+
   Async<> plan_retreat() {
     const auto left = co_await find_left_fences(journals_, target_, state_);
     warn_of_forgotten_settings(left, report_);
@@ -90,11 +92,36 @@ class ForcedSwitch final : public cutover::Operation {
     if (!left.closed.empty())
       report_.refuse(found::left_fenced, left.closed, "is no copy and still has its fence, so it refuses all writes",
                      "To go on with the records that it had when the clients left, run `mirrorpid switch cancel`");
-    const auto unfinished = co_await unfinished_topics(target_);
-    if (!unfinished.empty())
-      report_.refuse(cutover::found::unfinished, unfinished,
-                     "its promotion is not finished, because a partition has no leader or too few replicas in sync",
-                     "Start its brokers, and the replicas finish it");
+    co_await report_unfinished(target_, report_);
+    const auto unselected = co_await unselected_copies(state.attempt.from);
+    if (!unselected.empty())
+      report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
+                     "Select it and repeat the command, or delete it");
+    if (!stale_.empty())
+      report_.refuse(found::diverged, stale_, "lacks all records since the clients last left " + target_.address(),
+                     "They exist only at " + lost_.address());
+  }
+
+  Async<std::set<std::string>> copies_from(std::string source_id, Scope scope) {
+    const auto is_waiting = [source_id = std::move(source_id)](const TopicRecord& record) {
+      return !record.is_promoted() && record.source_cluster_id == source_id;
+    };
+    return topics_in(target_, is_waiting, scope);
+  }
+
+  // Another deployment's, or those of replicas with another file.
+  Async<std::set<std::string>> unselected_copies(std::string source_id) {
+    auto copies = co_await copies_from(source_id, Scope::all);
+    const auto selected = co_await copies_from(source_id, Scope::selected);
+    for (const auto& name : selected) copies.erase(name);
+    co_return copies;
+  }
+
+  // The clients have moved already.
+  Async<> plan_repeat() {
+    const auto copies = co_await copies_from(state_.attempt.from, Scope::selected);
+    if (copies.empty() || !state_.attempt.is_failover) co_return co_await report_remains();
+    report_.plan = {"make these copies writable: " + list_of(copies)};
   }
 
   Async<> plan_failover() {
@@ -103,12 +130,18 @@ class ForcedSwitch final : public cutover::Operation {
     co_await failover->plan();
     if (report_.plan.empty() && report_.topics.empty() && !report_.is_refused())
       report_.refuse(found::no_copies, {target_.address()}, "has no copies");
+    // A failover back has left them, and the mirror does not replace a promoted topic.
+    auto listing = topics_in(target_, [this](const TopicRecord& record) {
+      return record.is_promoted() && record.cutover.timestamp < state_.attempt.began_at;
+    });
+    stale_ = co_await listing;
+    if (!stale_.empty()) report_.warn(found::data_loss, {}, "topic " + list_of(stale_) + " has not been copied again");
   }
 
   Async<> promote(Conclusion& conclusion) {
     const bool retreats = is_retreat(state_, target_.cluster_id());
     if (!retreats || state_.phase == Phase::idle) {  // an interrupted `reverse` may have made copies
-      const auto lost_id = state_.active;
+      const auto lost_id = is_repeat() ? state_.attempt.from : state_.active;
       const auto promoted = co_await conclusion.promote_copies(lost_, target_, lost_id);
       for (const auto& [name, topic] : promoted.topics) report_.topics[name] = topic;
       for (const auto& finding : promoted.findings.all())
@@ -158,6 +191,7 @@ class ForcedSwitch final : public cutover::Operation {
   }
 
   Async<> open() {
+    if (is_repeat()) co_return;
     co_await target_.read();
     const auto latest = *journals_.state();
     if (latest.rank.term > state_.rank.term && latest.active == target_.cluster_id()) co_return;
@@ -198,6 +232,7 @@ class ForcedSwitch final : public cutover::Operation {
   Journal &lost_, &target_;
   kafka::Client& client_;
   State state_;
+  std::set<std::string> stale_;  // topics that were promoted before the clients last left the target
 };
 
 }  // namespace

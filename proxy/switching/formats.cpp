@@ -73,7 +73,8 @@ Attempt read_attempt(const json::value& value) {
           blob_in(value, "fence"),
           blob_in(value, "tables"),
           field<std::string>(value, "cancelled"),
-          paused};
+          paused,
+          value.as_object().contains("unmoved") ? set_in<std::uint32_t>(value, "unmoved") : std::set<std::uint32_t>()};
 }
 
 State read_state(const json::value& value) {
@@ -87,6 +88,7 @@ State read_state(const json::value& value) {
               .attempt = read_attempt(value.at("attempt")),
               .former = field<std::string>(value, "former"),
               .is_former_fenced = field<bool>(value, "former_fenced")};
+  if (value.as_object().contains("deployment")) state.deployment = field<std::string>(value, "deployment");
   if (!value.at("transaction_version").is_null())
     state.transaction_version = field<std::int16_t>(value, "transaction_version");
   const bool lacks_tables =
@@ -171,6 +173,7 @@ std::string serialize(const State& state) {
       {"version", format_version},
       {"term", state.rank.term.value},
       {"step", state.rank.version},
+      {"deployment", state.deployment},
       {"first_cluster", state.first_cluster},
       {"active", state.active},
       {"phase", to_string(state.phase)},
@@ -187,7 +190,8 @@ std::string serialize(const State& state) {
                                {"fence", to_json(attempt.fence)},
                                {"tables", to_json(attempt.tables)},
                                {"cancelled", attempt.cancelled},
-                               {"paused", std::move(paused)}}}});
+                               {"paused", std::move(paused)},
+                               {"unmoved", json::value_from(attempt.unmoved)}}}});
 }
 
 std::optional<State> parse_switch_state(std::string_view text) {

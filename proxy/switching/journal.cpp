@@ -186,6 +186,7 @@ void Journal::apply_state(const codec::Record& record, std::int64_t offset) {
   auto state = parse_switch_state(record.value);
   if (!state) content_.damage = fmt::format("the record at offset {} is damaged or from a later release", offset);
   if (!state || (content_.state && state->rank <= content_.state->rank)) return;
+  if (content_.state && state->deployment.empty()) state->deployment = content_.state->deployment;  // 0.3 drops it
   if (!content_.state || state->rank.term > content_.state->rank.term) content_.term_began_at = record.timestamp;
   content_.state_written_at = record.timestamp;
   content_.state = std::move(state);

@@ -101,7 +101,7 @@ std::optional<Finding> Journals::finding_for(const Journal& journal) {
                    {journal.address()},
                    "leads to the same cluster id as " + at(home_).address(),
                    "Correct the address, or name only that cluster, as `destination`"};
-  const bool has_own_state = journal.state() && journal.state()->first_cluster == state_->first_cluster;
+  const bool has_own_state = journal.state() && journal.state()->has_deployment_of(*state_);
   if (!journal.is_read() || (has_own_state && !journal.is_damaged())) return std::nullopt;
   return judge_cluster(journal.sighting(), index_of(journal) == 0, *state_, at(home_).pairing());
 }
@@ -138,6 +138,12 @@ std::string Journals::damage(Need need) {
            ", which is neither `destination` nor `switch.peer`: name it as one of them, or fail over if it is "
            "lost. If that deployment is finished, `mirrorpid switch end` removes its journal";
   return "";
+}
+
+std::string Journals::doubt() const {
+  if (state_) return "";
+  const auto clusters = sightings();
+  return find_own_journal(clusters) ? "" : reason_to_wait(clusters);
 }
 
 Async<bool> Journals::advance(State next) {

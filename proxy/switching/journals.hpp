@@ -45,6 +45,8 @@ class Journals {
   std::optional<Finding> finding_for(const Journal& journal);
   // Why nothing may be served, with the remedy. Empty if it may, or if that is not known yet.
   std::string damage(Need need = Need::active);
+  // Why no state is known yet although a journal has one, with the remedy. Or empty.
+  std::string doubt() const;
   // The tables of the state's term. Null if they are lost.
   std::shared_ptr<const mapping::Translation> translation();
   std::optional<std::string> find(const Blob& blob) const;

@@ -117,6 +117,7 @@ Async<> Lead::prepare() {
   if (state_.phase != Phase::idle || state_.active != source_.cluster_id())
     throw FatalError("another switch has begun since the plan");
   next_ = begun(state_, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
+  for (const auto& one : shared_.unmoved) next_.attempt.unmoved.insert(checksum_of(one));
   run_.require([this] { check(); });
   co_await step("prepare", "recording the switch in both journals", &Lead::announce);
   co_await promotion_.take_over();

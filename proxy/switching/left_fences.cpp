@@ -40,8 +40,12 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
   std::set clusters{state.first_cluster, state.active, state.former, state.attempt.from, state.attempt.to};
   if (const auto* other = journals.other_than(cluster)) clusters.insert(other->cluster_id());
   std::map<std::string, std::optional<TopicRecord::Unfenced>> noted;
-  for (const auto& one : noted_fence(journals, state).value_or(cutover::Fence::Targets()))
-    noted[one.name] = one.original;
+  const auto note = noted_fence(journals, state);
+  const bool was_left = cluster.cluster_id() == state.attempt.from || state.attempt.is_failover;
+  if (note && (cluster.cluster_id() == state.attempt.from || cluster.has(*state.attempt.fence)))
+    for (const auto& one : *note) noted[one.name] = one.original;
+  // Release 0.3 has not kept the note beyond a switch.
+  const bool lacks_note = !note && was_left && (state.phase != Phase::idle || state.attempt.cancelled.empty());
 
   LeftFences fences;
   for (std::size_t i = 0; i < topics.size(); ++i) {
@@ -49,7 +53,9 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
     const auto owner = fence_owner_in(configs[i]);
     const bool has_acl = acls.contains(fence_acls(name).front()), is_closed = has_acl || is_fenced(configs[i]);
     const auto is_owner = [&](const std::string& id) { return fence_owner(id, name) == owner; };
-    if (owner.empty() ? !is_closed : std::ranges::none_of(clusters, is_owner)) continue;
+    if (!owner.empty() && std::ranges::none_of(clusters, is_owner)) continue;
+    const bool has_owner = !owner.empty() && !state.attempt.id.empty();
+    if (is_closed ? !noted.contains(name) && !(has_owner && lacks_note) : !has_owner) continue;
     if (is_closed) fences.closed.insert(name);
     if (is_fenced(configs[i]) && !noted[name]) fences.forgotten.insert(name);
     fences.targets.push_back({name, topics[i].partitions, "", owner.empty() ? fence_owner(state.active, name) : owner,

@@ -14,7 +14,7 @@ struct LeftFences {
   std::set<std::string> forgotten = {};  // closed, and the journal no longer has their own max.message.bytes
 };
 
-// A fence whose owner is a cluster that the journal does not know is another promotion's, and is left out.
+// Leaves out what no switch has closed, such as an operator's own limit or the fence of a `promote`.
 Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State state);
 
 // What the state's attempt has noted to restore. Nothing if that is missing.

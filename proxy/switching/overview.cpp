@@ -29,11 +29,7 @@ Async<> judge_active_topics(Journals& journals, Journal& active, State state, cu
   const auto left = co_await find_left_fences(journals, active, state);
   if (!left.closed.empty())
     report.refuse(found::left_fenced, left.closed, "refuses all writes", "`mirrorpid switch cancel` lifts its fence");
-  if (state.rank.term == mapping::Term()) co_return;
-  const auto unfinished = co_await unfinished_topics(active);
-  if (!unfinished.empty())
-    report.refuse(cutover::found::unfinished, unfinished, "its promotion is not finished",
-                  "Start its brokers, and the replicas finish it");
+  if (state.rank.term > mapping::Term()) co_await report_unfinished(active, report);
 }
 
 Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report) {

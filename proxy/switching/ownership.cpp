@@ -32,12 +32,22 @@ bool has_recorded_address(const ClusterSighting& cluster) {
          names_address(Pairing{{*cluster.pairing->servers.find(cluster.id)}}, cluster);
 }
 
+// `switch end` cannot remove the journal of a cluster that is down. That one still says that its cluster is active.
+bool has_left(const ClusterSighting& cluster, const ClusterSighting& holder) {
+  const auto& state = holder.state;
+  if (!state || state->active != holder.id || cluster.id == holder.id || !cluster.damage.empty()) return false;
+  return names_id(*state, holder.pairing, cluster.id) &&
+         (cluster.state ? !cluster.state->has_deployment_of(*state) : cluster.has_topics);
+}
+
 Match match(const ClusterSighting& holder, const ClusterSighting& other, bool is_destination) {
   const auto& state = *holder.state;
-  const bool has_copy = other.state && other.state->first_cluster == state.first_cluster;
+  const bool has_copy = other.state && other.state->has_deployment_of(state);
   if (has_copy || names_id(state, holder.pairing, other.id) || names_address(holder.pairing, other)) return Match::both;
-  // Release 0.3 recorded no addresses. A cluster that was rebuilt is empty.
-  if (!holder.pairing && !other.state && !other.has_topics) return Match::both;
+  // Release 0.3 recorded no addresses. A cluster that was rebuilt is empty. But such a journal may be an earlier
+  // migration's, so it does not send clients to the peer before the destination has responded.
+  const bool may_be_followed = other.is_read() || is_destination || state.active != holder.id;
+  if (!holder.pairing && !other.state && !other.has_topics && may_be_followed) return Match::both;
   // A wrong address can lead to another deployment's active cluster, and then only the peer has the right journal.
   const bool is_confirmed = has_recorded_address(holder) || (other.is_read() && !other.state);
   return is_destination && state.active == holder.id && is_confirmed ? Match::moving_on : Match::none;
@@ -63,6 +73,7 @@ constexpr const char* damage_remedy = "Upgrade mirrorpid, or delete that topic i
 }  // namespace
 
 std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clusters) {
+  if (clusters.size() == 2 && has_left(clusters[0], clusters[1])) return std::nullopt;
   std::optional<std::size_t> own;
   auto best = Match::none;
   for (std::size_t i = 0; i < clusters.size(); ++i) {
@@ -78,6 +89,11 @@ std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clu
 }
 
 std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters) {
+  if (clusters.size() == 2 && has_left(clusters[0], clusters[1]))
+    return fmt::format(
+        "{0} {1}, but {2} no longer has that journal. To continue that deployment, name {0} as `destination`. If it "
+        "is finished, `mirrorpid switch end` with a file that names only {0} removes its journal",
+        clusters[1].address, describe_deployment(clusters[1]), clusters[0].address);
   for (const auto& one : clusters) {
     if (!one.damage.empty()) return fmt::format("{} {}. {}", one.address, describe_damage(one), damage_remedy);
     if (one.state)
@@ -92,13 +108,19 @@ std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters)
   return "";
 }
 
+std::string reason_to_wait(std::span<const ClusterSighting> clusters) {
+  if (clusters.size() < 2 || clusters[0].is_read() || !clusters[1].state) return "";
+  return fmt::format("{} {}, which {} has to confirm. If that cluster is gone, name the active one as `destination`",
+                     clusters[1].address, describe_deployment(clusters[1]), clusters[0].address);
+}
+
 std::optional<Finding> judge_cluster(const ClusterSighting& cluster, bool is_destination, const State& state,
                                      const std::optional<Pairing>& pairing) {
   const auto problem = [&](const FindingType& type, std::string message, std::string remedy) {
     return Finding{&type, Severity::problem, {cluster.address}, std::move(message), std::move(remedy)};
   };
   if (!cluster.damage.empty()) return problem(found::damaged_journal, describe_damage(cluster), damage_remedy);
-  if (cluster.state && cluster.state->first_cluster != state.first_cluster)
+  if (cluster.state && !cluster.state->has_deployment_of(state))
     return problem(found::foreign_journal, describe_deployment(cluster),
                    "Correct the address, or run `mirrorpid switch end` with that deployment's file");
   // The operator chooses a peer by its address. If that leads elsewhere later, only an empty cluster is a rebuilt one.

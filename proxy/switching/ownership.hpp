@@ -30,6 +30,9 @@ std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clu
 // Without an own journal: why none may be created, with the remedy. Empty if one may.
 std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters);
 
+// Without an own journal: why the peer's is not followed while the destination is silent, with the remedy. Or empty.
+std::string reason_to_wait(std::span<const ClusterSighting> clusters);
+
 // Why a cluster that has been read is not part of the deployment that has this state.
 std::optional<Finding> judge_cluster(const ClusterSighting& cluster, bool is_destination, const State& state,
                                      const std::optional<Pairing>& pairing);

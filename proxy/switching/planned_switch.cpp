@@ -72,6 +72,10 @@ class PlannedSwitch final : public cutover::Operation {
         co_await finishes_within(journals.scheduler(), conclusion_patience, ending.conclude(failure));
     co_await presence_->leave();
     ending.report_outcome(failure, is_concluded);
+    if (failure.empty()) co_return;
+    // The promotion was finished without its source, which leaves out topics that have no leader.
+    const auto unchecked = co_await failure_of(target_, lease, report_unfinished(target_, report_));
+    if (!unchecked.empty()) report_.refuse(found::unanswered, {}, "the topics cannot be checked: " + unchecked);
   }
 
  private:
@@ -110,7 +114,8 @@ class PlannedSwitch final : public cutover::Operation {
     const auto clients = co_await context_.clients.look(topics);
     const bool has_scram = std::ranges::any_of(clients.replicas, uses_scram);
     auto surveyed = co_await survey(context_.cutover, topics, context_.positions, has_scram);
-    if (!state_.attempt.id.empty()) surveyed.last_attempt_end = source_.state_written_at();
+    surveyed.last_attempt = state_.attempt;
+    surveyed.last_attempt_end = source_.state_written_at();
     context_.unmoved = used_at_target(surveyed);
     for (const auto& finding : options_.known.all()) report_.findings.add(finding);
     judge_clients(clients, context_.cutover.config, target_.cluster_id(), options_, report_);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "codec/cluster_identity.hpp"
+#include "codec/crc32c.hpp"
 #include "proxy/filters/client_view.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 
@@ -197,6 +198,10 @@ std::set<std::string> topics_left_behind(const config::Mirror& config, const kaf
   return names;
 }
 
+std::uint32_t checksum_of(const kafka::Transaction& transaction) {
+  return codec::crc32c(std::as_bytes(std::span(transaction.id)));
+}
+
 std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey) {
   constexpr std::int64_t clock_difference_ms = 5000;
   std::map<std::string_view, const kafka::Transaction*> there;
@@ -206,8 +211,14 @@ std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey) {
     const auto found = there.find(here.id);
     if (found == there.end() || !found->second->is_finished) return false;
     const auto began_at = found->second->start_time;  // of the last transaction; -1: none since InitProducerId
-    if (!survey.last_attempt_end) return began_at < 0 || began_at > here.start_time;
-    return began_at > std::max(here.start_time, *survey.last_attempt_end + clock_difference_ms);
+    const auto& last = survey.last_attempt;
+    const bool was_left_alone =
+        last.to == survey.target.metadata.cluster_id && last.unmoved.contains(checksum_of(here));
+    if (last.id.empty() || (was_left_alone && here.start_time < last.began_at))
+      return began_at < 0 || began_at > here.start_time;
+    // The last attempt has given the id an empty transaction there, if it had had one here.
+    if (began_at < 0) return here.start_time >= 0 && here.start_time < last.began_at;
+    return began_at > std::max(here.start_time, survey.last_attempt_end + clock_difference_ms);
   });
   return used;
 }

@@ -26,7 +26,8 @@ struct ClusterSurvey {
 
 struct SwitchSurvey {
   std::int64_t timestamp = 0;
-  std::optional<std::int64_t> last_attempt_end = {};  // until then, the switch's own transactions ran at the target
+  Attempt last_attempt = {};
+  std::int64_t last_attempt_end = 0;  // until then, the switch's own transactions ran at the target
   ClusterSurvey source = {}, target = {};
   GroupPositions positions = {};
   std::set<std::string> stale_groups = {};
@@ -51,6 +52,9 @@ void judge_clusters(const State& state, const assessment::Facts& facts, const Sw
 
 // The source's transactional ids whose last producer has used the target directly. Moving one would fence that.
 std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey);
+
+// How Attempt::unmoved names it.
+std::uint32_t checksum_of(const kafka::Transaction& transaction);
 
 // The topics of the source that clients would lose: they neither move nor are excluded.
 std::set<std::string> topics_left_behind(const config::Mirror& config, const kafka::Metadata& source,

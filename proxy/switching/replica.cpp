@@ -65,8 +65,9 @@ Member Replica::describe() {
 
 // Only the site that has changed begins anew, so the clients of the other one notice nothing.
 Async<> Replica::watch_sites() {
+  auto pause = 250ms;
   for (auto aged_at = scheduler_.now();;) {
-    co_await scheduler_.sleep(250ms);
+    co_await scheduler_.sleep(std::exchange(pause, 250ms));
     if (scheduler_.now() >= aged_at + ClientUsage::period) {
       usage_.age();
       aged_at = scheduler_.now();
@@ -84,6 +85,7 @@ Async<> Replica::watch_sites() {
         follow();
       } catch (const kafka::Error& error) {
         log::error("cannot connect to it: " + std::string(error.what()));
+        pause = 30s;
       }
     }
   }
@@ -223,6 +225,7 @@ ReplicaStatus Replica::status() {
                                   : !standby_problem_.empty() ? standby_problem_
                                                               : presence_.problem(),
                        .is_refused = !damage_.empty()};
+  if (auto doubt = journals_.doubt(); !doubt.empty()) status.problem = std::move(doubt);
   if (!status.state || !orders_) return status;
   const auto& state = *status.state;
   if (state.phase != Phase::idle) status.busy_for = scheduler_.now() - idle_at_;

@@ -17,8 +17,12 @@ State next_term(State state, mapping::Term term) {
 
 }  // namespace
 
-State first_state(const std::string& active, std::optional<std::int16_t> transaction_version) {
-  return {.rank = {{}, 0}, .first_cluster = active, .active = active, .transaction_version = transaction_version};
+State first_state(std::string deployment, const std::string& active, std::optional<std::int16_t> transaction_version) {
+  return {.rank = {{}, 0},
+          .first_cluster = active,
+          .active = active,
+          .transaction_version = transaction_version,
+          .deployment = std::move(deployment)};
 }
 
 State successor(State state) {

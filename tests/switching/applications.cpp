@@ -89,7 +89,7 @@ class TransactionalApplication final : public Application {
       const auto replaced_at = workload_.has_zombies ? clock_.now() + clock_.between(10s, 90s) : memory::Time::max();
       while (!producer_->has_fatal_error() && clock_.now() < replaced_at) co_await transact();
       if (producer_->has_fatal_error())
-        ++environment_.oracle.counts["producers restarted"];
+        note_fatal_error();
       else if (one_in(3))
         co_await producer_->send(draw_partitions());  // its successor finds the transaction open
       co_await clock_.sleep(NetworkClient::retry_backoff);
@@ -102,8 +102,17 @@ class TransactionalApplication final : public Application {
     return std::make_unique<TransactionalProducer>(clock_, environment_.dial, environment_.oracle, id_, name, release_);
   }
 
+  // A coordinator fences a producer whose transaction has timed out, for example behind a frozen replica.
+  void note_fatal_error() {
+    if (clock_.now() - began_at_ >= memory::Options().transaction_timeout)
+      ++environment_.oracle.counts["transactions timed out"];
+    else
+      environment_.oracle.report_unless_failed_over("the producer of " + id_ + " has got a fatal error");
+  }
+
   Async<> transact() {
     co_await environment_.pace.pause();
+    began_at_ = clock_.now();
     co_await producer_->send(draw_partitions());
     co_await clock_.sleep(clock_.between(0ms, 100ms));
     if (one_in(50)) producer_->fail_record();
@@ -131,6 +140,7 @@ class TransactionalApplication final : public Application {
   std::string id_;
   TransactionalProducer::Release release_;
   int instances_ = 0;
+  memory::Time began_at_;  // of the last transaction
   Instance producer_;
   std::vector<Async<>> zombies_;
   Async<> running_;

@@ -56,6 +56,71 @@ TEST_CASE("a replica does not follow the journal of an earlier migration, and st
   }
 }
 
+TEST_CASE("a journal that switch end could not reach does not take the clients of the next deployment") {
+  Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
+  // Either the stale journal is behind, or it is ahead and has the same first cluster.
+  const bool is_behind = GENERATE(true, false);
+  auto &kept = is_behind ? world.b : world.a, &gone = is_behind ? world.a : world.b;
+  if (is_behind) gone.stop();
+  expect_command(world, 0, is_behind ? SwitchVerb::failover : SwitchVerb::move, 1);
+  stop_replicas(world);
+  world.file.clusters = {&kept};
+  CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("is not in this file, and keeps its journal"));
+  gone.start();
+  if (GENERATE(false, true)) {
+    const SimulatedReplica alone(world, world.file, world.oracle);
+    REQUIRE(world.run_until([&] { return alone.has_started(); }, 1min));
+  }
+
+  SimulatedReplica replica(world, {{&kept, &gone}}, world.oracle);
+  world.run_for(1min);
+  CHECK_FALSE(replica.has_started());
+  CHECK_THAT(replica.status().problem, mentions("no longer has that journal") && mentions("names only"));
+  world.file.clusters = {&gone};
+  expect_command(world, 0, SwitchVerb::end);
+  REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
+  CHECK(replica.forwarding()->site == 0);
+}
+
+TEST_CASE("a journal without addresses sends no clients to the peer while the destination is silent") {
+  Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
+  expect_command(world, 0, SwitchVerb::move, 1);
+  stop_replicas(world);
+  remove_pairing(world);
+  auto& next = add_stranger(world);
+  next.stop();
+  SimulatedReplica replica(world, {{&next, &world.b}}, world.oracle);
+  world.run_for(1min);
+  CHECK_FALSE(replica.has_started());
+  CHECK_THAT(replica.status().problem, mentions("name the active one as `destination`"));
+  const SimulatedReplica continuing(world, {{&world.b, &next}}, world.oracle);
+  CHECK(world.run_until([&] { return continuing.has_started(); }, 1min));
+}
+
+TEST_CASE("an operator's own limit is no fence of the deployment") {
+  Deployment world;
+  world.a.create_topic("frozen", 1, 3);
+  world.run_for(30s);
+  if (GENERATE(false, true))
+    for (const std::size_t target : {1U, 0U}) {
+      expect_command(world, 0, SwitchVerb::move, target);
+      expect_command(world, 0, SwitchVerb::reverse);
+      world.run_for(1min);
+    }
+  world.a.alter_config("frozen", {{{"max.message.bytes", "0"}}});
+  CHECK_FALSE(codes_of(world.command(SwitchVerb::status), proxy::Severity::problem).contains("left_fenced"));
+  CHECK_THAT(expect_command(world, 0, SwitchVerb::cancel), mentions("No switch is under way"));
+  CHECK(world.a.topic_config("frozen").value("max.message.bytes") == "0");
+}
+
+TEST_CASE("switch end removes a damaged journal too") {
+  Deployment world;
+  stop_replicas(world);
+  append(world, world.b, proxy::switch_journal_name, "state/0/9/0", "damaged");
+  expect_command(world, 0, SwitchVerb::end);
+  for (auto* cluster : world.sites) CHECK_FALSE(cluster->has_topic(proxy::switch_journal_name));
+}
+
 TEST_CASE("switch end removes both journals, but not in the middle of a switch") {
   Deployment world;
   auto command = world.begin(SwitchVerb::move, 1);
@@ -123,13 +188,14 @@ TEST_CASE("a transactional id that has moved by hand is refused before it is fen
     world.run_for(10s);
   };
   transact(world.a, topic_name);
-  if (GENERATE(false, true)) {  // an earlier attempt has moved the id too
+  const auto cancel_attempt = [&] {
     const auto command = world.begin(SwitchVerb::move, 1);
     REQUIRE(world.reach(SwitchPhase::settle));
     expect_command(world, 0, SwitchVerb::cancel);
     world.finish(*command);
     world.run_for(30s);
-  }
+  };
+  if (GENERATE(false, true)) cancel_attempt();  // it has moved the id too
   world.b.create_topic("theirs", 1, 3);
   transact(world.b, "theirs");
   standby::Clients clients(world, standby::route(world.a, world.b));
@@ -138,6 +204,10 @@ TEST_CASE("a transactional id that has moved by hand is refused before it is fen
   const auto before = producer();
 
   CHECK_THAT(expect_problem(world, "transaction_used", SwitchVerb::move, 1), mentions("transactional id moved:"));
+  world.options.accepted = {"transaction_used"};
+  cancel_attempt();
+  world.options.accepted = {};
+  expect_problem(world, "transaction_used", SwitchVerb::move, 1);
   world.options.accepted = {"transaction_used"};
   expect_command(world, 0, SwitchVerb::move, 1);
   CHECK(producer() == before);

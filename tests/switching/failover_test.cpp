@@ -76,6 +76,34 @@ TEST_CASE("a failover to the former cluster is possible until reverse, and resto
   expect_command(world, 0, SwitchVerb::move, 1);
 }
 
+TEST_CASE("a failover names the topics that were not copied again after a failover back") {
+  Deployment world;
+  world.oracle.has_failed_over = true;
+  expect_command(world, 0, SwitchVerb::move, 1);
+  world.b.stop();
+  expect_command(world, 0, SwitchVerb::failover, 0);
+  world.b.start();
+  world.a.create_topic("later", 1, 3);
+  world.run_for(3min);
+  world.a.stop();
+  CHECK_THAT(expect_problem(world, "diverged", SwitchVerb::failover, 1), mentions("topic orders: lacks all records"));
+}
+
+TEST_CASE("a failover names the copies that its file does not select, and a repeat promotes them") {
+  Deployment world;
+  world.a.create_topic("events", 1, 3);
+  world.run_for(1min);
+  world.oracle.has_failed_over = true;
+  world.a.stop();
+  world.file.exclude = {"events"};
+  CHECK_THAT(expect_problem(world, "unselected", SwitchVerb::failover, 1), mentions("topic events:"));
+  expect_clients_at(world, 1);
+  world.file.exclude = {};
+  expect_command(world, 0, SwitchVerb::failover, 1);
+  CHECK(world.state(world.b, "events") == standby::State::promoted);
+  CHECK(world.latest().rank.term.value == 1);
+}
+
 TEST_CASE("a failover works although the lost cluster has been rebuilt") {
   Deployment world;
   world.oracle.has_failed_over = true;

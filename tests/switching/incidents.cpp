@@ -38,6 +38,8 @@ class Incidents {
            "a command does not report " + code + ": " + outcome.text());
   }
 
+  void expect_progress() { expect(world_.recover(), "the applications make no progress during an incident"); }
+
   void roll_out() {
     for (std::size_t index = 0; index < world_.replicas.size(); ++index) world_.restart_replica(index);
   }
@@ -45,6 +47,7 @@ class Incidents {
   void without_standby(void (Incidents::*incident)()) {
     standby_.stop();
     (this->*incident)();
+    expect_progress();
     standby_.start();
   }
 
@@ -69,6 +72,7 @@ class Incidents {
     active_.alter_config(proxy::switch_journal_name, {{{"min.insync.replicas", "3"}}});
     active_.stop_broker(active_.nodes().back());
     world_.run_for(70s);
+    expect_progress();
     active_.start_broker(active_.nodes().back());
     active_.alter_config(proxy::switch_journal_name, {{}, {"min.insync.replicas"}});
   }
@@ -90,6 +94,7 @@ class Incidents {
     expect_problem(SwitchVerb::move, code);
     for (const auto& replica : world_.replicas) expect(!replica->status().problem.empty(), "a replica has no problem");
     expect(&other == &active_ || other.topics() == topics, "a foreign cluster has got topics");
+    expect_progress();
     world_.misname(standby_, standby_);
   }
 

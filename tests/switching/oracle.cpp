@@ -49,6 +49,11 @@ void Oracle::note_produce_response(mapping::Term term) {
   newest_term_ = std::max(newest_term_, term);
 }
 
+void Oracle::end_failover() {
+  has_failed_over = false;
+  first_checked_ = records_.size();
+}
+
 void Oracle::check_records(const memory::Cluster& cluster) {
   for (std::int32_t index = 0; index < cluster.partitions(topic_name); ++index) check_partition(cluster, index);
 }
@@ -83,6 +88,7 @@ void Oracle::report_unless_failed_over(const std::string& text) {
 }
 
 void Oracle::report(RecordId id, std::string_view what) {
+  if (id < first_checked_) return;
   const auto& record = records_.at(id);
   report_unless_failed_over(fmt::format("record {} of {} in partition {} {}", id, producers_.at(record.producer).name,
                                         record.partition, what));

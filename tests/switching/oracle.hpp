@@ -39,6 +39,9 @@ class Oracle {
   // A replica passes a Produce response on.
   void note_produce_response(mapping::Term term);
 
+  // Checks all that happens from now on again.
+  void end_failover();
+
   // Compares the active cluster's log with what the producers were told.
   void check_records(const memory::Cluster& cluster);
   void report(const std::string& text);
@@ -58,6 +61,7 @@ class Oracle {
   std::vector<Record> records_;
   std::vector<std::string> violations_;
   mapping::Term newest_term_;
+  RecordId first_checked_ = 0;
 };
 
 }  // namespace switch_simulation

@@ -3,7 +3,8 @@
 namespace switch_simulation {
 
 SiteProcess::SiteProcess(World& world, SwitchFile file) : world_(world), file_(std::move(file)) {
-  for (std::size_t site = 0; site < clusters_.size(); ++site) sites_.push_back(connect(site));
+  for (std::size_t site = 0; site < clusters_.size(); ++site)
+    if (clusters_[site] != nullptr) sites_.push_back(connect(site));
 }
 
 switching::Site SiteProcess::connect(std::size_t site) {
@@ -13,7 +14,8 @@ switching::Site SiteProcess::connect(std::size_t site) {
 }
 
 standby::Route SiteProcess::route_from(std::size_t site) const {
-  auto path = standby::route(*clusters_[site], *clusters_[1 - site]);
+  auto* other = clusters_[1 - site];
+  auto path = standby::route(*clusters_[site], other != nullptr ? *other : *clusters_[site]);
   path.config.origin = config::Origin::switching;
   path.config.name = "switch";
   path.config.topics = file_.topics;

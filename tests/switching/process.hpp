@@ -10,7 +10,7 @@ namespace switching = proxy::switching;
 using memory::Cluster;
 using proxy::Async;
 using standby::World;
-using Sites = std::array<Cluster*, 2>;  // the destination and the peer
+using Sites = std::array<Cluster*, 2>;  // the destination, and the peer or null
 
 // The part of the replicas' YAML file that differs between deployments.
 struct SwitchFile {

@@ -39,7 +39,7 @@ class RandomSwitches {
     check_end(outcome, target);
   }
 
-  // It comes last, because it promises nothing about the records before it.
+  // It promises nothing about the records before it.
   void fail_over() {
     world_.oracle.has_failed_over = true;
     const auto target = 1 - world_.active();
@@ -58,6 +58,7 @@ class RandomSwitches {
     ++counts_["failovers"];
     world_.run_for(90s);
     make_standby(lost);
+    world_.oracle.end_failover();
   }
 
   void attempt() {

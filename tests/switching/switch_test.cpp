@@ -34,7 +34,6 @@ TEST_CASE("clients move there, back and there again, with their group offsets an
     world.run_for(30s);
   }
   CHECK(world.latest().rank.term.value == 3);
-  CHECK(world.oracle.counts["producers restarted"] == 0);
 }
 
 TEST_CASE("records that a client deletes during a switch stay deleted, so reverse needs no recopy") {

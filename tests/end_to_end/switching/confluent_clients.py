@@ -109,6 +109,10 @@ def consume(role, name):
             for one in client.commit(offsets=offsets, asynchronous=False) if offsets else ():
                 say("committed", name, one.partition, one.offset)
         except ck.KafkaException as error:
+            # With or without the proxy, a commit gives up if the coordinator is down for a whole session.
+            if error.args[0].code() == ck.KafkaError._WAIT_COORD:
+                say("uncommitted", name)
+                continue
             if error.args[0].code() not in _REBALANCED:
                 raise
             say("rebalanced", name)
