@@ -75,10 +75,11 @@ class Rooms(unittest.TestCase):
             with self.subTest(path=str(path), include=included):
                 self.assertFalse(included.startswith(("proxy/session/", "proxy/filters/")))
 
-    def test_the_switch_steers_sessions_only_through_the_gate_and_the_client_view(self):
+    def test_the_switch_steers_sessions_only_through_the_gate_and_the_client_view_and_sees_only_their_usage(self):
         used = {included for _, included in includes("proxy/switching")
                 if included.startswith(("proxy/session/", "proxy/filters/", "proxy/mirror/service/"))}
-        self.assertEqual({"proxy/filters/gate.hpp", "proxy/filters/client_view.hpp"}, used)
+        allowed = ("gate", "client_view", "client_usage", "client_report")
+        self.assertEqual({f"proxy/filters/{name}.hpp" for name in allowed}, used)
 
     def test_the_mirror_and_the_switch_reach_kafka_only_through_the_client(self):
         for path, included in (*includes("proxy/mirror"), *includes("proxy/switching")):

@@ -102,10 +102,13 @@ class TransactionalApplication final : public Application {
     return std::make_unique<TransactionalProducer>(clock_, environment_.dial, environment_.oracle, id_, name, release_);
   }
 
-  // A coordinator fences a producer whose transaction has timed out, for example behind a frozen replica.
+  // A coordinator fences a producer whose transaction has timed out, for example behind a frozen replica. It also
+  // aborts the open transaction for a zombie's InitProducerId, before it looks at the epoch.
   void note_fatal_error() {
     if (clock_.now() - began_at_ >= memory::Options().transaction_timeout)
       ++environment_.oracle.counts["transactions timed out"];
+    else if (awake_zombies_ > 0 || zombie_ended_at_ >= began_at_)
+      ++environment_.oracle.counts["transactions aborted by zombies"];
     else
       environment_.oracle.report_unless_failed_over("the producer of " + id_ + " has got a fatal error");
   }
@@ -125,6 +128,7 @@ class TransactionalApplication final : public Application {
     const auto zombie = std::move(paused);  // a parameter would keep its connections until the coroutine is destroyed
     co_await clock_.sleep(clock_.between(1s, 90s));
     ++environment_.oracle.counts["zombies woken"];
+    ++awake_zombies_;
     const bool fails_record = !one_in(3);
     if (fails_record) zombie->fail_record();
     if (fails_record || zombie->is_before_commit()) co_await zombie->end();
@@ -132,6 +136,8 @@ class TransactionalApplication final : public Application {
       co_await zombie->send(draw_partitions());
       co_await zombie->end();
     }
+    --awake_zombies_;
+    zombie_ended_at_ = clock_.now();
   }
 
   Environment& environment_;
@@ -139,7 +145,8 @@ class TransactionalApplication final : public Application {
   Workload workload_;
   std::string id_;
   TransactionalProducer::Release release_;
-  int instances_ = 0;
+  int instances_ = 0, awake_zombies_ = 0;
+  memory::Time zombie_ended_at_;
   memory::Time began_at_;  // of the last transaction
   Instance producer_;
   std::vector<Async<>> zombies_;

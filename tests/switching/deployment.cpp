@@ -17,6 +17,12 @@ memory::Options with_name(const char* name, memory::Options options) {
 
 }  // namespace
 
+void allow_moving_transactions(Cluster& cluster) {
+  if (cluster.options().has_authorizer)
+    cluster.add_acl(standby::allow(standby::mirror_user, kafka::Acl::Operation::write, "*",
+                                   kafka::Acl::Resource::transactional_id));
+}
+
 Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options at_b, const Workload& workload)
     : World(seed), a(add(with_name("a", std::move(at_a)))), b(add(with_name("b", std::move(at_b)))) {
   const auto factor = static_cast<std::int16_t>(a.options().brokers);
@@ -28,8 +34,8 @@ Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options
     constexpr auto transactional_id = kafka::Acl::Resource::transactional_id;
     a.add_acl(allow(proxied_user, write, topic_name));
     a.add_acl(allow(proxied_user, write, "*", transactional_id));
-    for (auto* cluster : sites) cluster->add_acl(allow(standby::mirror_user, write, "*", transactional_id));
   }
+  for (auto* cluster : sites) allow_moving_transactions(*cluster);
   start_replica(0);
   start_replica(1);
   watching_ = watch();

@@ -5,6 +5,9 @@
 
 namespace switch_simulation {
 
+// The ACL that a switch needs beyond those of a mirror.
+void allow_moving_transactions(Cluster& cluster);
+
 // Two clusters, two replicas with `switch` behind a load balancer, and the applications that connect to it.
 class Deployment : public World {
  public:

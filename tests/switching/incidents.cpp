@@ -18,7 +18,7 @@ class Incidents {
       case Incident::rollout: roll_out(); break;
       case Incident::rolling_restart: return without_standby(&Incidents::restart_brokers);
       case Incident::weak_journal: return without_standby(&Incidents::weaken_journal);
-      case Incident::rebuilt_standby: world_.rebuild(standby_, fmt::format("rebuilt-{}", ++world_.processes)); break;
+      case Incident::rebuilt_standby: return rebuild_standby();
       case Incident::name_of_active: return misname(active_, "same_cluster");
       case Incident::name_of_stranger: return misname(add_stranger(world_), "foreign_cluster");
       case Incident::name_of_deployment: return misname(add_foreign_deployment(), "foreign_journal");
@@ -39,6 +39,11 @@ class Incidents {
   }
 
   void expect_progress() { expect(world_.recover(), "the applications make no progress during an incident"); }
+
+  void rebuild_standby() {
+    world_.rebuild(standby_, fmt::format("rebuilt-{}", ++world_.processes));
+    allow_moving_transactions(standby_);
+  }
 
   void roll_out() {
     for (std::size_t index = 0; index < world_.replicas.size(); ++index) world_.restart_replica(index);
