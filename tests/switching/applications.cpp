@@ -107,7 +107,7 @@ class TransactionalApplication final : public Application {
   void note_fatal_error() {
     if (clock_.now() - began_at_ >= memory::Options().transaction_timeout)
       ++environment_.oracle.counts["transactions timed out"];
-    else if (awake_zombies_ > 0 || zombie_ended_at_ >= began_at_)
+    else if (awake_zombies_ > 0 || zombie_ended_at_ >= committed_at_)
       ++environment_.oracle.counts["transactions aborted by zombies"];
     else
       environment_.oracle.report_unless_failed_over("the producer of " + id_ + " has got a fatal error");
@@ -121,6 +121,7 @@ class TransactionalApplication final : public Application {
     if (one_in(50)) producer_->fail_record();
     const bool has_committed = co_await producer_->end();
     has_progressed |= has_committed;
+    if (has_committed) committed_at_ = clock_.now();
   }
 
   // A fenced producer that was paused, and goes on as if nothing had happened.
@@ -146,7 +147,7 @@ class TransactionalApplication final : public Application {
   std::string id_;
   TransactionalProducer::Release release_;
   int instances_ = 0, awake_zombies_ = 0;
-  memory::Time zombie_ended_at_;
+  memory::Time committed_at_, zombie_ended_at_;
   memory::Time began_at_;  // of the last transaction
   Instance producer_;
   std::vector<Async<>> zombies_;

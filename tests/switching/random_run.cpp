@@ -32,7 +32,7 @@ class RandomSwitches {
 
   // Whatever has happened, it succeeds.
   void switch_without_faults() {
-    world_.run_for(1min);
+    world_.run_for(2min);  // the quiet topic's own producer bypasses the proxy, soon after a switch
     const auto target = 1 - world_.active();
     const auto outcome = world_.command(SwitchVerb::move, target);
     expect(outcome.exit_code == 0, "a switch without faults has failed: " + outcome.text());
