@@ -1,5 +1,7 @@
 #include "config/switch.hpp"
 
+#include <fmt/ranges.h>
+
 #include "config/fingerprint.hpp"
 #include "config/mirrors.hpp"
 
@@ -24,8 +26,9 @@ void read_switch(Reader& reader, const Section& root, Config& config,
   mirror.fingerprint = fingerprint(reader, *entry.value, NamedFiles::counted);
   if (const Entry* destination = root.find("destination"))
     mirror.fingerprint += 3 * fingerprint(reader, *destination->value, NamedFiles::counted);
-  // A connection must not outlive the pair of clusters that it was opened for.
+  // A connection must not outlive the pair of clusters that it was opened for, or the topics that move with it.
   config.destination.fingerprint += 1 + 3 * (switching.peer ? switching.peer->fingerprint : 0);
+  config.destination.fingerprint += 5 * std::hash<std::string>()(fmt::format("{} {}", mirror.topics, mirror.exclude));
 
   if (config.state)
     reader.complain(entry.key->place,

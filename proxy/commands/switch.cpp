@@ -110,8 +110,8 @@ int run_switch(SwitchCommand command) {
 int cancel_switch(CutoverCommand command) {
   return run_with_journals("switch cancel", command, [&](EventLoop& loop, SwitchSites& sites) {
     const auto state = loop.run(sites.command.load());
-    const auto* target = sites.journals.find(state.attempt.to);
-    aim_at(command, target != nullptr ? sites.journals.index_of(*target) : 1);
+    const auto* active = sites.journals.find(state.active);
+    aim_at(command, active != nullptr ? 1 - sites.journals.index_of(*active) : 1);
     return switching::make_switch_cancellation(sites.command);
   });
 }

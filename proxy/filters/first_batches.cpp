@@ -6,8 +6,7 @@ namespace proxy {
 namespace {
 
 // A cluster forgets a producer that is idle, or whose timestamps are old. Then its first sequence is not the expected
-// one, and the lowest that it keeps retrying counts. That is usual where the former cluster did not know it, and after
-// a failover. So that wait counts from the producer's first batch in any partition: its metadata is fresh by then.
+// one, and the lowest that it keeps retrying counts. That is usual where the former cluster did not know it.
 constexpr std::int64_t unknown_first_wait_ms = 5'000, known_first_wait_ms = 30'000;
 // After this, the producer has given up the batch with the lowest sequence.
 constexpr std::int64_t retry_wait_ms = 10'000;
@@ -34,7 +33,7 @@ bool FirstBatches::admits(const Batch& batch) {
   if (batch.epoch != producer.epoch || batch.arrived_at > producer.since + wait_ms + retry_wait_ms)
     producer = {.epoch = batch.epoch, .lowest = batch.sequence, .since = batch.arrived_at};
   producer.lowest = std::min(producer.lowest, batch.sequence);
-  const auto waits_since = batch.first_sequence ? producer.since : first_seen_at;
+  const auto waits_since = start_ == Start::failover ? first_seen_at : producer.since;
   return batch.sequence == batch.first_sequence.value_or(0) ||
          (batch.sequence == producer.lowest && batch.arrived_at >= waits_since + wait_ms);
 }

@@ -29,6 +29,12 @@ class FirstBatches {
     std::int64_t arrived_at = 0;
   };
 
+  // After a failover no first sequence is known, so a producer waits once, and not in each partition. Its metadata is
+  // fresh by then.
+  enum class Start { planned_switch, failover };
+
+  explicit FirstBatches(Start start) : start_(start) {}
+
   // False: the batch is to be refused with a retriable error.
   bool admits(const Batch& batch);
 
@@ -48,6 +54,7 @@ class FirstBatches {
     std::int64_t since = 0;
   };
 
+  Start start_;
   std::atomic<bool> has_ended_ = false;
   std::mutex mutex_;
   std::map<std::pair<Partition, mapping::ProducerId>, Producer> producers_;

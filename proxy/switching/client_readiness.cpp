@@ -68,7 +68,8 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
     report.refuse(found::no_replicas, {}, "no replica is running", "Start `mirrorpid serve` with this file");
   else if (options.replicas && *options.replicas != names.size())
     report.refuse(found::replica_count, {},
-                  fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)));
+                  fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)),
+                  "Start or stop replicas until they agree, or correct --replicas");
   if (!clients.silent.empty())
     report.refuse(found::unanswered, {}, "replica " + list_of(clients.silent) + " has not reported its clients",
                   "Its log says why. Repeat the command, or restart it");

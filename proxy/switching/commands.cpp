@@ -25,7 +25,10 @@ class SwitchReversal final : public cutover::Operation {
       report_.refuse(found::under_way, {}, fmt::format("a switch is in phase {}", to_string(state.phase)),
                      "Wait for it to end");
     if (const auto finding = journals_.finding_for(*former)) report_.findings.add(*finding);
-    if (report_.is_refused() || state.rank.term.value == 0) co_return;
+    if (report_.is_refused()) co_return;
+    // In term 0, an earlier deployment may have promoted them.
+    const auto promoted = co_await topics_in(active, &TopicRecord::is_promoted);
+    if (state.rank.term.value == 0 && promoted.empty()) co_return;
     term_ = state.rank.term;
     reversal_ = make_(active, *former);
     co_await reversal_->plan();

@@ -92,7 +92,7 @@ Async<> Conclusion::step(State state, std::string reason) {
 
 // It needs only the source, whose journal has the topics' own settings.
 Async<> Conclusion::lift_fence(State state) {
-  auto targets = noted_fence(journals_, state);
+  auto targets = noted_fence(journals_, state.attempt.fence);
   // The topic records at the other cluster have them too.
   if (!targets) co_return co_await return_topics(state);
 
@@ -129,8 +129,9 @@ Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to, st
     failure = error.what();
   }
 
-  auto listing =
-      topics_in(to, [&](const TopicRecord& one) { return is_a_copy(one) && one.source_cluster_id == source_id; });
+  auto listing = topics_in(to, [&](const TopicRecord& one) {
+    return is_a_copy(one) && one.phase() != TopicRecord::Phase::reversing && one.source_cluster_id == source_id;
+  });
   auto copies = co_await listing;
   for (const auto& finding : run.report.findings.all())
     if (finding.is(cutover::found::unfinished)) copies.erase(*finding.subjects.begin());

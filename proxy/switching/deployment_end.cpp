@@ -33,6 +33,8 @@ class DeploymentEnd final : public cutover::Operation {
       report_.refuse(found::under_way, {}, fmt::format("a switch is in phase {}", to_string(state->phase)),
                      "Run a replica until it has ended");
     warn_of_other_clusters();
+    if (const auto* active = journals_.state() ? journals_.find(journals_.state()->active) : nullptr)
+      next_ = " A new one for these topics needs " + active->address() + " as its `destination`.";
     if (doomed_.empty()) report_.advice = "The clusters have no journal.";
   }
 
@@ -44,7 +46,7 @@ class DeploymentEnd final : public cutover::Operation {
                                         [journal] { return remove(*journal); });
       co_await deleting;
     }
-    report_.advice = "The deployment has ended. Replicas that start now begin a new one, at their `destination`.";
+    report_.advice = "The deployment has ended." + next_;
   }
 
  private:
@@ -83,6 +85,7 @@ class DeploymentEnd final : public cutover::Operation {
   Journals& journals_;
   cutover::Report& report_;
   std::vector<Journal*> doomed_;
+  std::string next_;  // the advice on another deployment
 };
 
 }  // namespace

@@ -104,7 +104,7 @@ class ForcedSwitch final : public cutover::Operation {
 
   Async<std::set<std::string>> copies_from(std::string source_id, Scope scope) {
     const auto is_waiting = [source_id = std::move(source_id)](const TopicRecord& record) {
-      return !record.is_promoted() && record.source_cluster_id == source_id;
+      return record.is_copied() && record.source_cluster_id == source_id;
     };
     return topics_in(target_, is_waiting, scope);
   }
@@ -190,8 +190,16 @@ class ForcedSwitch final : public cutover::Operation {
     }
   }
 
+  // The replicas then fence the topics that this run has promoted at the former cluster too.
+  Async<> request_fence() {
+    auto next = successor(*journals_.state());
+    if (next.former.empty() || !std::exchange(next.is_former_fenced, false)) co_return;
+    const bool has_won = co_await journals_.advance(next);
+    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+  }
+
   Async<> open() {
-    if (is_repeat()) co_return;
+    if (is_repeat()) co_return co_await request_fence();
     co_await target_.read();
     const auto latest = *journals_.state();
     if (latest.rank.term > state_.rank.term && latest.active == target_.cluster_id()) co_return;

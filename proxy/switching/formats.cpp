@@ -74,6 +74,7 @@ Attempt read_attempt(const json::value& value) {
           blob_in(value, "tables"),
           field<std::string>(value, "cancelled"),
           paused,
+          value.as_object().contains("earlier_fence") ? blob_in(value, "earlier_fence") : std::nullopt,
           value.as_object().contains("unmoved") ? set_in<std::uint32_t>(value, "unmoved") : std::set<std::uint32_t>()};
 }
 
@@ -191,6 +192,7 @@ std::string serialize(const State& state) {
                                {"tables", to_json(attempt.tables)},
                                {"cancelled", attempt.cancelled},
                                {"paused", std::move(paused)},
+                               {"earlier_fence", to_json(attempt.earlier_fence)},
                                {"unmoved", json::value_from(attempt.unmoved)}}}});
 }
 

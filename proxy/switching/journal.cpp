@@ -11,6 +11,7 @@
 #include "proxy/base/finally.hpp"
 #include "proxy/filters/client_view.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/read.hpp"
@@ -125,8 +126,23 @@ Async<kafka::Nothing> Journal::read_to_end() {
     read_at_.reset();
     throw RetriableError(std::string(switch_journal_name) + " has become shorter");
   }
+  if (!is_read() && content_.state && !content_.pairing) co_await read_former_servers();
   read_at_ = began_at;
   co_return kafka::Nothing();
+}
+
+// Release 0.3 has recorded addresses only in the records of the topics that it has promoted.
+Async<> Journal::read_former_servers() {
+  if (content_.state->rank.term == mapping::Term()) co_return;
+  try {
+    const auto records = co_await load_records(site_.client, site_.mirror.name);
+    for (const auto& [name, record] : records)
+      if (record && record->is_promoted())
+        content_.former_servers.insert(record->mirror.source.begin(), record->mirror.source.end());
+  } catch (const std::runtime_error& error) {
+    // They matter only while the destination is silent.
+    log::debug("cannot read the topic records at " + address() + ": " + error.what());
+  }
 }
 
 Async<> Journal::read_from(kafka::Leader leader) {
@@ -202,6 +218,7 @@ ClusterSighting Journal::sighting() const {
   sighting.has_topics = std::ranges::any_of(site_.client.metadata().topics, [](const auto& entry) {
     return !entry.first.starts_with('_') && entry.second.partitions() > 0;
   });
+  sighting.former_servers = content_.former_servers;
   sighting.damage = content_.damage;
   return sighting;
 }
@@ -266,7 +283,7 @@ std::vector<std::string> Journal::garbage() const {
 
   // A blob for a later term may be waiting for the state that names it, and a new one for its reader.
   const auto& state = *content_.state;
-  const std::array needed{state.tables, state.attempt.fence};
+  const std::array needed{state.tables, state.attempt.fence, state.attempt.earlier_fence};
   for (const auto& entry : content_.chunks) {
     const auto& key = entry.first;
     const auto is_part_of = [&](const std::optional<Blob>& blob) { return blob && key.starts_with(prefix_of(*blob)); };

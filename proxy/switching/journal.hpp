@@ -96,6 +96,7 @@ class Journal {
     std::optional<State> state = {};
     std::int64_t state_written_at = 0, term_began_at = 0, last_departure = 0;
     std::optional<Pairing> pairing = {};
+    std::set<std::string> former_servers = {};  // only without a pairing
     std::string inquiry = {};
     std::map<std::string, Heartbeat> members = {};
     std::map<std::string, Chunk> chunks = {};
@@ -103,6 +104,7 @@ class Journal {
   };
 
   Async<kafka::Nothing> read_to_end();
+  Async<> read_former_servers();
   Async<> read_from(kafka::Leader leader);
   Async<std::optional<kafka::Leader>> find_leader();
   Async<> append(std::vector<codec::Record> records);

@@ -70,6 +70,7 @@ void Journals::choose() {
   const auto own = find_own_journal(sightings());
   if (!own) return;
   home_ = *own;
+  is_provisional_ = !at(0).is_read();
   state_ = at(home_).state();
   changed.notify();
 }
@@ -78,6 +79,8 @@ void Journals::choose() {
 const std::optional<State>& Journals::state() {
   if (!state_) return state_;
   for (const auto* journal : all()) {
+    if (state_->deployment.empty() && journal->state() && journal->state()->rank == state_->rank && is_own(*journal))
+      state_->deployment = journal->state()->deployment;
     if (!journal->state() || journal->state()->rank <= state_->rank || !is_own(*journal)) continue;
     state_ = journal->state();
     changed.notify();
@@ -127,6 +130,12 @@ std::string Journals::damage(Need need) {
   if (!state()) {
     const auto clusters = sightings();
     return are_read && !find_own_journal(clusters) ? obstacle_to_first_journal(clusters) : "";
+  }
+  if (is_provisional_ && are_read) {
+    if (is_peer_stale(sightings()))
+      return fmt::format("{} has responded, and has left the deployment whose journal {} has. Restart this replica",
+                         at(0).address(), at(1).address());
+    is_provisional_ = false;
   }
   if (const auto finding = finding_for(at(home_)); finding && at(home_).cluster_id() == state_->active)
     return finding->text();

@@ -68,6 +68,7 @@ class Journals {
   std::deque<std::optional<Journal>> all_;  // none is empty
   std::optional<State> state_;
   std::size_t home_ = 0;            // where the active cluster was last found
+  bool is_provisional_ = false;     // the peer's journal was chosen before the destination had responded
   std::optional<Blob> translated_;  // what `translation_` was parsed from
   std::shared_ptr<const mapping::Translation> translation_ = std::make_shared<const mapping::Translation>();
 };

@@ -22,8 +22,8 @@ Async<kafka::Acls> acls_of(kafka::Client& client) {
 
 }  // namespace
 
-std::optional<cutover::Fence::Targets> noted_fence(const Journals& journals, const State& state) {
-  const auto content = state.attempt.fence ? journals.find(*state.attempt.fence) : std::nullopt;
+std::optional<cutover::Fence::Targets> noted_fence(const Journals& journals, const std::optional<Blob>& note) {
+  const auto content = note ? journals.find(*note) : std::nullopt;
   return content ? parse_fence(*content) : std::nullopt;
 }
 
@@ -40,12 +40,13 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
   std::set clusters{state.first_cluster, state.active, state.former, state.attempt.from, state.attempt.to};
   if (const auto* other = journals.other_than(cluster)) clusters.insert(other->cluster_id());
   std::map<std::string, std::optional<TopicRecord::Unfenced>> noted;
-  const auto note = noted_fence(journals, state);
-  const bool was_left = cluster.cluster_id() == state.attempt.from || state.attempt.is_failover;
-  if (note && (cluster.cluster_id() == state.attempt.from || cluster.has(*state.attempt.fence)))
-    for (const auto& one : *note) noted[one.name] = one.original;
+  const auto& attempt = state.attempt;
+  const bool is_source = cluster.cluster_id() == attempt.from;
+  const auto note = noted_fence(journals, is_source ? attempt.fence : attempt.earlier_fence);
+  for (const auto& one : note.value_or(cutover::Fence::Targets())) noted[one.name] = one.original;
   // Release 0.3 has not kept the note beyond a switch.
-  const bool lacks_note = !note && was_left && (state.phase != Phase::idle || state.attempt.cancelled.empty());
+  const bool lacks_note =
+      !note && (is_source ? state.phase != Phase::idle || attempt.cancelled.empty() : attempt.is_failover);
 
   LeftFences fences;
   for (std::size_t i = 0; i < topics.size(); ++i) {
@@ -53,9 +54,11 @@ Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State s
     const auto owner = fence_owner_in(configs[i]);
     const bool has_acl = acls.contains(fence_acls(name).front()), is_closed = has_acl || is_fenced(configs[i]);
     const auto is_owner = [&](const std::string& id) { return fence_owner(id, name) == owner; };
-    if (!owner.empty() && std::ranges::none_of(clusters, is_owner)) continue;
-    const bool has_owner = !owner.empty() && !state.attempt.id.empty();
-    if (is_closed ? !noted.contains(name) && !(has_owner && lacks_note) : !has_owner) continue;
+    const bool has_own_mark = !attempt.id.empty() && std::ranges::any_of(clusters, is_owner);
+    const bool is_own = has_own_mark ? !is_closed || noted.contains(name) || lacks_note
+                                     : owner.empty() && is_closed && noted.contains(name);
+    if (!is_own && is_closed && !owner.empty()) fences.promoted.insert(name);
+    if (!is_own) continue;
     if (is_closed) fences.closed.insert(name);
     if (is_fenced(configs[i]) && !noted[name]) fences.forgotten.insert(name);
     fences.targets.push_back({name, topics[i].partitions, "", owner.empty() ? fence_owner(state.active, name) : owner,

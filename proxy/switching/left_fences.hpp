@@ -11,14 +11,15 @@ namespace proxy::switching {
 struct LeftFences {
   cutover::Fence::Targets targets = {};
   std::set<std::string> closed = {};     // they refuse writes. The others have only an owner
+  std::set<std::string> promoted = {};   // not among the targets: another deployment or `promote` has closed them
   std::set<std::string> forgotten = {};  // closed, and the journal no longer has their own max.message.bytes
 };
 
 // Leaves out what no switch has closed, such as an operator's own limit or the fence of a `promote`.
 Async<LeftFences> find_left_fences(Journals& journals, Journal& cluster, State state);
 
-// What the state's attempt has noted to restore. Nothing if that is missing.
-std::optional<cutover::Fence::Targets> noted_fence(const Journals& journals, const State& state);
+// What an attempt has noted to restore. Nothing if that is missing.
+std::optional<cutover::Fence::Targets> noted_fence(const Journals& journals, const std::optional<Blob>& note);
 
 Async<> lift_fences(kafka::Client& cluster, cutover::Fence::Targets targets, kafka::SendGuard guard);
 

@@ -29,18 +29,28 @@ Async<> judge_active_topics(Journals& journals, Journal& active, State state, cu
   const auto left = co_await find_left_fences(journals, active, state);
   if (!left.closed.empty())
     report.refuse(found::left_fenced, left.closed, "refuses all writes", "`mirrorpid switch cancel` lifts its fence");
+  if (!left.promoted.empty())
+    report.refuse(
+        found::promoted, left.promoted, "was moved to another cluster, and refuses all writes",
+        "Exclude it. If the clients belong there, end this deployment and name that cluster as `destination`");
   if (state.rank.term > mapping::Term()) co_await report_unfinished(active, report);
+  if (!state.attempt.is_failover) co_return;
+  auto listing = topics_in(active, [&](const TopicRecord& record) {
+    return record.is_copied() && record.source_cluster_id == state.attempt.from;
+  });
+  const auto copies = co_await listing;
+  if (!copies.empty())
+    report.refuse(found::unselected, copies, "the failover has left it a copy", "Repeat the failover with this file");
 }
 
 Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report) {
   const assessment::Request request{.config = active.site().mirror, .purpose = assessment::Purpose::status};
   const assessment::Probe probe = [&](const config::HostPort&) { return active.site().client.refresh_metadata(); };
   const auto facts = co_await assessment::survey(request, active.site().client, standby.site().client, probe);
+  const std::set<std::string> not_copied{"diverged", "fenced", "promoted", "reversing", "recopying"};
   std::set<std::string> diverged;
   for (const auto& topic : facts.topics)
-    if (const auto state = state_name(facts, topic);
-        topic.source.exists() && (state == "diverged" || state == "fenced"))
-      diverged.insert(topic.topic.name);
+    if (topic.source.exists() && not_copied.contains(state_name(facts, topic))) diverged.insert(topic.topic.name);
   if (!diverged.empty())
     report.refuse(found::diverged, diverged, "the standby's is not a copy", "`mirrorpid status` has the remedy");
 }

@@ -32,21 +32,15 @@ bool has_recorded_address(const ClusterSighting& cluster) {
          names_address(Pairing{{*cluster.pairing->servers.find(cluster.id)}}, cluster);
 }
 
-// `switch end` cannot remove the journal of a cluster that is down. That one still says that its cluster is active.
-bool has_left(const ClusterSighting& cluster, const ClusterSighting& holder) {
-  const auto& state = holder.state;
-  if (!state || state->active != holder.id || cluster.id == holder.id || !cluster.damage.empty()) return false;
-  return names_id(*state, holder.pairing, cluster.id) &&
-         (cluster.state ? !cluster.state->has_deployment_of(*state) : cluster.has_topics);
-}
-
 Match match(const ClusterSighting& holder, const ClusterSighting& other, bool is_destination) {
   const auto& state = *holder.state;
   const bool has_copy = other.state && other.state->has_deployment_of(state);
   if (has_copy || names_id(state, holder.pairing, other.id) || names_address(holder.pairing, other)) return Match::both;
   // Release 0.3 recorded no addresses. A cluster that was rebuilt is empty. But such a journal may be an earlier
-  // migration's, so it does not send clients to the peer before the destination has responded.
-  const bool may_be_followed = other.is_read() || is_destination || state.active != holder.id;
+  // migration's, so it sends clients to the peer only if they came from the destination's address.
+  const bool may_be_followed =
+      other.is_read() || is_destination || state.active != holder.id ||
+      std::ranges::find_first_of(holder.former_servers, other.servers) != holder.former_servers.end();
   if (!holder.pairing && !other.state && !other.has_topics && may_be_followed) return Match::both;
   // A wrong address can lead to another deployment's active cluster, and then only the peer has the right journal.
   const bool is_confirmed = has_recorded_address(holder) || (other.is_read() && !other.state);
@@ -72,12 +66,21 @@ constexpr const char* damage_remedy = "Upgrade mirrorpid, or delete that topic i
 
 }  // namespace
 
+bool is_peer_stale(std::span<const ClusterSighting> clusters) {
+  if (clusters.size() < 2) return false;
+  const auto &destination = clusters[0], &peer = clusters[1];
+  const auto& state = peer.state;
+  if (!state || state->active != peer.id || destination.id == peer.id || !destination.damage.empty()) return false;
+  return names_id(*state, peer.pairing, destination.id) &&
+         (destination.state ? !destination.state->has_deployment_of(*state) : destination.has_topics);
+}
+
 std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clusters) {
-  if (clusters.size() == 2 && has_left(clusters[0], clusters[1])) return std::nullopt;
+  const bool is_stale = is_peer_stale(clusters);
   std::optional<std::size_t> own;
   auto best = Match::none;
   for (std::size_t i = 0; i < clusters.size(); ++i) {
-    if (!clusters[i].state || !clusters[i].damage.empty()) continue;
+    if (!clusters[i].state || !clusters[i].damage.empty() || (i == 1 && is_stale)) continue;
     const auto found = clusters.size() == 1 ? Match::both : match(clusters[i], clusters[1 - i], i == 0);
     // Both addresses may lead to one cluster, and then only the one that it has always had will stay with it.
     if (found > best ||
@@ -89,7 +92,7 @@ std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clu
 }
 
 std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters) {
-  if (clusters.size() == 2 && has_left(clusters[0], clusters[1]))
+  if (is_peer_stale(clusters))
     return fmt::format(
         "{0} {1}, but {2} no longer has that journal. To continue that deployment, name {0} as `destination`. If it "
         "is finished, `mirrorpid switch end` with a file that names only {0} removes its journal",

@@ -18,13 +18,18 @@ struct ClusterSighting {
   std::string id = {};  // empty: its journal has not been read
   std::optional<State> state = {};
   std::optional<Pairing> pairing = {};
-  bool has_topics = false;  // of applications
+  std::set<std::string> former_servers = {};  // without a pairing: from where its topics were promoted
+  bool has_topics = false;                    // of applications
   std::string damage = {};
 
   bool is_read() const { return !id.empty(); }
 };
 
-// The destination comes first. Nothing: no cluster has a journal that is this file's.
+// The destination comes first. `switch end` cannot remove the journal of a cluster that is down, so a peer may still
+// say that it is active, although the destination has left that deployment.
+bool is_peer_stale(std::span<const ClusterSighting> clusters);
+
+// Nothing: no cluster has a journal that is this file's.
 std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clusters);
 
 // Without an own journal: why none may be created, with the remedy. Empty if one may.

@@ -114,6 +114,7 @@ class PlannedSwitch final : public cutover::Operation {
     const auto clients = co_await context_.clients.look(topics);
     const bool has_scram = std::ranges::any_of(clients.replicas, uses_scram);
     auto surveyed = co_await survey(context_.cutover, topics, context_.positions, has_scram);
+    surveyed.proxied_producers = clients.seen.producers;
     surveyed.last_attempt = state_.attempt;
     surveyed.last_attempt_end = source_.state_written_at();
     context_.unmoved = used_at_target(surveyed);

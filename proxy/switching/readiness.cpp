@@ -63,7 +63,7 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
   refuse(report, found::source_deleted, survey.fenced_leftovers, "deleted at the source, and would come back fenced",
          "Delete it at the standby");
   refuse(report, found::promoted, promoted, "promoted by another command",
-         "Exclude it, or delete it at the standby if nobody needs its records there");
+         "Exclude it. If the standby's records are not needed, delete it there and run `mirrorpid switch cancel`");
   refuse(report, found::lagging, lagging, "the copy is more than 5 s behind",
          "Wait for the mirror; `mirrorpid status` shows its lag");
   Names excluded;
@@ -114,7 +114,8 @@ void judge_positions(const SwitchSurvey& survey, cutover::Report& report) {
   refuse(report, found::subscription_unknown, survey.positions.unknown,
          "its coordinator does not tell its topics, so its offsets cannot be checked", "Wait for its rebalance to end");
   refuse(report, found::group_ahead, survey.stale_groups,
-         "has offsets at the destination that are ahead of the source's, or deleted there", "Delete it at the standby");
+         "has offsets at the destination that are ahead of the source's, or deleted there",
+         "Delete it at the standby, unless its consumers have moved there");
 }
 
 void judge_listing(const SwitchSurvey& survey, const ClientFacts& clients, cutover::Report& report) {
@@ -216,8 +217,11 @@ std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey) {
         last.to == survey.target.metadata.cluster_id && last.unmoved.contains(checksum_of(here));
     if (last.id.empty() || (was_left_alone && here.start_time < last.began_at))
       return began_at < 0 || began_at > here.start_time;
-    // The last attempt has given the id an empty transaction there, if it had had one here.
-    if (began_at < 0) return here.start_time >= 0 && here.start_time < last.began_at;
+    // The last attempt has given the id an empty transaction there, if it had had one here. If its first one came
+    // later, only a producer that is still here shows that the switch has initialised the id.
+    if (began_at < 0)
+      return here.start_time >= 0 &&
+             (here.start_time < last.began_at || !survey.proxied_producers.contains(here.producer.producer_id));
     return began_at > std::max(here.start_time, survey.last_attempt_end + clock_difference_ms);
   });
   return used;

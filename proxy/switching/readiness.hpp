@@ -26,6 +26,7 @@ struct ClusterSurvey {
 
 struct SwitchSurvey {
   std::int64_t timestamp = 0;
+  std::set<std::int64_t> proxied_producers = {};  // that the replicas have seen
   Attempt last_attempt = {};
   std::int64_t last_attempt_end = 0;  // until then, the switch's own transactions ran at the target
   ClusterSurvey source = {}, target = {};

@@ -98,8 +98,10 @@ ClientView Replica::view_of(const State& state, const Journal& active) {
   if (orders_ && orders_->view.translation == view.translation) {
     view.first_batches = orders_->view.first_batches;
   } else if (state.rank.term > mapping::Term()) {
+    const bool has_failed_over = view.translation->has_failed_over_since({state.rank.term.value - 1});
     const bool has_term = active.state() && active.state()->rank.term == state.rank.term;
-    view.first_batches = std::make_shared<FirstBatches>();
+    view.first_batches = std::make_shared<FirstBatches>(has_failed_over ? FirstBatches::Start::failover
+                                                                        : FirstBatches::Start::planned_switch);
     admitting_ =
         watch_first_batches(active.site().client, view, has_term ? active.term_began_at() : scheduler_.timestamp());
   }

@@ -17,6 +17,12 @@ State next_term(State state, mapping::Term term) {
 
 }  // namespace
 
+// Release 0.3 drops the id when it copies a state to a new peer. Such a copy cannot be ahead.
+bool State::has_deployment_of(const State& other) const {
+  const bool lacks_id = (deployment.empty() && rank <= other.rank) || (other.deployment.empty() && other.rank <= rank);
+  return first_cluster == other.first_cluster && (deployment == other.deployment || lacks_id);
+}
+
 State first_state(std::string deployment, const std::string& active, std::optional<std::int16_t> transaction_version) {
   return {.rank = {{}, 0},
           .first_cluster = active,
@@ -75,7 +81,7 @@ State failed_over(const State& state, Attempt attempt) {
   const bool retreats = is_retreat(state, attempt.to);
   auto next = state;
   // Topics that `reverse` has left diverged still have that fence.
-  if (state.attempt.from == attempt.to) attempt.fence = state.attempt.fence;
+  if (state.attempt.from == attempt.to) attempt.earlier_fence = state.attempt.fence;
   next.attempt = std::move(attempt);
   next.attempt.is_failover = true;
   next = next_term(std::move(next), failover_term(state));

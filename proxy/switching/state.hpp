@@ -68,11 +68,12 @@ struct Attempt {
   std::int64_t began_at = 0;       // milliseconds since 1970
   bool is_failover = false;
   bool may_be_fenced = false;
-  std::optional<Blob> fence = {};        // what lifting it has to restore; in the journal of `from`
-  std::optional<Blob> tables = {};       // from `commit` on; in the journal of `to`
-  std::string cancelled = {};            // why
-  PausedProducers paused = {};           // they could not end their transactions while Fetch responses were empty
-  std::set<std::uint32_t> unmoved = {};  // the CRC32C of the transactional ids that a producer uses at `to`
+  std::optional<Blob> fence = {};          // what lifting it has to restore; in the journal of `from`
+  std::optional<Blob> tables = {};         // from `commit` on; in the journal of `to`
+  std::string cancelled = {};              // why
+  PausedProducers paused = {};             // they could not end their transactions while Fetch responses were empty
+  std::optional<Blob> earlier_fence = {};  // the `fence` of `to`, if a failover has taken the clients back there
+  std::set<std::uint32_t> unmoved = {};    // the CRC32C of the transactional ids that a producer uses at `to`
 
   bool operator==(const Attempt&) const = default;
 };
@@ -97,9 +98,7 @@ struct State {
   bool is_former_fenced = true;
   std::string deployment = {};  // random. Empty if release 0.3 has begun it
 
-  bool has_deployment_of(const State& other) const {
-    return first_cluster == other.first_cluster && deployment == other.deployment;
-  }
+  bool has_deployment_of(const State& other) const;
   bool is_undecided() const { return phase >= Phase::prepare && phase <= Phase::hold; }
   bool is_between_switches() const { return phase == Phase::idle || phase == Phase::cleanup; }
   bool operator==(const State&) const = default;

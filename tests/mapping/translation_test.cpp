@@ -106,7 +106,7 @@ TEST_CASE("the rows of a transactional producer that was replaced are dropped") 
 
 TEST_CASE("an EndTxn that has changed the producer id can be retried under the old one") {
   const auto next = after_switch({}, {}, {{{{6}, 0}, {{90}, 2}, {5}}});
-  CHECK(next.find_producer(producer_5).transaction->to_broker(INT16_MAX - 1) == 1);
+  CHECK(next.find_producer(producer_5).transaction->to_broker(INT16_MAX - 1, true) == 1);
 }
 
 TEST_CASE("a failover ends the epochs of earlier terms at its cutover offset, also after later switches") {

@@ -5,7 +5,7 @@
 namespace proxy {
 
 TEST_CASE("only a producer's first batch is admitted until the leader knows it") {
-  FirstBatches batches;
+  FirstBatches batches(FirstBatches::Start::planned_switch);
   const auto admits = [&](std::int32_t sequence) { return batches.admits({{7}, {0, 0}, 0, sequence, 40, 1000}); };
   CHECK_FALSE(admits(41));
   CHECK(admits(40));
@@ -15,8 +15,9 @@ TEST_CASE("only a producer's first batch is admitted until the leader knows it")
   CHECK(admits(41));
 }
 
-TEST_CASE("a producer without a known first sequence waits once, and not in each partition") {
-  FirstBatches batches;
+TEST_CASE("a producer without a known first sequence waits, after a failover only once") {
+  const auto start = GENERATE(FirstBatches::Start::planned_switch, FirstBatches::Start::failover);
+  FirstBatches batches(start);
   const auto admits = [&](std::int32_t partition, std::int32_t sequence, std::int64_t at) {
     return batches.admits({{7}, {0, partition}, 0, sequence, std::nullopt, at});
   };
@@ -24,7 +25,7 @@ TEST_CASE("a producer without a known first sequence waits once, and not in each
   CHECK_FALSE(admits(0, 40, 5999));
   CHECK_FALSE(admits(0, 41, 6000));
   CHECK(admits(0, 40, 6000));
-  CHECK(admits(1, 90, 6001));
+  CHECK(admits(1, 90, 6001) == (start == FirstBatches::Start::failover));
   CHECK_FALSE(admits(1, 91, 6002));
 }
 

@@ -157,6 +157,12 @@ class Usage(unittest.TestCase):
                 self.assertEqual((code, out), (2, ""))
                 self.assertTrue(err)
 
+    def test_an_option_before_a_subcommand_counts_or_is_refused(self):
+        self.assertIn("absent.yaml", run("switch", "--config", "absent.yaml", "status")[2])
+        code, _, err = run("switch", "--failover", "cancel", "--config", "absent.yaml")
+        self.assertEqual(code, 2)
+        self.assertIn("--failover is not an option of `cancel`", err)
+
 
 class BrokenConfiguration(CommandCase):
     def test_a_missing_file(self):

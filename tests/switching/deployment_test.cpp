@@ -67,22 +67,63 @@ TEST_CASE("a journal that switch end could not reach does not take the clients o
   world.file.clusters = {&kept};
   CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("is not in this file, and keeps its journal"));
   gone.start();
-  if (GENERATE(false, true)) {
+  const bool has_begun = GENERATE(false, true);
+  if (has_begun) {
     const SimulatedReplica alone(world, world.file, world.oracle);
-    REQUIRE(world.run_until([&] { return alone.has_started(); }, 1min));
+    world.run_for(1min);
   }
 
   SimulatedReplica replica(world, {{&kept, &gone}}, world.oracle);
-  world.run_for(1min);
-  CHECK_FALSE(replica.has_started());
-  CHECK_THAT(replica.status().problem, mentions("no longer has that journal") && mentions("names only"));
-  world.file.clusters = {&gone};
-  expect_command(world, 0, SwitchVerb::end);
-  REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
-  CHECK(replica.forwarding()->site == 0);
+  SECTION("the destination responds") {
+    world.run_for(1min);
+    CHECK(replica.has_started() == has_begun);
+    CHECK_THAT(replica.status().problem, mentions("mirrorpid switch end"));
+    world.file.clusters = {&gone};
+    expect_command(world, 0, SwitchVerb::end);
+    REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
+    CHECK(replica.forwarding()->site == 0);
+  }
+  SECTION("it responds late") {
+    replica.cut_off({&kept});
+    world.run_for(10s);
+    replica.cut_off({});
+    world.run_for(10s);
+    CHECK(replica.forwarding() == nullptr);
+    CHECK_THAT(replica.status().problem, mentions("Restart this replica"));
+  }
 }
 
-TEST_CASE("a journal without addresses sends no clients to the peer while the destination is silent") {
+TEST_CASE("after switch end, a new deployment has to begin at the active cluster, and reverse gives it its standby") {
+  Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
+  expect_command(world, 0, SwitchVerb::move, 1);
+  stop_replicas(world);
+  CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("needs b-1:9092 as its `destination`"));
+  world.start_replica(0);
+  world.run_for(20s);
+  CHECK_THAT(expect_problem(world, "promoted", SwitchVerb::status), mentions("refuses all writes"));
+  stop_replicas(world);
+  expect_command(world, 0, SwitchVerb::end);
+
+  world.file.clusters = {&world.b, &world.a};
+  const SimulatedReplica replica(world, world.file, world.oracle);
+  world.run_for(20s);
+  expect_problem(world, "diverged", SwitchVerb::status);
+  expect_command(world, 0, SwitchVerb::reverse);
+  world.run_for(1min);
+  expect_command(world, 0, SwitchVerb::status);
+  expect_command(world, 0, SwitchVerb::move, 1);
+}
+
+TEST_CASE("a copy of the journal that release 0.3 has made belongs to the deployment") {
+  auto state = switching::first_state("id", "a", 2), copy = state;
+  copy.deployment.clear();
+  CHECK(copy.has_deployment_of(state));
+  CHECK(switching::successor(state).has_deployment_of(copy));
+  CHECK_FALSE(switching::successor(copy).has_deployment_of(state));
+  CHECK_FALSE(switching::first_state("other", "a", 2).has_deployment_of(state));
+}
+
+TEST_CASE("with a silent destination, a journal without addresses is followed only if its topics came from there") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);
   stop_replicas(world);
@@ -93,7 +134,8 @@ TEST_CASE("a journal without addresses sends no clients to the peer while the de
   world.run_for(1min);
   CHECK_FALSE(replica.has_started());
   CHECK_THAT(replica.status().problem, mentions("name the active one as `destination`"));
-  const SimulatedReplica continuing(world, {{&world.b, &next}}, world.oracle);
+  world.a.stop();
+  const SimulatedReplica continuing(world, world.file, world.oracle);
   CHECK(world.run_until([&] { return continuing.has_started(); }, 1min));
 }
 
@@ -176,6 +218,21 @@ TEST_CASE("a replica with another selection that starts during a switch cancels 
   const SimulatedReplica other(world, {world.sites, {".*"}, {topic_name}}, world.oracle);
   CHECK_THAT(world.finish(*command).error, mentions("cancelled") && mentions("`switch.exclude` differ"));
   expect_clients_at(world, 0);
+}
+
+TEST_CASE("a transactional id that has only been initialised at the standby is refused after an earlier attempt too") {
+  Deployment world;
+  const auto command = world.begin(SwitchVerb::move, 1);
+  REQUIRE(world.reach(SwitchPhase::settle));
+  expect_command(world, 0, SwitchVerb::cancel);
+  world.finish(*command);
+  REQUIRE(world.a.add_to_transaction(standby::app, "moved", {topic_name, 0}));
+  REQUIRE(world.a.end_transaction("moved", true));
+  world.run_for(2min);
+  standby::Clients clients(world, standby::route(world.a, world.b));
+  world.clock.run(clients.destination.connect(kafka::Use::write));
+  world.clock.run(clients.destination.init_producer_id("moved", 60'000, nullptr));
+  CHECK_THAT(expect_problem(world, "transaction_used", SwitchVerb::move, 1), mentions("transactional id moved:"));
 }
 
 TEST_CASE("a transactional id that has moved by hand is refused before it is fenced, and can be left alone") {

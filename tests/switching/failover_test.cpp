@@ -85,6 +85,7 @@ TEST_CASE("a failover names the topics that were not copied again after a failov
   world.b.start();
   world.a.create_topic("later", 1, 3);
   world.run_for(3min);
+  expect_problem(world, "diverged", SwitchVerb::status);
   world.a.stop();
   CHECK_THAT(expect_problem(world, "diverged", SwitchVerb::failover, 1), mentions("topic orders: lacks all records"));
 }
@@ -99,7 +100,11 @@ TEST_CASE("a failover names the copies that its file does not select, and a repe
   CHECK_THAT(expect_problem(world, "unselected", SwitchVerb::failover, 1), mentions("topic events:"));
   expect_clients_at(world, 1);
   world.file.exclude = {};
+  world.a.start();
+  REQUIRE(world.run_until([&] { return world.latest().is_former_fenced; }));
+  expect_problem(world, "unselected", SwitchVerb::status);
   expect_command(world, 0, SwitchVerb::failover, 1);
+  CHECK(world.run_until([&] { return !world.a.accepts_writes(app, {"events", 0}); }, 2min));
   CHECK(world.state(world.b, "events") == standby::State::promoted);
   CHECK(world.latest().rank.term.value == 1);
 }
@@ -156,6 +161,12 @@ TEST_CASE("a failover names a topic that reverse has left diverged, and switch c
   world.a.create_topic("events", 1, 3);
   world.run_for(30s);
   world.oracle.has_failed_over = true;
+  if (GENERATE(false, true))  // then its record says that it was promoted
+    for (const std::size_t target : {1U, 0U}) {
+      expect_command(world, 0, SwitchVerb::move, target);
+      expect_command(world, 0, SwitchVerb::reverse);
+      world.run_for(1min);
+    }
   expect_command(world, 0, SwitchVerb::move, 1);
   world.b.delete_topic("events");
   world.b.create_topic("events", 1, 3);
@@ -173,6 +184,10 @@ TEST_CASE("a failover names a topic that reverse has left diverged, and switch c
              mentions("topic events:") && mentions("mirrorpid switch cancel"));
   expect_clients_at(world, 0);
   CHECK_FALSE(world.a.accepts_writes(app, {"events", 0}));
+  world.b.start();
+  REQUIRE(world.run_until([&] { return world.latest().is_former_fenced; }));
+  world.run_for(2min);
+  expect_problem(world, "left_fenced", SwitchVerb::status);
   expect_command(world, 0, SwitchVerb::cancel);
   CHECK(world.a.accepts_writes(app, {"events", 0}));
   expect_command(world, 0, SwitchVerb::failover, 0);

@@ -37,19 +37,23 @@ void declare(CLI::App& app, const Command& command, const std::string& path) {
     declare(*app.add_subcommand(subcommand.name), subcommand, path + " " + subcommand.name);
 }
 
-int run(const CLI::App& app, const Command& command) {
-  for (const auto& subcommand : command.subcommands)
-    if (app.got_subcommand(subcommand.name)) return run(*app.get_subcommand(subcommand.name), subcommand);
-  if (!command.run) throw UsageError("a subcommand is required");
-  Arguments arguments;
-  if (command.operands == Operands::producer_ids) arguments.operands = without_guards(app.remaining());
-  if (command.operands == Operands::topics) arguments.operands = without_guards(app.get_option("topics")->results());
+// `arguments` has the options that stand before the subcommand's name. None may be ignored, least of all --dry-run.
+int run(const CLI::App& app, const Command& command, Arguments arguments = {}) {
+  for (const auto& entry : arguments.options)
+    if (app.get_option_no_throw(entry.first) == nullptr)
+      throw UsageError(entry.first + " is not an option of `" + command.name + "`");
   for (const auto& option : command.options) {
     const auto name = option.names.substr(option.names.find("--"));
     const auto* given = app.get_option(name);
     if (given->empty() || (option.value.empty() && !given->as<bool>())) continue;  // as in --yes=false
     arguments.options[name] = without_guards(given->results());
   }
+  for (const auto& subcommand : command.subcommands)
+    if (app.got_subcommand(subcommand.name))
+      return run(*app.get_subcommand(subcommand.name), subcommand, std::move(arguments));
+  if (!command.run) throw UsageError("a subcommand is required");
+  if (command.operands == Operands::producer_ids) arguments.operands = without_guards(app.remaining());
+  if (command.operands == Operands::topics) arguments.operands = without_guards(app.get_option("topics")->results());
   return command.run(arguments);
 }
 

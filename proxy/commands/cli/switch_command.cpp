@@ -101,7 +101,7 @@ Command switch_command() {
   const Command cancel{.name = "cancel",
                        .summary = "Cancel a switch that is not committed, or lift a fence that one has left",
                        .usages = {"--config FILE [OPTIONS]"},
-                       .options = {file, yes, log_level_option(), format_option()},
+                       .options = {file, dry_run, yes, log_level_option(), format_option()},
                        .examples = {"switch cancel --config mirrorpid.yaml"},
                        .run = [](const Arguments& arguments) {
                          CutoverCommand command;

@@ -1,5 +1,6 @@
 // `failover`: promotes copies as they are, without their source.
 #include "proxy/base/finally.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
@@ -79,7 +80,10 @@ class Failover final : public Operation {
   // A topic that cannot fail over must not hold up the others, so the command fails for it only at the end.
   void defer_left_out() {
     for (auto& problem : report_.findings.take(Severity::problem)) {
-      if (problem.is_left_out) {
+      // The clients of a switch have nowhere else to go, and its command names what they lack.
+      const bool is_no_copy =
+          problem.is(type_of(assessment::Kind::stale)) || problem.is(type_of(assessment::Kind::reversing));
+      if (problem.is_left_out || (is_no_copy && context_.config.is_of_switch())) {
         left_out_.push_back(problem);
         problem.severity = Severity::warning;
       }

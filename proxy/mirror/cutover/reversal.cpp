@@ -1,4 +1,5 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
+#include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
@@ -84,6 +85,10 @@ class Reversal final : public Operation {
     clusters_.emplace(context_.config, source_, destination_, [] { return std::nullopt; }, run_.id);
     co_await step("preflight", "comparing the logs with their cutover offsets", &Reversal::survey);
     describe_plan();
+    Finding::Subjects diverged;
+    for (const auto* topic : with(Action::recopy)) diverged.insert(topic->topic.name);
+    if (!options_.recopies && !diverged.empty())
+      report_.warn(type_of(assessment::Kind::diverged), diverged, "it has diverged, and is not made a copy");
   }
 
   Async<> execute() override {
