@@ -75,6 +75,7 @@ void Session::give_way() {
 
 void Session::check_deadlines(Clock::time_point now) {
   if (route_->view) tend_gate(now);
+  if (is_stand_in_) end_stand_in(now);
   look_at_movement(now);
   note_pauses();
   if (is_idle(now)) {

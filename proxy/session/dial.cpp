@@ -48,7 +48,7 @@ asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, c
     Dialled result{{}, Failure{"there is no bootstrap server"}};
     for (const auto& address : cluster.bootstrap_servers()) {
       auto stream = co_await reach(server, route.upstream, listener.source, address, preface);
-      result = {address, std::move(stream)};
+      result = {address, std::move(stream), is_former_node};
       if (result.stream) break;
       cluster.bootstrap_failed(address);
     }

@@ -11,6 +11,7 @@ namespace proxy {
 struct Dialled {
   config::HostPort address;  // tried last; without a host: none is known
   Result<std::unique_ptr<Stream>> stream;
+  bool is_stand_in = false;  // another node's, because the cluster does not list the listener's
 };
 
 // Connects to what a listener stands for: node N reaches node N or nothing, waiting at most five seconds until its

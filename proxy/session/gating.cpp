@@ -30,6 +30,17 @@ Task Session::wait_for_gate() {
 }
 
 // Called at every tick, which also paces the empty Fetch responses.
+// A node that was taken for a former cluster's may only have been down. Its client would get NOT_LEADER for good.
+void Session::end_stand_in(Clock::time_point now) {
+  auto& cluster = route_->upstream.nodes;
+  if (listener_.node_id && cluster.find(*listener_.node_id)) {
+    note_cause(Cause::switched);
+    drain();
+  } else if (moved_at_ > now - std::chrono::seconds(1)) {
+    cluster.request_refresh();
+  }
+}
+
 void Session::tend_gate(Clock::time_point now) {
   if (!to_broker_ || is_over() || close_without_lease() || !thread_.has_lease()) return;
   // A client that has timed out is not read, so its end would go unnoticed.

@@ -136,6 +136,7 @@ asio::awaitable<bool> Session::dial_broker() {
   broker_ = std::move(*dialled.stream);
   broker_->set_user_timeout(thread_.server.config.limits.tcp_user_timeout);
   broker_address_ = dialled.address;
+  is_stand_in_ = dialled.is_stand_in;
   log::debug("connected to a broker",
              {{"source", listener_.source.name}, {"peer", peer()}, {"address", to_string(broker_address_)}});
   to_broker_.emplace(*broker_);

@@ -105,6 +105,7 @@ class Session final : private TrafficObserver {
   // Closes the session if the lease has lapsed for too long, and returns whether it is over.
   bool close_without_lease();
   void tend_gate(Clock::time_point now);
+  void end_stand_in(Clock::time_point now);
   // Of several deadlines the first counts.
   void set_deadline(std::chrono::milliseconds timeout) { deadline_ = std::min(deadline_, Clock::now() + timeout); }
   void clear_deadline() {
@@ -171,6 +172,7 @@ class Session final : private TrafficObserver {
   Phase phase_ = Phase::opening;
   ClientSide client_side_ = ClientSide::open;
   ClientIds client_ids_ = ClientIds::others;
+  bool is_stand_in_ = false;  // see Dialled
   bool has_broker_spoken_ = false;
   bool has_given_way_ = false;
   bool has_timed_out_ = false;

@@ -10,6 +10,7 @@ from tests.end_to_end.switching.case import SwitchCase
 from tests.end_to_end.switching.clusters import DefaultCluster
 from tests.end_to_end.switching.producers import Producers
 from tests.end_to_end.versions import long_only
+from tests.support.kafka_wire import Closed
 
 
 class Serving(SwitchCase):
@@ -49,6 +50,31 @@ class Serving(SwitchCase):
             interrupt(node, a.stop)
         interrupt(outages.journal_leader(a), a.kill)
         producers.finish_and_check(self, a)
+
+    @long_only
+    def test_after_a_switch_a_connection_to_a_stopped_broker_does_not_stay_with_another_one(self):
+        a, b = self.start_clusters(DefaultCluster("4.4.0"), outages.three_brokers())
+        a.create_topic("orders")
+        deployment = self.deploy(a, b, replicas=1)
+        deployment.switch(b, "--settle", "0s")
+        node = b.nodes[-1]
+        b.stop(node)
+
+        def brokers_at(connection):
+            try:
+                return connection.call("Metadata", 9, {"topics": []})["brokers"]
+            except (OSError, Closed):
+                return None
+
+        def connect_to_stand_in():
+            connection = self.enterContext(deployment.connect(node))
+            return brokers_at(connection) and connection
+
+        early = deployment.wait(connect_to_stand_in, "another broker to respond at its port")
+        b.start(node)
+        deployment.wait(lambda: brokers_at(early) is None, "the connection to be closed")
+        with deployment.connect(node) as connection:
+            self.assertEqual(len(brokers_at(connection)), 3)
 
     def test_clients_go_on_wherever_the_name_of_the_former_cluster_leads(self):
         a, b, other = self.start_clusters(*(DefaultCluster("4.4.0") for _ in range(3)))

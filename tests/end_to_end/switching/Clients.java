@@ -14,6 +14,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -159,7 +160,8 @@ public class Clients {
         try {
           consumer.commitSync(offsets);
           offsets.forEach((partition, next) -> say("committed", name, partition.partition() + " " + next.offset()));
-        } catch (CommitFailedException | RebalanceInProgressException error) {
+        } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException error) {
+          // The consumer protocol throws the last of these if the session has expired, also without the proxy.
           say("rebalanced", name, "");
         }
       }
