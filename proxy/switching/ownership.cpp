@@ -70,9 +70,11 @@ bool is_peer_stale(std::span<const ClusterSighting> clusters) {
   if (clusters.size() < 2) return false;
   const auto &destination = clusters[0], &peer = clusters[1];
   const auto& state = peer.state;
-  if (!state || state->active != peer.id || destination.id == peer.id || !destination.damage.empty()) return false;
-  return names_id(*state, peer.pairing, destination.id) &&
-         (destination.state ? !destination.state->has_deployment_of(*state) : destination.has_topics);
+  if (!state || destination.id == peer.id || !destination.damage.empty()) return false;
+  if (!names_id(*state, peer.pairing, destination.id)) return false;
+  if (destination.state) return !destination.state->has_deployment_of(*state);
+  // If the destination is the active cluster, its journal may have been deleted in order to be restored.
+  return destination.has_topics && state->active == peer.id;
 }
 
 std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clusters) {

@@ -26,7 +26,7 @@ struct ClusterSighting {
 };
 
 // The destination comes first. `switch end` cannot remove the journal of a cluster that is down, so a peer may still
-// say that it is active, although the destination has left that deployment.
+// have that of a deployment which the destination has left.
 bool is_peer_stale(std::span<const ClusterSighting> clusters);
 
 // Nothing: no cluster has a journal that is this file's.

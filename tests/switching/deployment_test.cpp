@@ -93,6 +93,20 @@ TEST_CASE("a journal that switch end could not reach does not take the clients o
   }
 }
 
+TEST_CASE("the journal of a retired cluster does not displace that of the next deployment") {
+  Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
+  expect_command(world, 0, SwitchVerb::move, 1);
+  stop_replicas(world);
+  world.file.clusters = {&world.b};
+  expect_command(world, 0, SwitchVerb::end);
+  const SimulatedReplica alone(world, world.file, world.oracle);
+  world.run_for(1min);
+  SimulatedReplica replica(world, {{&world.b, &world.a}}, world.oracle);
+  REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
+  CHECK(replica.forwarding()->view.translation->term().value == 0);
+  CHECK_THAT(replica.status().problem, mentions("a-1:9092 has the"));
+}
+
 TEST_CASE("after switch end, a new deployment has to begin at the active cluster, and reverse gives it its standby") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);
