@@ -201,8 +201,13 @@ void Journal::apply(const codec::Record& record, std::int64_t offset) {
 void Journal::apply_state(const codec::Record& record, std::int64_t offset) {
   auto state = parse_switch_state(record.value);
   if (!state) content_.damage = fmt::format("the record at offset {} is damaged or from a later release", offset);
-  if (!state || (content_.state && state->rank <= content_.state->rank)) return;
-  if (content_.state && state->deployment.empty()) state->deployment = content_.state->deployment;  // 0.3 drops it
+  if (!state) return;
+  if (auto& known = content_.state) {
+    // Release 0.3 drops the deployment's id from the states that it writes.
+    if (state->deployment.empty()) state->deployment = known->deployment;
+    if (known->deployment.empty() && state->rank == known->rank) known->deployment = state->deployment;
+    if (state->rank <= known->rank) return;
+  }
   if (!content_.state || state->rank.term > content_.state->rank.term) content_.term_began_at = record.timestamp;
   content_.state_written_at = record.timestamp;
   content_.state = std::move(state);

@@ -171,7 +171,9 @@ Async<> Journals::copy_to(Journal& journal) {
     if (describe_blob({}, "", *content).checksum != copied.tables->checksum) co_return;
     co_await journal.store(*copied.tables, std::move(*content));
   }
-  if (!journal.state() || journal.state()->rank < copied.rank) co_await journal.propose(copied);
+  const auto& known = journal.state();
+  const bool lacks_id = known && known->rank == copied.rank && known->deployment.empty() && !copied.deployment.empty();
+  if (!known || known->rank < copied.rank || lacks_id) co_await journal.propose(copied);
 }
 
 Async<std::vector<std::string>> Journals::read_all() {

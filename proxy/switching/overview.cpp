@@ -6,6 +6,7 @@
 #include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/switching/conclusion.hpp"
 #include "proxy/switching/left_fences.hpp"
+#include "proxy/switching/readiness.hpp"
 
 namespace proxy::switching {
 namespace {
@@ -48,9 +49,12 @@ Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report)
   const assessment::Probe probe = [&](const config::HostPort&) { return active.site().client.refresh_metadata(); };
   const auto facts = co_await assessment::survey(request, active.site().client, standby.site().client, probe);
   const std::set<std::string> not_copied{"diverged", "fenced", "promoted", "reversing", "recopying"};
-  std::set<std::string> diverged;
+  std::set<std::string> diverged, promoted;
   for (const auto& topic : facts.topics)
-    if (topic.source.exists() && not_copied.contains(state_name(facts, topic))) diverged.insert(topic.topic.name);
+    if (topic.source.exists() && not_copied.contains(state_name(facts, topic)))
+      (standing_of(facts, topic) == assessment::Standing::promoted ? promoted : diverged).insert(topic.topic.name);
+  if (!promoted.empty())
+    report.refuse(found::promoted, promoted, "is promoted at the standby, and not copied", promoted_remedy);
   if (!diverged.empty())
     report.refuse(found::diverged, diverged, "the standby's is not a copy", "`mirrorpid status` has the remedy");
 }

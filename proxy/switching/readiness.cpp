@@ -62,8 +62,7 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
          "Delete the copy");
   refuse(report, found::source_deleted, survey.fenced_leftovers, "deleted at the source, and would come back fenced",
          "Delete it at the standby");
-  refuse(report, found::promoted, promoted, "promoted by another command",
-         "Exclude it. If the standby's records are not needed, delete it there and run `mirrorpid switch cancel`");
+  refuse(report, found::promoted, promoted, "promoted by another command", promoted_remedy);
   refuse(report, found::lagging, lagging, "the copy is more than 5 s behind",
          "Wait for the mirror; `mirrorpid status` shows its lag");
   Names excluded;

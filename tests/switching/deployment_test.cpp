@@ -128,13 +128,21 @@ TEST_CASE("after switch end, a new deployment has to begin at the active cluster
   expect_command(world, 0, SwitchVerb::move, 1);
 }
 
-TEST_CASE("a copy of the journal that release 0.3 has made belongs to the deployment") {
-  auto state = switching::first_state("id", "a", 2), copy = state;
+TEST_CASE("a copy of the journal that release 0.3 has made gets the deployment's id, so that a failover is followed") {
+  Deployment world;
+  world.oracle.has_failed_over = true;
+  auto copy = world.latest();
+  stop_replicas(world);
   copy.deployment.clear();
-  CHECK(copy.has_deployment_of(state));
-  CHECK(switching::successor(state).has_deployment_of(copy));
-  CHECK_FALSE(switching::successor(copy).has_deployment_of(state));
-  CHECK_FALSE(switching::first_state("other", "a", 2).has_deployment_of(state));
+  world.b.delete_topic(proxy::switch_journal_name);
+  world.b.create_topic(proxy::switch_journal_name, 1, 3);
+  append(world, world.b, proxy::switch_journal_name, "state/0/0/0", switching::serialize(copy));
+  world.start_replica(0);
+  expect_clients_at(world, 0);
+  world.run_for(10s);
+  world.a.stop();
+  expect_command(world, 0, SwitchVerb::failover, 1);
+  expect_clients_at(world, 1);
 }
 
 TEST_CASE("with a silent destination, a journal without addresses is followed only if its topics came from there") {

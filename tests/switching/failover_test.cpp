@@ -85,7 +85,7 @@ TEST_CASE("a failover names the topics that were not copied again after a failov
   world.b.start();
   world.a.create_topic("later", 1, 3);
   world.run_for(3min);
-  expect_problem(world, "diverged", SwitchVerb::status);
+  CHECK_THAT(expect_problem(world, "promoted", SwitchVerb::status), mentions("mirrorpid switch cancel"));
   world.a.stop();
   CHECK_THAT(expect_problem(world, "diverged", SwitchVerb::failover, 1), mentions("topic orders: lacks all records"));
 }
