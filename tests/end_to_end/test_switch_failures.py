@@ -44,7 +44,7 @@ class SwitchFailures(SwitchCase):
         self.deployment.write_files(self.deployment.directory / "wrong.yaml")
         self.deployment.peer = self.b
         wrong = self.deployment.run("check", "--connect", file="wrong.yaml", exit_codes=(3,))
-        self.assertIn("both have the cluster id", str(wrong["problems"]))
+        self.assertEqual([problem["code"] for problem in wrong["problems"]], ["same_cluster"])
 
         command = self.begin_until("replicas", settle="10s")
         cancellation = self.deployment.run("switch", "cancel", "--yes")
