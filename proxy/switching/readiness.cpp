@@ -98,8 +98,9 @@ void judge_groups(const SwitchSurvey& survey, cutover::Report& report) {
       streams_protocol.insert(group.id);
   }
   refuse(report, found::share_group, share, "its state cannot be moved", "Stop its consumers and delete it");
-  refuse(report, found::group_active, occupied, "has members at the destination",
-         "Stop them; after a switch, wait for their sessions to expire");
+  refuse(
+      report, found::group_active, occupied, "has members at the destination",
+      "Stop them; after a switch, wait for their sessions to expire. If they do not, restart the group's coordinator");
   refuse(report, found::group_protocol, new_protocol, "the destination lacks its protocol",
          "Set group.protocol=classic, or raise group.version there");
   refuse(report, found::group_protocol, streams_protocol, "the destination lacks its protocol",

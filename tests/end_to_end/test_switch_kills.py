@@ -14,6 +14,8 @@ from tests.end_to_end.versions import IS_LONG
 SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "100"))
 SEED = int(os.environ.get("MIRRORPID_SEED", "1"))
 STEPS = ("sync", "settle", "drain", "hold", "fence", "compare", "tables", "commit", "commit", "activate", "open")
+# If Kafka 4.4.0 loads its groups twice at once after a kill, their members never expire. Then the standby is restarted.
+REFUSALS_MAX = 20
 VICTIMS = ("command", "command", "replica", "replica", "broker", None, None, None)
 
 
@@ -26,6 +28,10 @@ class SwitchKills(SwitchCase):
         deployment.wait(lambda: f'"step":"{step}"' in command.log() or command.exit_code is not None, step)
         if command.exit_code == 3:
             victim = "nobody, because the preflight has refused"
+        self.refusals = self.refusals + 1 if command.exit_code == 3 else 0
+        if self.refusals == REFUSALS_MAX:
+            target.stop(1)
+            target.start(1)
         if victim == "command":
             command.kill()
         if victim == "replica":
@@ -50,7 +56,7 @@ class SwitchKills(SwitchCase):
         return has_moved
 
     def test_no_record_is_lost_or_repeated(self):
-        chance, self.outcomes = random.Random(SEED), collections.Counter()
+        chance, self.outcomes, self.refusals = random.Random(SEED), collections.Counter(), 0
         active, standby = self.start_clusters(*(SwitchCluster("4.4.0", session_ms=6000) for _ in range(2)))
         deployment = self.deploy(active, standby)
         running = self.applications(deployment, session_ms=6000)

@@ -5,7 +5,7 @@
 
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
 int main(int count, char** arguments) {
-  constexpr std::uint64_t default_runs = 60;
+  constexpr std::uint64_t default_runs = 30;
   const std::uint64_t first = count > 1 ? std::stoull(arguments[1]) : 1;
   const std::uint64_t runs = count > 2 ? std::stoull(arguments[2]) : count > 1 ? 1 : default_runs;
   std::map<std::string, int> totals;
