@@ -14,6 +14,17 @@ COMMON = json.loads((DIRECTORY / "librdkafka.json").read_text())
 SESSION_MS = int((DIRECTORY / "session-ms").read_text())
 INPUT = f"{PREFIX}-in"
 _REBALANCED = (ck.KafkaError.UNKNOWN_MEMBER_ID, ck.KafkaError.ILLEGAL_GENERATION, ck.KafkaError.REBALANCE_IN_PROGRESS)
+# With or without the proxy, a commit gives up with one of these if its coordinator is down or loading for too long.
+_NO_COORDINATOR = (
+    ck.KafkaError._WAIT_COORD,
+    ck.KafkaError._TRANSPORT,
+    ck.KafkaError._TIMED_OUT,
+    ck.KafkaError._TIMED_OUT_QUEUE,
+    ck.KafkaError.REQUEST_TIMED_OUT,
+    ck.KafkaError.COORDINATOR_LOAD_IN_PROGRESS,
+    ck.KafkaError.COORDINATOR_NOT_AVAILABLE,
+    ck.KafkaError.NOT_COORDINATOR,
+)
 
 
 def say(event, name, *details):
@@ -109,8 +120,7 @@ def consume(role, name):
             for one in client.commit(offsets=offsets, asynchronous=False) if offsets else ():
                 say("committed", name, one.partition, one.offset)
         except ck.KafkaException as error:
-            # With or without the proxy, a commit gives up if the coordinator is down for a whole session.
-            if error.args[0].code() == ck.KafkaError._WAIT_COORD:
+            if error.args[0].code() in _NO_COORDINATOR and (DIRECTORY / "brokers-are-killed").exists():
                 say("uncommitted", name)
                 continue
             if error.args[0].code() not in _REBALANCED:
