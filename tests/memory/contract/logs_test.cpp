@@ -121,8 +121,9 @@ TEST_CASE_METHOD(Contract, "a producer's sequence must continue, and its last fi
   await(admin.delete_records(partition, leader(partition), 10, nullptr));
   const auto producers = await(admin.describe_producers(partition, leader(partition)));
   REQUIRE(producers.size() == 1);
-  const auto& [producer_id, epoch, sequence, coordinator_epoch] = producers.front();
-  CHECK(std::tuple(producer_id, epoch, sequence, coordinator_epoch) == std::tuple(id, 4, 2, -1));
+  const auto& one = producers.front();
+  CHECK(std::tuple(one.producer_id, one.producer_epoch, one.last_sequence, one.coordinator_epoch) ==
+        std::tuple(id, 4, 2, -1));
 }
 
 TEST_CASE_METHOD(Contract, "pipelined markers follow their batches, and are dropped behind a refused one") {
