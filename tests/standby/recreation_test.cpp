@@ -69,7 +69,7 @@ TEST_CASE("a topic that was recreated after its promotion has diverged, and --re
   CHECK_THAT(pair.expect(0, Verb::reverse, pair.forth), mentions("2 topics") && mentions("without recopying"));
 }
 
-TEST_CASE("--recopy replaces the copy of a topic that was recreated after reverse") {
+TEST_CASE("a recopy replaces the copy of a topic that was recreated after reverse") {
   Pair pair(secured, secured);
   move_to_b(pair);
   pair.expect(0, Verb::reverse, pair.back);

@@ -151,8 +151,11 @@ TEST_CASE("a frozen replica loses its lease, and follows the switch when it thaw
   while (!world.replicas[0]->has_request_in_flight()) world.run_for(1ms);
   world.start_replica(1);
   world.replicas[0]->set_frozen(true);
+  // The load balancer gives it no more connections, each of which could leave another transaction open.
+  auto frozen = std::move(world.replicas[0]);
   world.run_for(90s);  // for the mirror's session, and a transaction's timeout
   expect_command(world, 0, SwitchVerb::move, 1);
+  world.replicas[0] = std::move(frozen);
   world.replicas[0]->set_frozen(false);
   CHECK(world.replicas[0]->forwarding() == nullptr);
   expect_clients_at(world, 1);
