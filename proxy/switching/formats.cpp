@@ -241,9 +241,9 @@ std::optional<Pairing> parse_pairing(std::string_view text) {
 std::string serialize(const ClientReport& report) {
   json::array apis;
   for (const auto& [api, client_ids] : report.versions) {
-    json::array clients;
-    for (const auto& id : client_ids) clients.emplace_back(as_ascii(id));
-    apis.push_back(json::object{{"key", api.first}, {"lowest", api.second}, {"clients", std::move(clients)}});
+    std::set<std::string> clients;
+    for (const auto& id : client_ids) clients.insert(as_ascii(id));
+    apis.push_back(json::object{{"key", api.first}, {"lowest", api.second}, {"clients", json::value_from(clients)}});
   }
   return json::serialize(json::object{{"version", format_version},
                                       {"members", json::value_from(report.members)},
