@@ -160,8 +160,11 @@ public class Clients {
         try {
           consumer.commitSync(offsets);
           offsets.forEach((partition, next) -> say("committed", name, partition.partition() + " " + next.offset()));
-        } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException error) {
-          // The consumer protocol throws the last of these if the session has expired, also without the proxy.
+        } catch (CommitFailedException | RebalanceInProgressException error) {
+          say("rebalanced", name, "");
+        } catch (UnknownMemberIdException error) {
+          // The consumer protocol throws this if the session has expired, which only the kills may cause.
+          if (!Files.exists(directory.resolve("brokers-are-killed"))) throw error;
           say("rebalanced", name, "");
         }
       }
