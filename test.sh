@@ -99,7 +99,8 @@ install_packages() {  # GROUP...
 program=build/release/mirrorpid
 first_scripts=(tests/scripts/test_{documents,findings,folders}.py)
 jobs_module=tests/end_to_end/test_jobs.py
-long_modules=(tests/end_to_end/test_{reload,replication_old_sources,replication_tiered,tools,walkthrough}.py)  # only in --all
+# Only in --all.
+long_modules=(tests/end_to_end/test_{reload,replication_{old_sources,tiered},switch_{failover,order,upgrade},tools,walkthrough}.py)
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {
