@@ -14,6 +14,9 @@ pkg_check_modules(snappy REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(curl REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2)
+# Read anew each time: from the cache, CMake passes this package's -isystem in another place, so that the second
+# configuration of a folder would compile most files again.
+unset(kerberos_FOUND CACHE)
 pkg_check_modules(kerberos REQUIRED IMPORTED_TARGET krb5 krb5-gssapi)
 
 # Not the system's: Debian 12's fails at SCRAM with Kafka 4, Debian 13's corrupts memory when a topic is recreated, and
