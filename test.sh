@@ -78,8 +78,8 @@ build() {  # NAME PRESET [TARGET...]
   # shellcheck disable=SC2016
   step "$1" build 10800 bash -c 'cmake --preset "$0" && cmake --build --preset "$0" -- -k 0 "$@"' "${@:2}"
 }
-unit_tests() {  # NAME PRESET
-  step "$1" tests 3600 ctest --preset "$2" --no-tests=error --output-junit "$PWD/$logs/$1.xml"
+unit_tests() {  # NAME PRESET [CTEST_OPTION...]
+  step "$1" tests 3600 ctest --preset "$2" --no-tests=error --output-junit "$PWD/$logs/$1.xml" "${@:3}"
 }
 python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE...
   local name=$1 limit=$2 program=$3 at_a_time=$4
@@ -140,7 +140,12 @@ rest() {
   # With sanitizers memory tells nothing.
   python_tests memory-tests 3600 $program "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
   until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done
-  unit_tests unit-tests-sanitized dev
+  if [ "$all" ]; then
+    unit_tests unit-tests-sanitized dev
+  else
+    # The release build has run the exhaustive tests, which take minutes with sanitizers.
+    SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev -E 'is cut short|any byte changed|every truncation|crash, lag'
+  fi
   python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
   python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
   finish_background
