@@ -1,6 +1,7 @@
 """The status page, and what it is made of: the history and the recent events."""
 
 import base64
+import contextlib
 import copy
 import hashlib
 import http.server
@@ -11,7 +12,7 @@ import time
 import unittest
 
 from tests.proxy import browser
-from tests.proxy.peers import TIMEOUT, ScriptedBroker, wait_for_log
+from tests.proxy.peers import TIMEOUT, ScriptedBroker, proxy_for, wait_for_log
 from tests.proxy.test_admin import AdminCase
 from tests.support import ports
 from tests.support.mirrorpid import REPOSITORY
@@ -100,6 +101,30 @@ class Unreachable(AdminCase):
         with ScriptedBroker(port=port):
             wait_until(lambda: problem() is None, TIMEOUT, "an answer")
 
+    def test_a_browser_shows_a_merge_whose_clusters_do_not_respond(self):
+        self.port = ports.free_ports()
+        source = f"127.0.0.1:{ports.free_ports()}"
+        extra = {
+            "admin": {"listen": f"127.0.0.1:{self.port}"},
+            "destination": {"bootstrap_servers": [f"127.0.0.1:{ports.free_ports()}"]},
+            "state": {"topic": "__mirror_state"},
+            "merges": [{"name": "us", "source": {"bootstrap_servers": [source]}, "topics": ["t"], "into": "all"}],
+        }
+        proxy = proxy_for(extra=extra)
+        self.addCleanup(proxy.close)
+        proxy.launch(fresh_ports=True)
+
+        def merges():
+            with contextlib.suppress(ConnectionError):
+                return json.loads(self.ask("/api/v1/status")[1])["merges"]
+
+        (merge,) = wait_until(merges, TIMEOUT, "the admin endpoint")
+        self.assertLessEqual(MERGE.keys(), merge.keys())
+        shown = browser.show(f"http://127.0.0.1:{self.port}/")
+        self.assertIn(f"us from {source} into all", shown.text)
+        self.assertIn(("Lag in records", "unknown"), shown.values)
+        self.assertNotIn("Healthy", shown.headline)
+
 
 # ---- The page with made-up answers
 
@@ -108,6 +133,10 @@ MIRROR = {
     "partitions_waiting": 0, "partitions_stopped": 0, "lag_offsets": 1234567, "behind_seconds": 200.5,
     "records": 5_000_000, "bytes": 60_000_000, "markers": 0, "expired_offsets": 0, "troubled": [], "refused_topics": 0,
     "source": ["a:9092"], "topics": [], "groups": [], "promoted": False, "failover_obstacles": [],
+}
+MERGE = {
+    **{key: MIRROR[key] for key in MIRROR.keys() - {"markers", "topics", "groups", "promoted", "failover_obstacles"}},
+    "into": "all-orders", "recognized_records": 0, "doubts": 0, "returning_records": 0, "topic_problems": [],
 }
 TOPIC = {"name": "orders", "state": "mirroring", "partitions": 2, "partitions_blocked": 0, "lag_offsets": 7,
          "lag_known": True, "behind_seconds": 1}
@@ -131,7 +160,9 @@ class MadeUp(unittest.TestCase):
     def show(self, events=(), mirror=None, seconds=2, answers_once=False, source_history=(), **status):
         now = time.time()
         status = {**copy.deepcopy(STATUS), "time": now, **status}
-        for one in status["mirrors"]:
+        if status["mirrors"] is None:
+            del status["mirrors"]
+        for one in status.get("mirrors", []):
             one.update(mirror or {})
         series = {"name": "eu-west", "lag_offsets": [2_000_000, 1_300_000], "behind_seconds": [300, 210],
                   "records": [3_000_000, 4_000_000], "bytes": [20_000_000, 40_000_000], "expired_offsets": [0, 0],
@@ -188,6 +219,62 @@ class MadeUp(unittest.TestCase):
         self.assertEqual(shown.headline, "✓ Healthy.")
         self.assertIn("1 mirror with all topics promoted.", shown.text)
         self.assertNotIn("failover", shown.text)
+
+    def show_merge(self, events=(), **merge):
+        return self.show(events, mirrors=None, merges=[MERGE | merge])
+
+    def test_a_merge_has_the_figures_of_a_mirror_and_nothing_about_failover(self):
+        shown = self.show_merge(recognized_records=1200, returning_records=1)
+        self.assertEqual(shown.headline, "✓ Healthy.")
+        self.assertEqual(shown.values, self.show().values)
+        for text in ("1 merge with a lag of 1,234,567 records.", "from a:9092 into all-orders",
+                     "1,200 records found at the destination", "1 record left out"):
+            self.assertIn(text, shown.text)
+        for text in ("failover", "Mirror", "No client has connected", "duplicates"):
+            self.assertNotIn(text, shown.text)
+
+    def test_merges_and_mirrors_are_counted_apart(self):
+        shown = self.show(merges=[MERGE | {"name": "us", "into": "", "lag_offsets": 0, "lag_known": False}])
+        self.assertIn("1 merge with an unknown lag, 1 mirror with a lag of 1,234,567 records.", shown.text)
+        self.assertNotIn(" into", shown.text)
+
+    def test_the_problems_of_a_merge_decide_the_headline(self):
+        def topic(state):
+            return {"topic_problems": [{"topic": "orders", "state": state, "reason": "orders-web is in the way"}],
+                    "problem": f"topic orders is {state}: orders-web is in the way"}
+
+        stopped = {"partition": "orders-3", "state": "stopped", "reason": "orders-web is in the way"}
+        for merge, headline, mentions in (
+            (topic("refused") | {"refused_topics": 1}, "✕ Merge eu-west cannot merge topic orders.", 2),
+            (topic("refused") | {"refused_topics": 150}, "✕ Merge eu-west cannot merge 150 topics.", 2),
+            (topic("waiting") | {"partitions_copying": 0}, "! Merge eu-west is blocked on topic orders.", 2),
+            (topic("waiting") | {"problem": "a:9092: gone"}, "✕ Merge eu-west is failing.", 1),
+            (topic("stopped") | {"troubled": [stopped]}, "✕ Merge eu-west has stopped copying orders-3.", 2),
+            ({"behind_seconds": 600}, "! Merge eu-west is 10 min behind.", 0),
+        ):
+            with self.subTest(headline=headline):
+                shown = self.show_merge(**merge)
+                self.assertEqual(shown.headline, headline)
+                self.assertEqual(shown.text.count("orders-web is in the way."), mentions)  # in verdict and card
+
+    def test_a_doubt_is_a_warning_for_an_hour_and_stays_on_the_card(self):
+        def doubt(age, name="eu-west"):
+            return {"time": time.time() - age, "level": "warning", "message": "records may be stored twice: why",
+                    "fields": {"mirror": name}}
+
+        warning = "! Merge eu-west may have stored records twice."
+        for events, headline in (
+            ([doubt(4000), doubt(60)], warning), ([], warning), ([doubt(4000), doubt(60, "us")], "✓ Healthy."),
+        ):
+            shown = self.show_merge(events, doubts=2)
+            self.assertEqual(shown.headline, headline)
+            self.assertIn("2 doubts about what had arrived", shown.text)
+
+    def test_the_names_and_reasons_of_a_merge_are_text(self):
+        refused = {"topic": HOSTILE, "state": "refused", "reason": HOSTILE}
+        shown = self.show_merge(name=HOSTILE, into=HOSTILE, topic_problems=[refused], refused_topics=1)
+        self.assertEqual(shown.text.count(HOSTILE), 7)
+        self.assertNotIn("img", shown.names)
 
     def test_a_source_has_its_latency_where_that_is_known(self):
         latency = {"proxy_p99_seconds": 0.00023, "broker_p99_seconds": 0.014}
