@@ -227,6 +227,76 @@ groups:
             They will never reach the destination. Raise `retention.ms` or `retention.bytes` of the topics that
             the log names until the mirror has caught up.
 
+  - name: mirrorpid-merges
+    rules:
+      - alert: MirrorpidMergeProblem
+        expr: mirrorpid_merge_problem == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The merge {{ $labels.merge }} cannot do its work."
+          description: >-
+            `problem` in /api/v1/status of {{ $labels.instance }} says why: an unreachable cluster, a missing
+            permission, a refused or blocked topic, or no topic that matches.
+      # Several instances can report one topic, so the topic alerts leave out `instance`.
+      - alert: MirrorpidMergeTopicRefused
+        expr: max by (job, merge, topic, reason) (mirrorpid_merge_topic_problem{state="refused"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The merge {{ $labels.merge }} refuses topic {{ $labels.topic }}."
+          description: "None of its records are copied until it is corrected: {{ $labels.reason }}"
+      - alert: MirrorpidMergeTopicStopped
+        expr: max by (job, merge, topic, reason) (mirrorpid_merge_topic_problem{state="stopped"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The merge {{ $labels.merge }} has stopped partitions of topic {{ $labels.topic }}."
+          description: "They do not resume by themselves: {{ $labels.reason }}"
+      # The subquery counts the five minutes, because `for` would start again whenever the reason changes.
+      - alert: MirrorpidMergeTopicWaiting
+        expr: >-
+          max by (job, merge, topic, reason) (mirrorpid_merge_topic_problem{state="waiting"})
+          and on (job, merge, topic)
+          count_over_time((max by (job, merge, topic) (mirrorpid_merge_topic_problem{state="waiting"}))[6m:1m]) >= 6
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "The merge {{ $labels.merge }} is blocked on topic {{ $labels.topic }}."
+          description: "It continues by itself once the cause is removed: {{ $labels.reason }}"
+      - alert: MirrorpidMergeBehind
+        expr: max by (job, instance, merge) (mirrorpid_merge_behind_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The merge {{ $labels.merge }} is {{ $value | humanizeDuration }} behind."
+          description: >-
+            If mirrorpid_merge_lag_offsets shrinks it is catching up. Otherwise mirrorpid_merge_limited names what
+            holds it back.
+      # These two counters mostly grow right after a start, before the first scrape, which increase() does not see.
+      - alert: MirrorpidMergeRecordsExpired
+        expr: >-
+          increase(mirrorpid_merge_expired_offsets_total[10m]) > 0
+          or (mirrorpid_merge_expired_offsets_total > 0 and on (job, instance) time() - process_start_time_seconds < 600)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The source of the merge {{ $labels.merge }} deletes records before they are copied."
+          description: >-
+            They will never reach the destination. Raise `retention.ms` or `retention.bytes` of the topics that
+            the log names until the merge has caught up.
+      - alert: MirrorpidMergeDuplicatesPossible
+        expr: >-
+          increase(mirrorpid_merge_doubts_total[1h]) > 0
+          or (mirrorpid_merge_doubts_total > 0 and on (job, instance) time() - process_start_time_seconds < 3600)
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "The merge {{ $labels.merge }} may have stored records twice."
+          description: >-
+            It sent batches again because it could not prove that they had arrived. Nothing is lost. The log of
+            {{ $labels.instance }} has the reason: "records may be stored twice".
+
   - name: mirrorpid-switch
     rules:
       - alert: MirrorpidSwitchStuck

@@ -117,6 +117,85 @@ tests:
     promql_expr_test:
       - {expr: 'ALERTS{mirror="eu"}', eval_time: 59m}
 
+  - name: a refused or stopped topic of a merge alerts once for all instances, with its reason
+    interval: 1m
+    input_series:
+      - series: mirrorpid_merge_topic_problem{instance="a", merge="eu", topic="orders", state="refused", reason="too few"}
+        values: 1x5 stale
+      - series: mirrorpid_merge_topic_problem{instance="b", merge="eu", topic="orders", state="refused", reason="too few"}
+        values: 1x5 stale
+      - series: mirrorpid_merge_topic_problem{instance="a", merge="eu", topic="web", state="stopped", reason="too large"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: MirrorpidMergeTopicRefused
+        exp_alerts:
+          - exp_labels: {severity: critical, merge: eu, topic: orders, reason: too few}
+            exp_annotations:
+              summary: The merge eu refuses topic orders.
+              description: "None of its records are copied until it is corrected: too few"
+      - {eval_time: 7m, alertname: MirrorpidMergeTopicRefused}
+      - eval_time: 2m
+        alertname: MirrorpidMergeTopicStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, merge: eu, topic: web, reason: too large}
+            exp_annotations:
+              summary: The merge eu has stopped partitions of topic web.
+              description: "They do not resume by themselves: too large"
+
+  - name: a topic of a merge that waits for five minutes alerts, also if its reason changes, and a brief wait does not
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_merge_topic_problem{merge="eu", topic="stuck", state="waiting", reason="x"}', values: 1x3 stale}
+      - {series: 'mirrorpid_merge_topic_problem{merge="eu", topic="stuck", state="waiting", reason="y"}', values: _x4 1x3}
+      - {series: 'mirrorpid_merge_topic_problem{merge="eu", topic="brief", state="waiting", reason="y"}', values: _x4 1x3}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: MirrorpidMergeTopicWaiting}
+      - eval_time: 6m
+        alertname: MirrorpidMergeTopicWaiting
+        exp_alerts:
+          - exp_labels: {severity: warning, merge: eu, topic: stuck, reason: "y"}
+            exp_annotations:
+              summary: The merge eu is blocked on topic stuck.
+              description: "It continues by itself once the cause is removed: y"
+
+  - name: a merge's lasting problem and lag alert, and brief ones, an unknown lag and recognized records do not
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_merge_problem{merge="stuck"}', values: 1x20}
+      - {series: 'mirrorpid_merge_problem{merge="busy"}', values: 0x15 1x4}
+      - {series: 'mirrorpid_merge_behind_seconds{merge="stuck"}', values: 0+60x20}
+      - {series: 'mirrorpid_merge_behind_seconds{merge="busy"}', values: 0x11 400x3 NaN NaN NaN NaN}
+      - {series: 'mirrorpid_merge_recognized_records_total{merge="busy"}', values: 0+9x20}
+    promql_expr_test:
+      - expr: count by (alertname, merge) (ALERTS{alertstate="firing", merge!=""})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="MirrorpidMergeProblem", merge="stuck"}', value: 1}
+          - {labels: '{alertname="MirrorpidMergeBehind", merge="stuck"}', value: 1}
+
+  - name: a merge's doubts and expired offsets alert for a while, also those from before the first scrape
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{instance="old"}', values: -9000x80}
+      - {series: 'process_start_time_seconds{instance="new"}', values: 0x80}
+      - {series: 'mirrorpid_merge_doubts_total{instance="old", merge="grows"}', values: 3 3 4x78}
+      - {series: 'mirrorpid_merge_doubts_total{instance="old", merge="past"}', values: 3x80}
+      - {series: 'mirrorpid_merge_doubts_total{instance="new", merge="early"}', values: 1x80}
+      - {series: 'mirrorpid_merge_doubts_total{instance="new", merge="never"}', values: 0x80}
+      - {series: 'mirrorpid_merge_expired_offsets_total{instance="old", merge="grows"}', values: 3 3 4x78}
+      - {series: 'mirrorpid_merge_expired_offsets_total{instance="old", merge="past"}', values: 3x80}
+      - {series: 'mirrorpid_merge_expired_offsets_total{instance="new", merge="early"}', values: 1x80}
+    promql_expr_test:
+      - expr: count by (alertname, merge) (ALERTS{alertstate="firing", merge!=""})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MirrorpidMergeDuplicatesPossible", merge="grows"}', value: 1}
+          - {labels: '{alertname="MirrorpidMergeDuplicatesPossible", merge="early"}', value: 1}
+          - {labels: '{alertname="MirrorpidMergeRecordsExpired", merge="grows"}', value: 1}
+          - {labels: '{alertname="MirrorpidMergeRecordsExpired", merge="early"}', value: 1}
+      - {expr: 'ALERTS{merge!=""}', eval_time: 70m}
+
   - name: a switch that holds clients back for minutes alerts, also if its phase changes, and a short one does not
     interval: 1m
     input_series:

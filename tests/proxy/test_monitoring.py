@@ -18,6 +18,8 @@ MONITORING = REPOSITORY / "docker" / "monitoring"
 SELECTOR = re.compile(r"\b((?:mirrorpid|process)_\w+)(?:\{([^}]*)\})?")
 MATCHER = re.compile(r'(\w+)\s*(=~|=)\s*"([^"]*)"')
 FROM_PROMETHEUS = {"job", "instance"}  # labels that it adds itself
+# Exists only while a topic on real brokers has a problem, which is for tests/end_to_end.
+NEEDS_BROKERS = "mirrorpid_merge_topic_problem"
 
 
 def alert_expressions():
@@ -42,7 +44,8 @@ def dashboard_expressions():
 class Metrics(SessionCase):
     @classmethod
     def setUpClass(cls):
-        """Of three programs: one that serves, one with `switch`, and one that has a mirror and a state topic, though no cluster answers."""
+        """Of three programs: one that serves, one with `switch`, and one that has a mirror, a merge and a state
+        topic, though no cluster answers."""
         cls.broker = cls.enterClassContext(ScriptedBroker())
         serving, waiting = ports.free_ports(), ports.free_ports()
         authority = Authority()
@@ -54,6 +57,7 @@ class Metrics(SessionCase):
             "destination": {"bootstrap_servers": [f"127.0.0.1:{ports.free_ports()}"], "tls": tls},
             "state": {"topic": "__mirror_state"},
             "mirrors": [{"name": "m", "source": {"bootstrap_servers": [cls.broker.address]}, "topics": ["t"]}],
+            "merges": [{"name": "n", "source": {"bootstrap_servers": [cls.broker.address]}, "topics": ["t"]}],
         }
         other = Mirrorpid([Source("eu", CLUSTER_ID)], [], extra)
         cls.addClassCleanup(other.close)
@@ -92,7 +96,7 @@ class Metrics(SessionCase):
         expressions = alert_expressions() + dashboard_expressions()
         selectors = {found for expression in expressions for found in SELECTOR.findall(expression)}
         self.assertGreater(len(selectors), 40)
-        for name, labels in sorted(selectors):
+        for name, labels in sorted(one for one in selectors if one[0] != NEEDS_BROKERS):
             with self.subTest(name=name, labels=labels):
                 self.assertTrue(self.is_told(name, MATCHER.findall(labels)))
 
