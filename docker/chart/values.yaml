@@ -1,5 +1,5 @@
-# The contents of mirrorpid.yaml (docs/configuration.md): a proxy, mirrors, or the replicas of a switch. The chart adds
-# `version`, `admin`, `log.format`, and the Service's name as each source's `nodes.advertise`, unless they are set.
+# The contents of mirrorpid.yaml (docs/configuration.md): merges, mirrors, a proxy, or the replicas of a switch. The
+# chart adds `version`, `admin`, `log.format`, and the Service's name as each source's `nodes.advertise`, unless set.
 # Quote names that look like numbers or like `on` and `no`, because Helm would change them.
 config: {}
 
@@ -27,7 +27,7 @@ service:
   loadBalancerSourceRanges: []
   annotations: {}
 
-# The memory limit must exceed limits.memory_max (512 MiB) of a proxy, and memory_max (64 MiB) of each mirror.
+# The memory limit must exceed limits.memory_max (512 MiB) of a proxy, and memory_max (64 MiB) of each mirror or merge.
 resources:
   requests: {cpu: 500m, memory: 256Mi}
   limits: {memory: 896Mi}

@@ -15,6 +15,7 @@ from tests.support.process import Process, temporary_directory, wait_until
 
 CHART = DOCKER / "chart"
 EXAMPLES = sorted((CHART / "examples").glob("*.yaml"))
+MERGES = CHART / "examples" / "merges.yaml"
 EVERYTHING = {
     "secrets": {"env": ["passwords"], "files": ["tls"]},
     "serviceAccount": {"annotations": {"eks.amazonaws.com/role-arn": "arn:aws:iam::123456789012:role/mirror"}},
@@ -97,6 +98,28 @@ class Chart(unittest.TestCase):
         egress = documents(self.render(*all_values()[-1]))["NetworkPolicy"].partition("egress:")[2]
         self.assertEqual(re.findall(r"port: (\d+)}", egress), ["9092", "9098", "443"])
 
+    def test_merges_need_no_service_and_no_clients(self):
+        path = self.render("-f", MERGES)
+        self.assertEqual(path.read_text().count("kind: Service\n"), 1)
+        self.assertIn("name: mirrorpid-apps-admin", documents(path)["Service"])
+        ingress = documents(path)["NetworkPolicy"].partition("egress:")[0]
+        self.assertEqual(re.findall(r"port: (\d+)}", ingress), ["9464"])
+
+    def test_a_merge_keeps_its_settings_and_reaches_its_source_and_listener(self):
+        merge = {
+            "name": "eu",
+            "source": {"bootstrap_servers": ["eu.example:9094"]},
+            "listener": {"bootstrap_servers": ["proxy.example:19092"]},
+            "topics": ["orders"],
+            "partitions": 3,
+            "start": "2020-12-01T00:00:00Z",
+        }
+        local = {"name": "us", "source": {"bootstrap_servers": "us.example:9095"}, "topics": ["t"], "region": 2**32 - 2}
+        path = self.render("-f", MERGES, "-f", values_file({"config": {"merges": [merge, local]}}))
+        egress = documents(path)["NetworkPolicy"].partition("egress:")[2]
+        self.assertEqual(re.findall(r"port: (\d+)}", egress), ["9092", "9094", "19092", "9095"])
+        self.assertEqual(check(configuration(path))["findings"], [])
+
     def test_wrong_values_are_named(self):
         source = {"name": "apps", "listen": "127.0.0.1:19092", "nodes": {"first_port": 19100, "count": 1}}
         twice = source | {"listen": "0.0.0.0:19100"}
@@ -106,6 +129,8 @@ class Chart(unittest.TestCase):
             ({"config": {"sources": [source]}}, "listen"),
             ({"networkPolicy": {"enabled": True}}, "clientNamespaces"),
             ({"config": {"switch": {"topics": [2024.10]}}}, "topics"),
+            ({"config": {"merges": [{"into": 2024}]}}, "into"),
+            ({"config": {"merges": [{"listener": {}}]}}, "bootstrap_servers"),
             ({"config": {"destination": {"client": {"sasl.username": 7}}}}, "sasl.username"),
             ({"service": {"type": "LoadBalancer"}}, "nodes.advertise"),
         ):

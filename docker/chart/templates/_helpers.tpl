@@ -56,6 +56,7 @@
 {{- define "mirrorpid.egressPorts" -}}
 {{- $clusters := list .Values.config.destination ((.Values.config.switch).peer) }}
 {{- range .Values.config.mirrors }}{{ $clusters = append $clusters .source }}{{ end }}
+{{- range .Values.config.merges }}{{ $clusters = concat $clusters (list .source .listener) }}{{ end }}
 {{- $ports := list }}
 {{- range compact $clusters }}
 {{- range join "," .bootstrap_servers | splitList "," }}

@@ -1,0 +1,17 @@
+config:
+  destination:
+    bootstrap_servers: ["kafka.dest.example:9092"]
+  merges:
+    - name: eu
+      source: {bootstrap_servers: ["kafka.eu.example:9092"]}
+      topics: [orders]
+      into: all-orders
+    - name: us
+      source: {bootstrap_servers: ["kafka.us.example:9092"]}
+      topics: [orders]
+      into: all-orders
+secrets: {env: [mirrorpid]}
+resources:
+  requests: {cpu: 250m, memory: 128Mi}
+  limits: {memory: 384Mi}
+networkPolicy: {enabled: true}
