@@ -34,16 +34,6 @@ x-tool: &tool
   restart: unless-stopped
   init: true
 
-x-merge: &merge
-  image: mirrorpid
-  pull_policy: never  # the service `mirrorpid` builds it
-  restart: unless-stopped
-  read_only: true
-  cap_drop: [ALL]
-  security_opt: ["no-new-privileges:true"]
-  healthcheck: {disable: true}  # the image's own is for `serve`
-  stop_grace_period: 40s
-
 services:
   eu:
     <<: *kafka
@@ -66,7 +56,7 @@ services:
       CLUSTER_ID: q1Sh-9_ISia_zwGINzRvyQ
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://destination:9092
 
-  # Each source has a producer that writes orders,
+  # Each source has a producer that writes orders.
   eu-orders:
     <<: *tool
     command: &orders
@@ -84,17 +74,7 @@ services:
     environment: {CLUSTER: us, KAFKA_HEAP_OPTS: -Xmx64m}
     depends_on: {us: {condition: service_healthy}}
 
-  # and `merge` copies them to `all-orders`, through the listener that the proxy has for its source.
-  eu-merge:
-    <<: *merge
-    command: [merge, --from, "eu:9092", --to, "mirrorpid:19092", orders, --into, all-orders]
-    depends_on: {eu: {condition: service_healthy}, mirrorpid: {condition: service_healthy}}
-
-  us-merge:
-    <<: *merge
-    command: [merge, --from, "us:9092", --to, "mirrorpid:19093", orders, --into, all-orders]
-    depends_on: {us: {condition: service_healthy}, mirrorpid: {condition: service_healthy}}
-
+  # One process runs the merges and the mirrors of mirrorpid.yaml.
   mirrorpid:
     image: mirrorpid
     build:

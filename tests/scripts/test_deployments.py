@@ -64,6 +64,11 @@ class Compose(unittest.TestCase):
         for port in published:
             self.assertRegex(port, r"^127\.0\.0\.1:\d+:\d+$")
 
+    def test_the_configuration_names_the_clusters_of_the_services(self):
+        advertised = re.findall(r"ADVERTISED_LISTENERS: PLAINTEXT://(\S+)", (DOCKER / "compose.yaml").read_text())
+        named = re.findall(r'bootstrap_servers: \["(.*?)"\]', (DOCKER / "mirrorpid.yaml").read_text())
+        self.assertEqual(set(named), set(advertised))
+
     def test_prometheus_asks_the_admin_endpoint(self):
         target = f'"mirrorpid:{admin_port(DOCKER / "mirrorpid.yaml")}"'
         self.assertIn(target, (DOCKER / "monitoring" / "prometheus.yaml").read_text())
