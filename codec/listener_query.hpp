@@ -1,4 +1,6 @@
 #pragma once
+#include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 
@@ -37,3 +39,54 @@ inline std::optional<std::string> source_in(std::span<std::byte> bytes) {
 }
 
 }  // namespace codec::listener_query
+
+// How a client learns which IDs a listener gives to its source's producers. It is sent like the query above, and
+// changes nothing. A listener of release 0.3 responds with UNSUPPORTED_VERSION.
+namespace codec::id_query {
+
+inline constexpr Version version = listener_query::version + 1;
+inline constexpr std::size_t producers_max = 1000, request_size_max = 32 << 10;
+
+struct Producer {
+  std::array<std::byte, 16> topic_id;
+  std::int32_t partition;
+  std::int64_t id;  // as a batch has it
+
+  auto operator<=>(const Producer&) const = default;
+};
+
+// `Ids` has an INT64 for each producer: -1 if its batches would be refused, as before its salt is stored.
+inline constexpr Field response_fields[] = {{"ErrorCode", Type::int16}, {"Ids", Type::bytes}};
+inline constexpr Message response{"IdQueryResponse", 18, {version, version}, never_flexible, response_fields};
+
+inline void write_request(Writer& body, std::span<const Producer> producers) {
+  listener_query::write_request(body);
+  body.array(producers.size());
+  for (const auto& producer : producers) body.raw(producer.topic_id).integer(producer.partition).integer(producer.id);
+}
+
+// `bytes` begins with the client id. A request that is cut short names fewer producers.
+inline std::vector<Producer> producers_in(std::span<std::byte> bytes) {
+  Cursor in(bytes);
+  in.take(static_cast<std::size_t>(std::max<std::int16_t>(in.integer<std::int16_t>(), 0)));
+  in.unsigned_varint();
+  std::vector<Producer> producers;
+  for (auto count = in.integer<std::int32_t>(); count > 0; --count) {
+    Producer producer{};
+    std::ranges::copy(in.take(producer.topic_id.size()), producer.topic_id.begin());
+    producer.partition = in.integer<std::int32_t>();
+    producer.id = in.integer<std::int64_t>();
+    if (!in.good()) break;
+    producers.push_back(producer);
+  }
+  return producers;
+}
+
+inline std::vector<std::byte> response_frame(std::int32_t correlation_id, std::span<const std::int64_t> ids) {
+  Writer out(false);
+  out.integer(correlation_id).integer(std::int16_t{0}).integer(static_cast<std::int32_t>(ids.size_bytes()));
+  for (const auto id : ids) out.integer(id);
+  return out.frame();
+}
+
+}  // namespace codec::id_query

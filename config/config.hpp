@@ -146,10 +146,28 @@ struct Source {
 // Whether the first copy of a compacted topic fills its holes with padding that the cleaner removes.
 enum class Seeding { automatic, always, never };
 
-// Topics that are copied from a cluster into the destination, with the same records at the same offsets.
+// Where a merge begins in a partition that has no position yet.
+struct Start {
+  enum class Kind { earliest, latest, time };
+
+  Kind kind = Kind::earliest;
+  std::int64_t timestamp = 0;  // of `time`, in milliseconds since 1970
+};
+
+// What a merge has beside the settings that it shares with a mirror.
+struct Merge {
+  std::string into = {};                        // the topic at the destination; empty: each topic keeps its name
+  std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
+  Start start = {};
+  std::optional<std::uint32_t> region = {};  // as a source's
+  std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
+};
+
 // Where a mirror is defined. That decides which commands and keys its user has.
 enum class Origin { command_line, mirrors, switching };
 
+// Topics that are copied from a cluster into the destination: with the same records at the same offsets, unless it is a
+// merge.
 struct Mirror {
   std::string name;  // unique; as a source's
   Cluster source{.client_key = "source.client"};
@@ -172,9 +190,12 @@ struct Mirror {
   bool quotas = false;                   // whether client quotas are synced
   Origin origin = Origin::command_line;  // there, `name` means nothing
 
+  std::optional<Merge> merge = {};
+
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the mirror's first key
 
+  const char* kind() const { return merge ? "merge" : "mirror"; }
   bool is_from_file() const { return origin != Origin::command_line; }
   bool is_of_switch() const { return origin == Origin::switching; }
 };
@@ -215,8 +236,9 @@ struct Config {
   int version = 1;
   Destination destination;
   std::optional<StateTopic> state = StateTopic();  // none: no state topic
-  std::vector<Source> sources;                     // none only where there are mirrors
+  std::vector<Source> sources;                     // none only where there are mirrors or merges
   std::vector<Mirror> mirrors;
+  std::vector<Mirror> merges;
   std::optional<Switch> switching;  // the key `switch`
   std::optional<Admin> admin;       // none: no endpoint
   Log log;
@@ -226,6 +248,12 @@ struct Config {
 
 // The destination, and then its peer if there is one.
 std::vector<const Destination*> clusters_of(const Config& config);
+
+// The mirrors, and then the merges. Their names are unique.
+std::vector<Mirror> copies_of(const Config& config);
+
+// Where a mirror or merge of the file connects to write.
+const Cluster& destination_of(const Config& config, const Mirror& copy);
 
 // The mirror of `switch` from this cluster to the other.
 Mirror switch_mirror(const Config& config, const Cluster& source);

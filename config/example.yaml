@@ -86,6 +86,18 @@ sources:
       accept_from: [10.9.0.0/24]  # balancers that put a PROXY header before each connection
       # send: v2                  # to brokers behind something that reads it
 
+# Topics of several clusters that are collected in one. They need no entry in `sources`.
+merges:
+  - name: africa
+    source:
+      bootstrap_servers: [kafka.africa.example:9092]
+    topics: [orders]
+    into: all-orders                  # without it each topic keeps its name
+    # partitions: 6                   # partition n goes to n modulo 6; without it to n
+    # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
+    # listener: {bootstrap_servers: ["mirrorpid.example:19092"]}  # without it the merge maps the IDs itself
+    # A mirror's exclude, group, rate_max, memory_max, session_timeout and replication_factor apply too.
+
 # Topics that are copied with the same records at the same offsets.
 mirrors:
   - name: asia

@@ -186,8 +186,9 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
   Config config;
   config.fingerprint = fingerprint(reader, root, NamedFiles::counted);
   Ports ports;
-  const Section section(reader, root, start,
-                        {"version", "destination", "state", "sources", "mirrors", "switch", "admin", "log", "limits"});
+  const Section section(
+      reader, root, start,
+      {"version", "destination", "state", "sources", "mirrors", "merges", "switch", "admin", "log", "limits"});
   section.read_required("version", config.version, [](std::string_view text) -> Parsed<int> {
     if (text == "1") return {1, {}};
     return {{}, "is no version that this program knows: write 1"};
@@ -195,17 +196,11 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
   if (const Entry* entry = section.require("destination"))
     config.destination = read_destination(reader, *entry, "destination");
   config.state = read_state(reader, section.find("state"));
-  if (const Entry* entry = section.find("mirrors")) config.mirrors = read_mirrors(reader, *entry);
-  for (auto& mirror : config.mirrors)
-    if (config.state) mirror.state_topic = config.state->topic;
-  // Their own connections go there too, and read such files when they begin.
-  if (const Entry* destination = section.find("destination"))
-    for (auto& mirror : config.mirrors)
-      mirror.fingerprint ^= fingerprint(reader, *destination->value, NamedFiles::counted);
+  read_copies(reader, section, config);
   if (section.find("switch"))
     read_switch(reader, section, config,
                 [&](const Entry& peer) { return read_destination(reader, peer, "switch.peer"); });
-  const Entry* sources = config.mirrors.empty() ? section.require("sources") : section.find("sources");
+  const Entry* sources = copies_of(config).empty() ? section.require("sources") : section.find("sources");
   if (sources) warn_of_half_tls(reader, config.destination, "destination");
   if (config.switching && config.switching->peer) warn_of_half_tls(reader, *config.switching->peer, "switch.peer");
   if (sources)

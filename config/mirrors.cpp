@@ -6,6 +6,7 @@
 
 #include "config/clusters.hpp"
 #include "config/fingerprint.hpp"
+#include "config/merge_values.hpp"
 #include "config/patterns.hpp"
 
 namespace config {
@@ -50,30 +51,68 @@ Parsed<std::string> parse_mirror_name(std::string_view text) {
   return parse_name(text, name_size_max);
 }
 
-Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
+Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key) {
+  Cluster cluster{.client_key = std::move(client_key)};
+  const Section section(reader, *entry.value, entry.key->place, {"bootstrap_servers", "client", "client_file"});
+  read_servers(reader, section, cluster);
+  read_client(reader, section, cluster);
+  return cluster;
+}
+
+// What the items of `mirrors` and `merges` share.
+Mirror read_copy(Reader& reader, const YamlNode& node, const Section& section, const std::string& list,
+                 std::set<std::string>& names) {
   Mirror mirror;
   mirror.origin = Origin::mirrors;
   mirror.place = node.place;
   mirror.fingerprint = fingerprint(reader, node, NamedFiles::counted);
-  mirror.source.client_key = "mirrors[].source.client";
+  const auto name = section.read_required("name", mirror.name, parse_mirror_name);
+  if (name && !names.insert(name->value).second)
+    reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror or merge");
+  if (const Entry* source = section.require("source"))
+    mirror.source = read_cluster(reader, *source, list + "[].source.client");
+  section.require("topics");
+  read_copy_settings(reader, section, mirror);
+  section.read("group", mirror.group, parse_not_empty);
+  return mirror;
+}
+
+Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
   const Section section(reader, node, node.place,
                         {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
                          "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
                          "seeding", "pipelining", "acls", "quotas"});
-  const auto name = section.read_required("name", mirror.name, parse_mirror_name);
-  if (name && !names.insert(name->value).second)
-    reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror");
-  if (const Entry* source = section.require("source")) {
-    const Section cluster(reader, *source->value, source->key->place, {"bootstrap_servers", "client", "client_file"});
-    read_servers(reader, cluster, mirror.source);
-    read_client(reader, cluster, mirror.source);
-  }
-  section.require("topics");
-  read_copy_settings(reader, section, mirror);
+  auto mirror = read_copy(reader, node, section, "mirrors", names);
   read_patterns(reader, section.find("groups"), mirror.groups);
   section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
-  section.read("group", mirror.group, parse_not_empty);
   return mirror;
+}
+
+Mirror read_merge(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
+  const Section section(reader, node, node.place,
+                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "region", "listener",
+                         "group", "rate_max", "memory_max", "session_timeout", "replication_factor"});
+  auto mirror = read_copy(reader, node, section, "merges", names);
+  mirror.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
+  auto& merge = mirror.merge.emplace();
+  section.read("into", merge.into, parse_merged_topic);
+  section.read("partitions", merge.partitions, parse_partition_count);
+  section.read("start", merge.start, parse_start);
+  const auto region = section.read("region", merge.region, parse_region);
+  if (const Entry* listener = section.find("listener"))
+    merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
+  if (region && merge.listener)
+    reader.complain(region->place, "'region' has no effect beside 'listener': give it to that listener's source");
+  return mirror;
+}
+
+template <typename ReadItem>
+std::vector<Mirror> read_list(Reader& reader, const Entry* entry, const std::string& what, ReadItem read_item) {
+  std::vector<Mirror> items;
+  if (!entry || !reader.expect(*entry->value, YamlNode::Kind::list)) return items;
+  if (entry->value->items.empty()) reader.complain(entry->value->place, "expected at least one " + what);
+  for (const YamlNodePtr& item : entry->value->items) items.push_back(read_item(*item));
+  return items;
 }
 
 }  // namespace
@@ -154,13 +193,34 @@ Parsed<Seeding> parse_seeding(std::string_view text) {
   return {{}, "is not a value of seeding: use auto, always or never"};
 }
 
-std::vector<Mirror> read_mirrors(Reader& reader, const Entry& entry) {
-  std::vector<Mirror> mirrors;
-  if (!reader.expect(*entry.value, YamlNode::Kind::list)) return mirrors;
-  if (entry.value->items.empty()) reader.complain(entry.value->place, "expected at least one mirror");
+void read_copies(Reader& reader, const Section& root, Config& config) {
   std::set<std::string> names;
-  for (const YamlNodePtr& item : entry.value->items) mirrors.push_back(read_mirror(reader, *item, names));
-  return mirrors;
+  config.mirrors = read_list(reader, root.find("mirrors"), "mirror",
+                             [&](const YamlNode& item) { return read_mirror(reader, item, names); });
+  config.merges = read_list(reader, root.find("merges"), "merge",
+                            [&](const YamlNode& item) { return read_merge(reader, item, names); });
+  const Entry* destination = root.find("destination");
+  for (auto* list : {&config.mirrors, &config.merges})
+    for (auto& copy : *list) {
+      if (config.state) copy.state_topic = config.state->topic;
+      // Their own connections go there too, and read such files when they begin.
+      if (destination) copy.fingerprint ^= fingerprint(reader, *destination->value, NamedFiles::counted);
+      if (copy.merge && !copy.merge->listener && !config.state)
+        reader.complain(copy.place,
+                        "a merge needs the state topic to keep its source's producer IDs apart: remove 'state: off', "
+                        "or move the merge to another file");
+    }
+}
+
+std::vector<Mirror> copies_of(const Config& config) {
+  auto copies = config.mirrors;
+  copies.insert(copies.end(), config.merges.begin(), config.merges.end());
+  return copies;
+}
+
+const Cluster& destination_of(const Config& config, const Mirror& copy) {
+  if (copy.merge && copy.merge->listener) return *copy.merge->listener;
+  return config.destination;
 }
 
 }  // namespace config

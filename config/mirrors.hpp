@@ -7,8 +7,8 @@
 
 namespace config {
 
-// The list `mirrors`.
-std::vector<Mirror> read_mirrors(Reader& reader, const Entry& entry);
+// The lists `mirrors` and `merges`. `config` has its `state` already.
+void read_copies(Reader& reader, const Section& root, Config& config);
 
 // The keys that a mirror shares with `switch`.
 void read_copy_settings(Reader& reader, const Section& section, Mirror& mirror);

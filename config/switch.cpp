@@ -33,6 +33,8 @@ void read_switch(Reader& reader, const Section& root, Config& config,
   if (config.state)
     reader.complain(entry.key->place,
                     "'switch' needs 'state: off', because salts cannot follow clients to another cluster");
+  if (const Entry* merges = root.find("merges"))
+    reader.complain(merges->key->place, "'merges' cannot stand beside 'switch': move them to another file");
   if (const Entry* mirrors = root.find("mirrors"))
     reader.complain(mirrors->key->place,
                     "'mirrors' cannot stand beside 'switch', which runs its own: move them to another file");

@@ -40,8 +40,8 @@ add_library(proxy
   state/setup.cpp state/writer.cpp
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
   session/opening.cpp session/session.cpp
-  server/certificates.cpp server/door.cpp server/history.cpp server/replica_thread.cpp server/route_check.cpp
-  server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
+  server/certificates.cpp server/door.cpp server/history.cpp server/merge_mapper.cpp server/replica_thread.cpp
+  server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/mock_merge.cpp)
 target_link_libraries(proxy PUBLIC filters mirror_service switching)
 target_precompile_headers(proxy REUSE_FROM clusters)
@@ -56,8 +56,8 @@ configure_file(commands/first_configuration.cpp.in first_configuration.cpp @ONLY
 file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS commands/*.cpp)
 add_executable(mirrorpid main.cpp ${CMAKE_CURRENT_BINARY_DIR}/first_configuration.cpp
   ${command_sources}
-  server/admin.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp server/switch_metrics.cpp
-  server/traffic_metrics.cpp)
+  server/admin.cpp server/copy_metrics.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp
+  server/switch_metrics.cpp server/traffic_metrics.cpp)
 # The status page as a string literal.
 file(READ server/page.html PAGE)
 file(CONFIGURE OUTPUT page_html.inc CONTENT "R\"html(@PAGE@)html\"\n" @ONLY)

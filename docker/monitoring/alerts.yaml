@@ -237,7 +237,7 @@ groups:
           summary: "The merge {{ $labels.merge }} cannot do its work."
           description: >-
             `problem` in /api/v1/status of {{ $labels.instance }} says why: an unreachable cluster, a missing
-            permission, a refused or blocked topic, or no topic that matches.
+            permission, a refused topic, or no topic that matches.
       # Several instances can report one topic, so the topic alerts leave out `instance`.
       - alert: MirrorpidMergeTopicRefused
         expr: max by (job, merge, topic, reason) (mirrorpid_merge_topic_problem{state="refused"})

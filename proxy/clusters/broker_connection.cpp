@@ -65,6 +65,7 @@ asio::awaitable<Result<>> BrokerConnection::log_in() {
 }
 
 Result<codec::Version> BrokerConnection::version_of(const Call& call) const {
+  if (call.response == &codec::id_query::response) return codec::id_query::version;  // no listener lists it
   const auto spoken = spoken_.find(call.response->api_key);
   if (spoken == spoken_.end()) return Failure{fmt::format("the broker does not speak {}", call.name)};
   const auto version = std::min(call.versions.last, spoken->second.last);

@@ -33,25 +33,25 @@ struct Connected {
   trial::Verdict trial, peer_trial;
   int exit_code = exit_done;
 
-  void add_mirror(const preflight::MirrorReport& report, const std::string& mirror) {
-    print_findings(report, "mirror " + mirror + ": ");
-    note(report, "", mirror);
+  void add_mirror(const preflight::MirrorReport& report, const config::Mirror& mirror) {
+    print_findings(report, fmt::format("{} {}: ", mirror.kind(), mirror.name));
+    note(report, "", &mirror);
   }
   // `context` begins each message.
   void add(const preflight::Report& report, const std::string& context = {}) {
     const preflight::MirrorReport without_topics{report, {}, false, {}, {}};
     print_findings(without_topics, context);
-    note(without_topics, context, "");
+    note(without_topics, context, nullptr);
   }
 
  private:
   // The released `message` is the whole text, with the remedy.
-  void note(const preflight::MirrorReport& report, const std::string& context, const std::string& mirror) {
+  void note(const preflight::MirrorReport& report, const std::string& context, const config::Mirror* mirror) {
     for (const auto& finding : report.findings.all()) {
       const auto topic = report.topic_of(finding);
       auto entry = finding_json(finding);
       entry["message"] = log::printable(context + text_below(topic, finding));
-      if (!mirror.empty()) entry["mirror"] = mirror;
+      if (mirror != nullptr) entry[mirror->kind()] = mirror->name;
       if (!topic.empty()) entry["topic"] = topic;
       (finding.severity == Severity::warning ? warnings : problems).push_back(std::move(entry));
     }
@@ -158,6 +158,26 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
   }
 }
 
+preflight::MirrorReport connect_merge(const config::Config& config, const config::Mirror& merge) {
+  // A listener of this file need not run yet, so the check goes to the cluster behind it.
+  const auto& listener = merge.merge->listener;
+  const bool is_remote = listener && std::ranges::none_of(config.sources, [&](const config::Source& source) {
+                           return config::is_listener(source, listener->bootstrap_servers.front());
+                         });
+  try {
+    EventLoop loop;
+    kafka::WireClient source(loop, merge.source, "source");
+    const auto* listener_of = is_remote ? &source.metadata().cluster_id : nullptr;
+    kafka::WireClient destination(loop, is_remote ? *listener : config.destination, "destination",
+                                  {.listener_of = listener_of});
+    return run_preflight(loop, merge, source, destination);
+  } catch (const std::runtime_error& error) {
+    preflight::MirrorReport report;
+    report.add(types::unchecked, Severity::failure, {}, error.what());
+    return report;
+  }
+}
+
 // Checks the journal, and the mirror that the replicas run or would run.
 void connect_switch(const config::Config& config, Connected& connected) {
   const auto journal = inspect_journal(config);
@@ -172,7 +192,7 @@ void connect_switch(const config::Config& config, Connected& connected) {
   ClusterMap::Nodes nodes;
   connected.add_mirror(
       connect_mirror(mirror, *clusters.at(1 - active), active == 0 ? connected.peer_trial : connected.trial, nodes),
-      mirror.name);
+      mirror);
 }
 
 // A switch can go either way, so both of its clusters are tried.
@@ -196,9 +216,12 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   Connected connected;
   if (depth == CheckDepth::trial) try_destinations(config, format, connected);
   if (is_interrupted()) return connected;
-  if (!config.sources.empty()) connected.add(connect_proxy(config, connected.nodes));
+  const auto maps_ids = [](const config::Mirror& merge) { return !merge.merge->listener; };
+  if (!config.sources.empty() || std::ranges::any_of(config.merges, maps_ids))
+    connected.add(connect_proxy(config, connected.nodes));
   for (const auto& mirror : config.mirrors)
-    connected.add_mirror(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror.name);
+    connected.add_mirror(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror);
+  for (const auto& merge : config.merges) connected.add_mirror(connect_merge(config, merge), merge);
   if (config.switching && config.switching->peer) {
     auto swapped = config;
     swapped.destination = *config.switching->peer;
@@ -264,8 +287,8 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     found.push_back({{"id", node_id}, {"address", to_string(address)}});
   }
   if (format == Format::text && connect && connected.problems.empty())
-    for (const auto& mirror : config->mirrors)
-      print(fmt::format("mirror {}: checked its source {}", mirror.name,
+    for (const auto& mirror : copies_of(*config))
+      print(fmt::format("{} {}: checked its source {}", mirror.kind(), mirror.name,
                         to_string(mirror.source.bootstrap_servers.front())));
   if (format == Format::json) {
     json::object all{{"file", config_path}, {"sources", sources}};

@@ -8,7 +8,6 @@
 
 #include "config/config.hpp"
 #include "proxy/base/log.hpp"
-#include "proxy/mirror/model/merge_options.hpp"
 
 // What the command line offers beside the proxy itself. Data goes to standard output, notes and errors to standard
 // error.
@@ -46,7 +45,6 @@ struct MirrorCommand {
   std::shared_ptr<const config::Config> switch_file;      // the file that it is from, if that has `switch`
   bool is_dry_run = false;                                // tells what would be done, and does nothing
   bool has_trial = false;                                 // a dry run that also tries the destination
-  std::optional<MergeOptions> merge;                      // of `merge`
   log::Level log_level = log::Level::info;
   Format format = Format::text;
 };

@@ -26,6 +26,10 @@ void apply_client_files(config::Config& config, Judged& judged) {
   std::vector<config::Cluster*> clusters{&config.destination};
   if (config.switching && config.switching->peer) clusters.push_back(&*config.switching->peer);
   for (auto& mirror : config.mirrors) clusters.push_back(&mirror.source);
+  for (auto& merge : config.merges) {
+    clusters.push_back(&merge.source);
+    if (merge.merge->listener) clusters.push_back(&*merge.merge->listener);
+  }
   for (auto* cluster : clusters) {
     const auto report = apply_client_file(*cluster);
     judged.warnings.insert(judged.warnings.end(), report.notes.begin(), report.notes.end());
@@ -52,8 +56,8 @@ Judged judge_configuration(const std::string& path) {
   apply_client_files(loaded.config, judged);
   // Judged all the same: who mends a file wants to know everything at once.
   for (auto& problem : Server::check(loaded.config)) judged.problems.push_back(std::move(problem));
-  for (const auto& mirror : loaded.config.mirrors)
-    if (const auto checked = Mirror::check(mirror, loaded.config.destination); !checked)
+  for (const auto& mirror : copies_of(loaded.config))
+    if (const auto checked = Mirror::check(mirror, destination_of(loaded.config, mirror)); !checked)
       judged.problems.push_back(to_string(config::Problem{mirror.place, checked.error().reason}));
   if (const auto& switching = loaded.config.switching) {
     const auto mirror = config::switch_mirror(loaded.config, *config::clusters_of(loaded.config).back());

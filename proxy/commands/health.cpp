@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
+#include "proxy/clusters/auth/http.hpp"
 #include "proxy/clusters/broker_connection.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/configuration.hpp"
@@ -17,6 +18,14 @@ namespace {
 config::HostPort own_address(const config::HostPort& listen) {
   if (!config::is_wildcard(listen.host)) return listen;
   return {listen.host.find(':') == std::string::npos ? "127.0.0.1" : "::1", listen.port};
+}
+
+// Empty if the service is ready.
+std::string ask_readiness(const config::HostPort& admin) {
+  const auto response = auth::send_http(
+      {.peer = "the admin endpoint", .url = "http://" + to_string(admin) + "/readyz", .is_local = true});
+  if (!response) return response.error().reason;
+  return response->status == 200 ? "" : "not ready; /readyz says why";
 }
 
 }  // namespace
@@ -48,6 +57,15 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
                   reason.empty() ? ("ok" + note).c_str() : reason.c_str());
     all.push_back(
         {{"source", source.name}, {"address", to_string(address)}, {"ok", reason.empty()}, {"reason", reason}});
+  }
+  // Merges alone have no listener to ask.
+  if (config->sources.empty() && !config->merges.empty() && config->admin) {
+    const auto address = own_address(config->admin->listen);
+    const auto reason = ask_readiness(address);
+    is_healthy = reason.empty();
+    if (format == Format::text)
+      std::printf("admin %s: %s\n", to_string(address).c_str(), is_healthy ? "ok" : reason.c_str());
+    all.push_back({{"source", ""}, {"address", to_string(address)}, {"ok", is_healthy}, {"reason", reason}});
   }
   if (format == Format::json) std::printf("%s\n", boost::json::serialize(all).c_str());
   return is_healthy ? exit_done : exit_failed;

@@ -80,8 +80,9 @@ class Display {
       all.add(one, now);
     }
     const std::string limit = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
+    const auto problem = status.trouble().empty() ? status.topic_summary() : status.trouble();
     if (is_terminal_) {
-      draw(topics, status.trouble(), limit + excess_text(status), at);
+      draw(topics, problem, limit + excess_text(status), at);
       return;
     }
     speeds_.try_emplace("", interval).first->second.add(all.sample(at));
@@ -100,7 +101,7 @@ class Display {
                           {"caught_up_in", status.trouble().empty() ? left(all, speed) : "?"},
                           {"seeding", std::to_string(all.seeding)},
                           {"limit", limit},
-                          {"problem", status.trouble()}});
+                          {"problem", problem}});
   }
 
  private:
@@ -180,7 +181,7 @@ int mirror(MirrorCommand command) {
   sigset_t signals = block_signals({SIGTERM, SIGINT, SIGHUP});  // before any thread starts
   if (!prepare(command)) return exit_usage;
 
-  Mirror mirror(command.mirror, command.destination, command.is_once, command.merge);
+  Mirror mirror(command.mirror, command.destination, command.is_once);
   if (const auto started = mirror.start(); !started) {
     complain(started.error().reason);
     return exit_usage;
@@ -196,9 +197,7 @@ int mirror(MirrorCommand command) {
     }
   }
   sigdelset(&signals, SIGHUP);
-  const auto* consequence =
-      command.merge ? "the next start may store records twice" : "writes in flight are checked at the next start";
-  end_at_once_when_asked_again(signals, consequence, is_asked_to_end ? 1 : 2);
+  end_at_once_when_asked_again(signals, "writes in flight are checked at the next start", is_asked_to_end ? 1 : 2);
   mirror.stop();
   const auto status = mirror.status();
   const auto stopped = std::ranges::count_if(

@@ -3,6 +3,7 @@
 #include "proxy/clusters/cluster.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/output.hpp"
+#include "proxy/mirror/preflight/merge_check.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy {
@@ -35,12 +36,14 @@ std::string describe_unfillable(const verification::TopicEstimate& estimate, con
 
 preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
                                       kafka::Client& destination) {
-  auto report = loop.run(preflight::check_mirror(mirror, source, destination));
+  auto report =
+      loop.run((mirror.merge ? preflight::check_merge : preflight::check_mirror)(mirror, source, destination));
   if (!report.has_source) return report;
   const config::Destination cluster{mirror.source, 0, {}};
   if (const auto nodes = ClusterWatcher::ask_once(cluster, std::chrono::seconds(10)); !nodes)
-    report.add(found::unreachable, Severity::problem, {},
-               "the mirror's consumer group cannot connect to the source: " + nodes.error().reason);
+    report.add(
+        found::unreachable, Severity::problem, {},
+        fmt::format("the {}'s consumer group cannot connect to the source: {}", mirror.kind(), nodes.error().reason));
   return report;
 }
 

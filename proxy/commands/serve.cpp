@@ -357,8 +357,9 @@ int serve(const std::string& config_path, bool joins) {
                              {"threads", std::to_string(service.server().threads())},
                              {"version", MIRRORPID_VERSION}});
   supervisor.keep(service.sockets());
-  supervisor.tell(fmt::format("READY=1\nSTATUS=serving; sources: {}, mirrors: {}", service.config().sources.size(),
-                              service.config().mirrors.size()));
+  supervisor.tell(fmt::format("READY=1\nSTATUS=serving; sources: {}, mirrors: {}, merges: {}",
+                              service.config().sources.size(), service.config().mirrors.size(),
+                              service.config().merges.size()));
   supervisor.watch([&service](std::function<void()> is_alive) { service.take_pulse(std::move(is_alive)); });
 
   const int signal_number = wait_for_end(program, signals);
@@ -382,7 +383,9 @@ int serve(const std::string& config_path, bool joins) {
   for (const auto& mirror : service.mirrors()) {
     const auto status = mirror.status();
     if (status.outcome != MirrorOutcome::failed || service.config().switching) continue;  // a switch syncs them itself
-    log::error("the mirror failed, or did not sync its last group offsets", {{"mirror", status.name}});
+    log::error(mirror.configuration().merge ? "the merge failed, or did not stop cleanly"
+                                            : "the mirror failed, or did not sync its last group offsets",
+               {{"mirror", status.name}});
     has_failed = true;
   }
   log::info("stopped");

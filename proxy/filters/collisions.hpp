@@ -30,6 +30,9 @@ struct CollisionContext {
   std::atomic<TopicIds::Clock::rep> next_unanswered_work{0};
 };
 
+// What becomes of a source's or an upstream proxy's producer ID. `producer.pid` may therefore be below -1.
+mapping::Verdict verdict_for(const mapping::State& state, const mapping::Identity& producer);
+
 // One session's view of collisions: takes what the memoryless mapping says of a batch, and says what it becomes given
 // what is remembered. In the normal case, an owner's producer, that is one atomic load.
 //
@@ -55,6 +58,11 @@ class Collisions {
     std::optional<mapping::Identity> work = {};  // of a deferred batch: to be asked for when a broker has judged it
   };
   Judgement refine(const mapping::Decision& decision, const Batch& batch, const BatchPlace& place);
+
+  // What the ID of a batch would become now, or no_producer_id if the batch would be refused. It starts no work.
+  mapping::ProducerId stored_id(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId pid) const {
+    return verdict_for(shared_.state, {source_, topic, partition, pid}).mapped;
+  }
 
   // The batch leaves as `judgement` says. False: more wait than are kept in order.
   bool sent(const Judgement& judgement, const Batch& batch, const PartitionKey& partition);

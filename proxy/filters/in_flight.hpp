@@ -51,6 +51,7 @@ struct PendingResponse {
   std::vector<DeferredPartition> deferred = {};
   std::vector<MappedMarker> markers = {};
   std::vector<CarriedPartition> carried = {};
+  std::vector<std::int64_t> stored_ids = {};  // the response to a codec::id_query
 };
 
 // Brokers answer each connection in order, and clients rely on it, so pending responses form a queue. A request that
@@ -86,6 +87,10 @@ class InFlight {
     queue_.back().carried.push_back(partition);
     charge_.set(charge_.bytes() + sizeof(CarriedPartition));
   }
+  void add_stored_id(mapping::ProducerId id) {
+    queue_.back().stored_ids.push_back(id.value);
+    charge_.set(charge_.bytes() + sizeof(id.value));
+  }
   void add(mapping::ProducerId producer_id) { queue_.back().producer_id = producer_id; }
   std::list<PendingResponse>::const_iterator begin() const { return queue_.begin(); }
   std::list<PendingResponse>::const_iterator end() const { return queue_.end(); }
@@ -120,7 +125,8 @@ class InFlight {
  private:
   void forget(const PendingResponse& pending) {
     charge_.set(charge_.bytes() - pending.deferred.size() * sizeof(DeferredPartition) -
-                pending.markers.size() * sizeof(MappedMarker) - pending.carried.size() * sizeof(CarriedPartition));
+                pending.markers.size() * sizeof(MappedMarker) - pending.carried.size() * sizeof(CarriedPartition) -
+                pending.stored_ids.size() * sizeof(std::int64_t));
   }
 
   MemoryCharge charge_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "codec/listener_query.hpp"
 #include "proxy/filters/gate_rules.hpp"
 
 namespace proxy {
@@ -17,6 +18,18 @@ constexpr std::uint32_t request_size_min = sizeof(RequestHead) - codec::frame_pr
 bool has_topic_ids(const RequestHead& head) {
   return (head.api_key == codec::produce::request.api_key && head.api_version >= 13) ||
          (head.api_key == codec::delete_topics::request.api_key && head.api_version >= 6);
+}
+
+bool is_id_query(const RequestHead& head) {
+  return head.api_version == codec::id_query::version && head.api_key == codec::id_query::response.api_key &&
+         static_cast<std::size_t>(head.size) <= codec::id_query::request_size_max;
+}
+
+mapping::ProducerId stored_id(const StreamSetup& setup, const codec::id_query::Producer& producer) {
+  const mapping::ProducerId pid{producer.id};
+  if (pid == mapping::no_producer_id || mapping::mark::is_on(pid)) return mapping::no_producer_id;
+  if (setup.collisions == nullptr) return setup.mapper.decide({pid, 0, 0, false, false}).pid;
+  return setup.collisions->stored_id({producer.topic_id}, producer.partition, pid);
 }
 
 bool is_sasl(std::int16_t api_key) {
@@ -121,8 +134,13 @@ RequestStream::Status RequestStream::read_head(Bytes rest) {
   head_ = codec::load<RequestHead>(rest);
   obstacle_ = find_obstacle();
   if (obstacle_ != Obstacle::none) return Status::full;
-  frame_left_ = static_cast<std::uint64_t>(head_.size) + codec::frame_prefix_size;
+  const auto frame_size = static_cast<std::size_t>(head_.size) + codec::frame_prefix_size;
+  if (is_id_query(head_) && rest.size() < frame_size) return Status::more;
+  frame_left_ = frame_size;
   if (route() == Status::fault) return Status::fault;
+  if (is_id_query(head_))
+    for (const auto& producer : codec::id_query::producers_in(rest.first(frame_size).subspan(sizeof(RequestHead))))
+      setup_.in_flight.add_stored_id(stored_id(setup_, producer));
   if (rewriters_.front() != nullptr) rewriters_.front()->peek(rest);
   setup_.observer.on_request(head_.api_key);
   if (part_ != Part::drop) consume(sizeof(RequestHead));

@@ -67,6 +67,7 @@ std::vector<std::byte> ResponseStream::local_response(const PendingResponse& req
   if (request.api_key == gate::fetch) return empty_fetch_response(request);
   if (request.version == codec::listener_query::version)
     return codec::listener_query::response_frame(request.correlation_id, setup_.source_cluster_id);
+  if (!request.stored_ids.empty()) return codec::id_query::response_frame(request.correlation_id, request.stored_ids);
   return codec::unsupported_api_versions(request.correlation_id, setup_.apis);
 }
 

@@ -70,7 +70,11 @@ std::vector<CertificateEnd> certificate_ends(const config::Config& config) {
     if (source.destination_certificate)
       add("sources." + source.name + ".destination_certificate", *source.destination_certificate);
   }
-  for (const auto& mirror : config.mirrors) add_client("mirrors." + mirror.name + ".source.client", mirror.source);
+  for (const auto& copy : copies_of(config)) {
+    const auto key = copy.kind() + ("s." + copy.name);
+    add_client(key + ".source.client", copy.source);
+    if (copy.merge && copy.merge->listener) add_client(key + ".listener.client", *copy.merge->listener);
+  }
   return ends;
 }
 

@@ -10,7 +10,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
-#include "proxy/mirror/instance/instance_view.hpp"
+#include "proxy/server/copy_metrics.hpp"
 #include "proxy/server/process_metrics.hpp"
 #include "proxy/server/switch_metrics.hpp"
 #include "proxy/server/traffic_metrics.hpp"
@@ -124,147 +124,6 @@ void add_certificates(Families& families, const std::vector<CertificateEnd>& cer
   }
 }
 
-// ---- Mirrors
-
-struct MirrorRow {
-  const char* name;
-  const char* help;
-  std::uint64_t Copied::* value;
-};
-constexpr MirrorRow mirror_counters[] = {
-    {"records", "Records copied.", &Copied::records},
-    {"bytes", "Bytes of record batches copied.", &Copied::bytes},
-    {"markers", "Offsets filled because consumers see no record there at the source.", &Copied::markers},
-    {"pipelined_markers", "Markers that were written without waiting for replicas in between.", &Copied::pipelined},
-    {"expired_offsets", "Offsets that the source had deleted before they were copied.", &Copied::expired},
-    {"deleted_within_retention_offsets", "Offsets deleted from copies, after the source, before retention would have.",
-     &Copied::deleted},
-};
-
-struct MirrorGauge {
-  const char* name;
-  const char* help;
-  double (*value)(const MirrorStatus& status);
-};
-constexpr MirrorGauge mirror_gauges[] = {
-    {"groups", "Synced groups that have offsets for this instance's partitions.",
-     [](const auto& status) { return number(status.groups.size()); }},
-    {"group_lag_offsets", "The sum of the differences between these groups' offsets in the two clusters.",
-     [](const auto& status) { return GroupTotals(status).lag; }},
-    {"group_behind_seconds", "The longest time that a commit seen at the source has not reached the destination.",
-     [](const auto& status) { return GroupTotals(status).behind_seconds; }},
-    {"partitions_falling_behind", "Partitions whose source makes holes faster than the mirror can fill them.",
-     [](const auto& status) { return number(status.falling_behind()); }},
-    {"failover_ready", "1 while this instance knows of nothing against a failover.",
-     [](const auto& status) { return failover_obstacles(status).empty() ? 1.0 : 0.0; }},
-    {"promoted", "1 once every topic is promoted.", [](const auto& status) { return status.is_retired ? 1.0 : 0.0; }},
-};
-
-struct MirrorState {
-  explicit MirrorState(const MirrorStatus& status) {
-    const auto now = std::chrono::system_clock::now();
-    for (const auto& [partition, one] : status.partitions) {
-      ++partitions[static_cast<std::size_t>(one.state)];
-      lag += static_cast<std::uint64_t>(one.lag().value_or(0));
-      behind = std::max(behind, one.behind(now));
-    }
-  }
-
-  std::array<std::uint64_t, std::size(PartitionStatus::state_names)> partitions{};
-  std::uint64_t lag = 0;
-  std::chrono::milliseconds behind{0};
-};
-
-void add_mirrors(Families& families, const Mirrors& mirrors) {
-  const auto gauge = [&](const char* name, const char* help) -> prometheus::MetricFamily& {
-    return add_family(families, std::string("mirror_") + name, help, prometheus::MetricType::Gauge);
-  };
-  const auto add = [](prometheus::MetricFamily& family, double value,
-                      std::vector<prometheus::ClientMetric::Label> labels) {
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    metric.gauge.value = value;
-    family.metric.push_back(std::move(metric));
-  };
-  std::vector<MirrorStatus> all;
-  for (const auto& mirror : mirrors) all.push_back(mirror.status());
-  auto& partitions = gauge("partitions", "Partitions that this instance owns, by how they are.");
-  for (const auto& status : all)
-    for (std::size_t i = 0; i < std::size(PartitionStatus::state_names); ++i)
-      add(partitions, number(MirrorState(status).partitions[i]),
-          {{"mirror", status.name}, {"state", PartitionStatus::state_names[i]}});
-  auto& lag = gauge("lag_offsets", "Offsets that the source has and the copy has not, of this instance's partitions.");
-  for (const auto& status : all) {
-    const auto offsets = MirrorState(status).lag;
-    add(lag, offsets > 0 || status.is_lag_known() ? number(offsets) : std::nan(""), {{"mirror", status.name}});
-  }
-  auto& behind =
-      gauge("behind_seconds", "How old the last record copied is, of the partition that is furthest behind.");
-  for (const auto& status : all) {
-    const auto seconds = std::chrono::duration<double>(MirrorState(status).behind).count();
-    add(behind, seconds > 0 || status.is_lag_known() ? seconds : std::nan(""), {{"mirror", status.name}});
-  }
-  auto& problem = gauge("problem",
-                        "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not "
-                        "begun: the lag says nothing.");
-  for (const auto& status : all) add(problem, status.is_lag_known() ? 0 : 1, {{"mirror", status.name}});
-  auto& limited = gauge("limited", "1 for the limit that a mirror with a backlog has hit.");
-  for (const auto& status : all)
-    for (std::size_t i = 1; i < std::size(bottleneck_names); ++i)
-      add(limited, i == static_cast<std::size_t>(status.bottleneck) ? 1 : 0,
-          {{"mirror", status.name}, {"limit", bottleneck_names[i]}});
-  auto& topics = gauge("topics", "Selected topics, by state.");
-  for (const auto& status : all)
-    for (std::size_t i = 0; i < std::size(TopicStatus::state_names); ++i)
-      add(topics,
-          static_cast<double>(
-              std::ranges::count(status.topics, static_cast<TopicStatus::State>(i), &TopicStatus::state)),
-          {{"mirror", status.name}, {"state", TopicStatus::state_names[i]}});
-  for (const auto& row : mirror_gauges) {
-    auto& family = gauge(row.name, row.help);
-    for (const auto& status : all) add(family, row.value(status), {{"mirror", status.name}});
-  }
-  for (const auto& row : mirror_counters) {
-    auto& family =
-        add_family(families, std::string("mirror_") + row.name + "_total", row.help, prometheus::MetricType::Counter);
-    for (const auto& status : all)
-      family.metric.push_back(counter(number(status.total.*row.value), {{"mirror", status.name}}));
-  }
-}
-
-boost::json::array mirrors_array(const Mirrors& mirrors, const std::vector<config::Mirror>& configs) {
-  boost::json::array all;
-  for (const auto& mirror : mirrors) {
-    const auto status = mirror.status();
-    const MirrorState state(status);
-    boost::json::object object{{"name", status.name},
-                               {"group", status.group},
-                               {"problem", status.trouble()},
-                               {"idle", !status.has_begun && status.problem.empty() && !status.idle.empty()}};
-    for (std::size_t i = 0; i < std::size(PartitionStatus::state_names); ++i)
-      object[std::string("partitions_") + PartitionStatus::state_names[i]] = state.partitions[i];
-    object["lag_offsets"] = state.lag;
-    object["limit"] = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
-    object["lag_known"] = status.is_lag_known();
-    object["behind_seconds"] = std::chrono::duration<double>(state.behind).count();
-    for (const auto& row : mirror_counters) object[row.name] = status.total.*row.value;
-    boost::json::array troubled;  // the others need nobody's attention
-    for (const auto& [partition, one] : status.partitions)
-      if (!one.reason.empty())
-        troubled.push_back({{"partition", to_string(partition)},
-                            {"state", PartitionStatus::state_names[static_cast<std::size_t>(one.state)]},
-                            {"reason", one.explanation()}});
-    object["troubled"] = std::move(troubled);
-    object["refused_topics"] = status.refused_topics;
-    auto& source = object["source"].emplace_array();
-    if (const auto config = std::ranges::find(configs, status.name, &config::Mirror::name); config != configs.end())
-      for (const auto& address : config->source.bootstrap_servers) source.emplace_back(to_string(address));
-    add_readiness(object, status);
-    all.push_back(std::move(object));
-  }
-  return all;
-}
-
 double unix_seconds(std::chrono::system_clock::time_point time) {
   return std::chrono::duration<double>(time.time_since_epoch()).count();
 }
@@ -297,7 +156,6 @@ boost::json::object object_of(const Counters& counters, bool (*is_meant)(mapping
 
 std::string metrics_text(const Service& service) {
   const auto& server = service.server();
-  const auto& mirrors = service.mirrors();
   const auto totals = service.totals();
   Families families;
   const auto add = [&](const std::string& name, const char* help) -> prometheus::MetricFamily& {
@@ -341,14 +199,13 @@ std::string metrics_text(const Service& service) {
       "batches_deferred", "Record batches whose client was told to try again.",
       store != nullptr ? mapping::is_deferred : +[](mapping::Outcome) { return false; });
   if (store != nullptr) add_state(families, store->status());
-  if (!mirrors.empty()) add_mirrors(families, mirrors);
+  add_copies(families, service.mirrors());
   if (const auto* replica = server.replica()) add_switch(families, replica->status());
   return prometheus::TextSerializer().Serialize(families);
 }
 
 std::string status_json(const Service& service) {
   const auto& server = service.server();
-  const auto& mirrors = service.mirrors();
   boost::json::array sources;
   for (const auto& total : service.totals()) {
     boost::json::object counters;
@@ -380,7 +237,7 @@ std::string status_json(const Service& service) {
                              {"certificates", std::move(certificates)}};
   add_moment(status, server);
   if (server.store() != nullptr) status["state"] = state_object(*server.store());
-  if (!mirrors.empty()) status["mirrors"] = mirrors_array(mirrors, service.mirror_configs());
+  add_copies(status, service.mirrors());
   if (const auto* replica = server.replica()) status["switch"] = switch_object(replica->status());
   return boost::json::serialize(status);
 }

@@ -13,6 +13,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/base/recent.hpp"
+#include "proxy/server/merge_mapper.hpp"
 
 namespace proxy {
 namespace {
@@ -100,7 +101,11 @@ std::string refuse_reload_beside(const config::Config& before, const config::Con
 
 Service::Service(config::Config config, std::function<void()> on_failure) : on_failure_(std::move(on_failure)) {
   generations_.emplace_back(std::move(config), on_failure_);
-  for (const auto& mirror : this->config().mirrors) mirrors_.emplace_back(mirror, this->config().destination);
+  for (const auto& copy : copies_of(this->config())) add_copy(mirrors_, this->config(), copy);
+}
+
+void Service::add_copy(Mirrors& mirrors, const config::Config& config, const config::Mirror& copy) const {
+  mirrors.emplace_back(copy, destination_of(config, copy), false, mapper_for(config, copy, on_failure_));
 }
 
 Result<> Service::prepare(OpenListeners open) {
@@ -123,16 +128,16 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
   OpenListeners listeners(open);
   if (generations_.size() == generations_max)
     return failure("connections of {} configurations before this one still wait for answers", generations_max - 1);
-  const auto& before = this->config();
+  const auto before = copies_of(this->config());
   try {
     Begun begun;
     auto& generation = begun.generation.emplace_back(std::move(config), on_failure_);
     auto started = generation.server.prepare(std::move(listeners), &generations_.back().server);
     if (started) started = generation.server.load_state(is_cancelled);
     // A changed one begins before the old one ends, which hands its partitions over.
-    for (const auto& mirror : generation.config.mirrors)
-      if (const auto* same = find(before.mirrors, mirror.name); !same || same->fingerprint != mirror.fingerprint)
-        begun.mirrors.emplace_back(mirror, generation.config.destination);
+    for (const auto& mirror : copies_of(generation.config))
+      if (const auto* same = find(before, mirror.name); !same || same->fingerprint != mirror.fingerprint)
+        add_copy(begun.mirrors, generation.config, mirror);
     for (auto& mirror : begun.mirrors)
       if (started) started = mirror.start();
     if (started) started = generation.server.start(is_cancelled);
@@ -160,7 +165,7 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
                  {{"sources", fmt::format("{}", fmt::join(names_of(generation.config.sources), ", "))},
                   {"drained", fmt::format("{}", fmt::join(leaving, ", "))}});
   for (auto old = generations_.begin(); &*old != &generation; ++old) old->server.retire(leaving, generation.server);
-  replace_mirrors(changed(before.mirrors, generation.config.mirrors), std::move(begun->mirrors));
+  replace_mirrors(changed(copies_of(before), copies_of(generation.config)), std::move(begun->mirrors));
   look_after();
   return {};
 }
@@ -245,8 +250,13 @@ void Service::end(Generations::iterator generation) {
 
 bool Service::stop(const Endpoints& shared) {
   std::atomic<bool> all_through = true;
-  std::vector<std::function<void()>> ends;
-  for (auto& mirror : mirrors_) ends.push_back([&mirror] { mirror.stop(); });
+  std::vector<std::function<void()>> first, ends;
+  for (auto& mirror : mirrors_) {
+    const auto& merge = mirror.configuration().merge;
+    // A merge may need a listener of this process for its last batches.
+    (merge && merge->listener ? first : ends).push_back([&mirror] { mirror.stop(); });
+  }
+  run_at_once(first);
   for (auto& end : ending_) ends.push_back([&end] { end.wait(); });
   for (auto& generation : generations_)
     ends.push_back([&] {

@@ -57,10 +57,7 @@ class Service {
   std::shared_lock<std::shared_mutex> lock() const { return std::shared_lock(mutex_); }
   const config::Config& config() const { return generations_.back().config; }
   const Server& server() const { return generations_.back().server; }
-  const Mirrors& mirrors() const { return mirrors_; }
-  const std::vector<config::Mirror>& mirror_configs() const {
-    return config().switching ? switch_mirror_ : config().mirrors;
-  }
+  const Mirrors& mirrors() const { return mirrors_; }  // and merges
   // Of the latest configuration's sources, since the program began.
   std::deque<Totals> totals() const;
 
@@ -87,6 +84,7 @@ class Service {
   Result<Begun> begin(config::Config config, std::vector<int> open, const std::function<bool()>& is_cancelled);
   void end(Generations::iterator generation);
   void follow_switch();
+  void add_copy(Mirrors& mirrors, const config::Config& config, const config::Mirror& copy) const;
   void replace_mirrors(const std::set<std::string>& gone, Mirrors begun);
 
   std::function<void()> on_failure_;

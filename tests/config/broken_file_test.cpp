@@ -287,9 +287,11 @@ TEST_CASE("a variable that is not written as one is an error") {
 }
 
 TEST_CASE("variables are not replaced in keys") {
-  CHECK(problems(with_more("${KEY}: 1\n"), {{"KEY", "log"}}) ==
-        Lines{"m.yaml:10:1: unknown key; known here: version, destination, state, sources, mirrors, switch, admin, "
-              "log, limits"});
+  CHECK(
+      problems(with_more("${KEY}: 1\n"), {{"KEY", "log"}}) ==
+      Lines{
+          "m.yaml:10:1: unknown key; known here: version, destination, state, sources, mirrors, merges, switch, admin, "
+          "log, limits"});
 }
 
 TEST_CASE("a mistake that an alias repeats is reported once") {

@@ -72,6 +72,16 @@ class Versions(RelayCase):
         client.send("ListOffsets", 1)
         self.assertEqual(upstream.request().correlation_id, 2)  # the query was not forwarded
 
+    def test_the_id_query_is_answered_with_the_mapped_ids_once_it_is_whole(self):
+        client, _ = self.session()
+        ids = (5, -9, -1, 1 << 62)
+        body = b"".join(bytes(16) + struct.pack(">iq", 0, one) for one in ids)
+        request = kafka_wire.frame(struct.pack(">hhihbi", 18, 0x6D71, 77, -1, 0, len(ids)) + body)
+        for piece in (request[:30], request[30:]):
+            client.send_bytes(piece)
+        stored = struct.pack(">4q", mapped(region_of(CLUSTER_ID), 5), -9, -1, -1)
+        self.assertEqual(client.frame()[4:], struct.pack(">ihi", 77, 0, len(stored)) + stored)
+
     def test_read_apis_are_clamped_to_what_the_tables_describe_and_others_stay(self):
         client, upstream = self.session()
         client.send("ApiVersions", 4)

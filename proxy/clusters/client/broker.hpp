@@ -33,6 +33,8 @@ class Broker {
   // ---- Logs
 
   virtual Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) = 0;
+  // The first committed offset with this timestamp or a later one. -1: there is none.
+  virtual Async<std::int64_t> offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp) = 0;
   virtual Async<EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) = 0;
   virtual Async<Fetched> fetch(TopicPartition partition, Leader leader, FetchRequest request) = 0;
   virtual Async<std::vector<ProducerState>> describe_producers(const TopicPartition& partition) = 0;
@@ -41,6 +43,12 @@ class Broker {
   // Uses acks=all. A partition's batches of one kind are appended in the order of the calls.
   virtual Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                                   BatchKind kind, SendGuard guard) = 0;
+  // Returns the result of the last batch. Not ordered with any other write.
+  virtual Async<Produced> produce_run(const TopicPartition& partition, Leader leader, BatchRun batches,
+                                      SendGuard guard) = 0;
+  // What a listener of the proxy makes of a producer ID in the partition. Nothing: it does not know yet, or cannot say.
+  virtual Async<std::optional<std::int64_t>> stored_id(const TopicPartition& partition, Leader leader,
+                                                       std::int64_t producer_id) = 0;
   virtual Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) = 0;
   // Not ordered with any other write.
   virtual Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,

@@ -70,6 +70,7 @@ class Client {
   // ---- Logs (logs.cpp): one attempt, at the given leader
 
   Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec);
+  Async<std::int64_t> offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp);  // see Broker
   Async<EpochEnd> epoch_end(TopicPartition partition, Leader leader, std::int32_t epoch);
   Async<Fetched> fetch(const TopicPartition& partition, Leader leader, FetchRequest request);
   Async<std::vector<ProducerState>> describe_producers(const TopicPartition& partition, Leader leader);
@@ -77,6 +78,10 @@ class Client {
   // Uses acks=all. A partition's batches of one kind are sent in the order of the calls. `batch` must outlive the call.
   Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                           SendGuard guard, BatchKind kind = BatchKind::records);
+  // Broker describes these two. The batches must outlive the call.
+  Async<Produced> produce_run(const TopicPartition& partition, Leader leader, BatchRun batches, SendGuard guard);
+  Async<std::optional<std::int64_t>> stored_id(const TopicPartition& partition, Leader leader,
+                                               std::int64_t producer_id);
   // The response has the result of only one of the markers: check the log end offset afterwards.
   Async<> write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard);
   Async<> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write, SendGuard guard);

@@ -21,6 +21,11 @@ Async<std::int64_t> Client::list_offset(const TopicPartition& partition, Leader 
                                         [&](Broker& to) { return to.list_offset(partition, leader, spec); });
 }
 
+Async<std::int64_t> Client::offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp) {
+  return cluster_.request<std::int64_t>(leader.node, {"ListOffsets", "Describe", partition.topic},
+                                        [&](Broker& to) { return to.offset_at(partition, leader, timestamp); });
+}
+
 Async<EpochEnd> Client::epoch_end(TopicPartition partition, Leader leader, std::int32_t epoch) {
   auto pending = cluster_.request<EpochEnd>(leader.node, {"OffsetForLeaderEpoch", "Describe", partition.topic},
                                             [&](Broker& to) { return to.epoch_end(partition, leader, epoch); });
@@ -50,6 +55,18 @@ Async<Produced> Client::produce(const TopicPartition& partition, Leader leader, 
   return cluster_.request<Produced>(leader.node, {"Produce", "Write", partition.topic}, [&](Broker& to) {
     return to.produce(partition, leader, batch, kind, std::move(guard));
   });
+}
+
+Async<Produced> Client::produce_run(const TopicPartition& partition, Leader leader, BatchRun batches, SendGuard guard) {
+  return cluster_.request<Produced>(leader.node, {"Produce", "Write", partition.topic}, [&](Broker& to) {
+    return to.produce_run(partition, leader, std::move(batches), std::move(guard));
+  });
+}
+
+Async<std::optional<std::int64_t>> Client::stored_id(const TopicPartition& partition, Leader leader,
+                                                     std::int64_t producer_id) {
+  return cluster_.request<std::optional<std::int64_t>>(
+      leader.node, {"ApiVersions"}, [&](Broker& to) { return to.stored_id(partition, leader, producer_id); });
 }
 
 Async<> Client::write_markers(const TopicPartition& partition, Leader leader, Markers markers, SendGuard guard) {

@@ -75,13 +75,14 @@ struct EpochEnd {
 };
 
 enum class FetchMode {
-  backlog,  // replication of a partition that lags; subject to the memory and rate limits
-  tail,     // the same at the end of the log: the broker waits for new records
-  lookup,   // a read below the last stable offset, outside those limits
-  alone,    // a lookup that shares its request with no other partition
+  backlog,      // replication of a partition that lags; subject to the memory and rate limits
+  tail,         // the same at the end of the log: the broker waits for new records
+  lookup,       // a read below the last stable offset, outside those limits
+  alone,        // a lookup that shares its request with no other partition
+  uncommitted,  // a lookup below the high watermark
 };
 
-// Every fetch is read_committed.
+// Every fetch is read_committed, except in the mode `uncommitted`.
 struct FetchRequest {
   std::int64_t offset = 0;
   FetchMode mode = FetchMode::lookup;
@@ -132,6 +133,11 @@ struct Produced {
   std::int64_t log_append_time = -1;
   bool is_throttled = false;  // by a quota
 };
+
+// Batches of one partition that go over one connection: the last with acks=all, and those before it with acks=0. A
+// broker that refuses one of those closes the connection and appends nothing further. The response to the last batch
+// proves that all are replicated only if the leader epoch has not changed meanwhile.
+using BatchRun = std::vector<std::span<const std::byte>>;
 
 struct ProducerState {
   std::int64_t producer_id;

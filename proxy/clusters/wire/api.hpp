@@ -12,7 +12,7 @@
 namespace proxy::kafka {
 
 // A broker handles one request of a connection at a time, so requests that can be slow have their own connections.
-enum class Lane { metadata, offsets, groups, admin, deletes, produce, padding, markers, pipelined };
+enum class Lane { metadata, offsets, groups, admin, deletes, produce, padding, markers, pipelined, runs };
 
 // Not every response has these two fields.
 inline std::string_view error_message_of(const codec::MessageValue& fields) {

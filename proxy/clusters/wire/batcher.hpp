@@ -29,6 +29,10 @@ class Batcher {
 
   // Whether an item that is submitted now shares its request with others.
   bool has_queue() const { return !queue_.empty(); }
+  // Whether an item that is submitted now has to wait for a response first.
+  bool is_busy() const {
+    return std::ranges::any_of(in_flight_, [](const Async<>& request) { return !request.is_done(); });
+  }
 
  private:
   struct Entry {

@@ -17,14 +17,15 @@ void require_listener(const std::string& address, const std::optional<std::strin
     throw Error(Code::wrong_listener,
                 address +
                     " is not a listener of the mirrorpid proxy (0.3 or later). Producer IDs would collide there, and "
-                    "brokers would drop records as duplicates. Start `mirrorpid serve` and give --to the source's "
-                    "`listen` address, or use `mirrorpid mirror`");
+                    "brokers would drop records as duplicates. Start `mirrorpid serve` and give --to or `listener` the "
+                    "source's `listen` address, or use `mirrorpid mirror`");
   const auto id = mapping::ClusterId::parse(expected);
   if (*source != expected && (!id || id != mapping::ClusterId::parse(*source)))
-    throw Error(Code::wrong_listener,
-                fmt::format("{} is the proxy's listener for cluster {}, but --from is cluster {}. Give --to the "
-                            "listener of that source, or correct its `cluster_id` in the proxy's configuration",
-                            address, *source, expected));
+    throw Error(
+        Code::wrong_listener,
+        fmt::format("{} is the proxy's listener for cluster {}, but --from is cluster {}. Give --to or `listener` the "
+                    "listener of that source, or correct its `cluster_id` in the proxy's configuration",
+                    address, *source, expected));
 }
 
 }  // namespace

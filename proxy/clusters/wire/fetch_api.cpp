@@ -38,9 +38,8 @@ void write_runs(codec::Writer& body, codec::Version version, const std::vector<c
 
 void FetchMessage::write(codec::Writer& body, codec::Version version) const {
   constexpr std::int32_t consumer = -1, min_bytes = 1;
-  constexpr std::int8_t read_committed = 1;
   body.integer(consumer).integer(wait_ms).integer(min_bytes).integer(static_cast<std::int32_t>(size_max));
-  body.integer(read_committed).integer(session_id).integer(session_epoch);
+  body.integer(static_cast<std::int8_t>(is_read_committed)).integer(session_id).integer(session_epoch);
   write_runs(body, version, items, [&](const FetchItem& item) {
     body.integer(item.leader.epoch).integer(item.request.offset);
     if (version >= 12) body.integer(item.request.last_fetched_epoch);
@@ -81,9 +80,10 @@ bool names_read_replica(const codec::MessageValue& partition) {
   return code_of(partition) == Code::none && !replica.name.empty() && replica.number >= 0;
 }
 
-bool is_starved(const Fetched& fetched, std::int64_t offset) {
+bool is_starved(const Fetched& fetched, const FetchRequest& request) {
+  const auto end = request.mode == FetchMode::uncommitted ? fetched.high_watermark : fetched.last_stable_offset;
   auto records = fetched.records;
-  return offset < fetched.last_stable_offset && !fetched.diverging_epoch && codec::take_batch(records).empty();
+  return request.offset < end && !fetched.diverging_epoch && codec::take_batch(records).empty();
 }
 
 std::size_t FetchBudget::response_size_max() const {

@@ -25,6 +25,7 @@ struct FetchMessage {
   std::int32_t session_epoch = -1;  // -1: no session; 0: begin one
   std::vector<const FetchItem*> items = {};
   std::vector<const FetchItem*> forgotten = {};
+  bool is_read_committed = true;
 
   void write(codec::Writer& body, codec::Version version) const;
 };
@@ -37,7 +38,7 @@ std::map<FetchKey, const codec::MessageValue*> fetched_partitions(const codec::M
 Fetched read_fetched(const codec::MessageValue& partition, codec::Version version);
 bool names_read_replica(const codec::MessageValue& partition);
 // Whether the partition has more records, but the response has no whole batch of it.
-bool is_starved(const Fetched& fetched, std::int64_t offset);
+bool is_starved(const Fetched& fetched, const FetchRequest& request);
 
 class FetchBudget {
  public:

@@ -38,6 +38,7 @@ Async<> Fetcher::send_queued() {
 Async<> Fetcher::exchange() {
   // Before Kafka 3.8 the wait is also the timeout of a read from tiered storage.
   FetchMessage message{mode_ == FetchMode::alone ? 2000 : 500, 8 << 20};
+  message.is_read_committed = mode_ != FetchMode::uncommitted;
   Semaphore::Permit memory;
   if (mode_ == FetchMode::backlog) {
     co_await channel_.ready(fetch_call);  // an unreachable or throttling broker holds no memory
@@ -111,7 +112,7 @@ void Fetcher::complete(BrokerConnection::Response& response, codec::Version vers
       redirects_to_followers_ = true;
       again.push_back(entry);
     } else if (auto fetched = read_fetched(*found->second, version);
-               is_starved(fetched, request.offset) && &entry != &in_flight_.front()) {
+               is_starved(fetched, request) && &entry != &in_flight_.front()) {
       if (!was_full)
         request.size_max = std::max<std::int32_t>(request.size_max, share_min);  // its next batch is larger
       again.push_back(entry);

@@ -44,6 +44,30 @@ struct ListOffsets : Api<Lane::offsets, TopicPartition, OffsetQuery, std::int64_
   }
 };
 
+struct TimeQuery {
+  std::int32_t leader_epoch;
+  std::int64_t timestamp;
+};
+
+struct OffsetsByTime : Api<Lane::admin, TopicPartition, TimeQuery, std::int64_t> {
+  static constexpr Call call = ListOffsets::call;
+
+  static void write(Writer& body, Version, const Items& items) {
+    constexpr std::int8_t read_committed = 1;
+    body.integer(consumer_replica_id).integer(read_committed);
+    write_topics(body, items,
+                 [&](const Item& item) { body.integer(item.leader_epoch).integer(item.timestamp).no_tags(); });
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    Results results;
+    read_topics(response["Topics"], [&](TopicPartition partition, const MessageValue& fields) {
+      results.emplace(std::move(partition), result(fields, fields["Offset"].number));
+    });
+    return results;
+  }
+};
+
 struct EpochQuery {
   std::int32_t leader_epoch;
   std::int32_t epoch;
@@ -123,6 +147,10 @@ Async<std::int64_t> WireBroker::list_offset(const TopicPartition& partition, Lea
   return submit<ListOffsets>(partition, {leader.epoch, spec}, static_cast<int>(spec));
 }
 
+Async<std::int64_t> WireBroker::offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp) {
+  return submit<OffsetsByTime>(partition, {leader.epoch, timestamp});
+}
+
 Async<EpochEnd> WireBroker::epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) {
   return submit<OffsetForLeaderEpoch>(partition, {leader.epoch, epoch});
 }
@@ -132,7 +160,7 @@ Async<Fetched> WireBroker::fetch(TopicPartition partition, Leader leader, FetchR
   for (;; request.mode = FetchMode::backlog) {
     auto pending = submit_fetch({partition, leader, request});
     auto fetched = co_await pending;
-    if (request.mode != FetchMode::tail || !is_starved(fetched, request.offset)) co_return fetched;
+    if (request.mode != FetchMode::tail || !is_starved(fetched, request)) co_return fetched;
   }
 }
 

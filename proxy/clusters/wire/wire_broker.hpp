@@ -26,12 +26,17 @@ class WireBroker final : public Broker {
   Async<Metadata> metadata(std::optional<std::set<std::string>> topics) override;
   Async<TopicConfig> describe_broker_config(std::int32_t node) override;
   Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) override;
+  Async<std::int64_t> offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp) override;
   Async<EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) override;
   Async<Fetched> fetch(TopicPartition partition, Leader leader, FetchRequest request) override;
   Async<std::vector<ProducerState>> describe_producers(const TopicPartition& partition) override;
   Async<std::int64_t> log_size(const TopicPartition& partition) override;
   Async<Produced> produce(const TopicPartition& partition, Leader leader, std::span<const std::byte> batch,
                           BatchKind kind, SendGuard guard) override;
+  Async<Produced> produce_run(const TopicPartition& partition, Leader leader, BatchRun batches,
+                              SendGuard guard) override;
+  Async<std::optional<std::int64_t>> stored_id(const TopicPartition& partition, Leader leader,
+                                               std::int64_t producer_id) override;
   Async<Nothing> write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) override;
   Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
                                  SendGuard guard) override;
@@ -115,6 +120,7 @@ class WireBroker final : public Broker {
       case Lane::admin:
       case Lane::produce:
       case Lane::padding:
+      case Lane::runs:
       case Lane::pipelined:
       case Lane::markers: return std::chrono::seconds(30);
       default: return read_timeout;
@@ -128,6 +134,7 @@ class WireBroker final : public Broker {
   std::map<std::pair<std::type_index, std::size_t>, std::shared_ptr<void>> batchers_;
   std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
   std::size_t pipelined_turn_ = 0;  // the connection of the last pipelined write
+  std::size_t run_turn_ = 0;        // and of the last run
   FetchSession session_;
 };
 

@@ -1,6 +1,7 @@
 // The requests that change a partition's log.
 #include "codec/admin_messages.hpp"
 #include "codec/client_messages.hpp"
+#include "codec/listener_query.hpp"
 #include "codec/messages.hpp"
 #include "proxy/clusters/wire/wire_broker.hpp"
 
@@ -58,6 +59,76 @@ struct ProducePadding : Produce {
   static constexpr Lane lane = Lane::padding;
 };
 
+// The items' `batches` with acks=0. A Produce request takes one batch per partition.
+template <typename Items>
+std::vector<Channel::Request> unacknowledged(const Items& items) {
+  std::vector<Produce::Items> rounds;
+  for (const auto& [partition, item] : items) {
+    rounds.resize(std::max(rounds.size(), item.batches.size()));
+    for (std::size_t i = 0; i < item.batches.size(); ++i)
+      rounds[i].emplace(partition, ProduceItem{item.topic_id, item.batches[i], nullptr});
+  }
+  std::vector<Channel::Request> requests;
+  requests.reserve(rounds.size());
+  for (auto& round : rounds)
+    requests.push_back({&Produce::call, [batches = std::move(round)](Writer& body, Version version) {
+                          Produce::write(body, version, batches, acks_none);
+                        }});
+  return requests;
+}
+
+struct RunItem : ProduceItem {
+  BatchRun batches;  // before `batch`
+};
+
+// A broker also appends the requests that wait on a closed connection, possibly seconds later. So a connection has one
+// request with acks=all in flight, and nothing behind it.
+struct ProduceRun : Api<Lane::runs, TopicPartition, RunItem, Produced> {
+  static constexpr Call call = Produce::call;
+  static constexpr std::size_t connections = 4;
+  static std::size_t capacity(Version version) { return Produce::capacity(version); }
+  static std::size_t weight(const Item& item) {
+    auto size = item.batch.size();
+    for (const auto& batch : item.batches) size += batch.size();
+    return size;
+  }
+
+  static std::vector<Channel::Request> requests_before(const Items& items) { return unacknowledged(items); }
+  static void write(Writer& body, Version version, const Items& items) {
+    Produce::write(body, version, last_batches(items));
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    return Produce::read(response, last_batches(items));
+  }
+
+  static Produce::Items last_batches(const Items& items) {
+    Produce::Items last;
+    for (const auto& [partition, item] : items)
+      last.emplace_hint(last.end(), partition, ProduceItem{item.topic_id, item.batch, nullptr});
+    return last;
+  }
+};
+
+struct StoredIds : Api<Lane::offsets, codec::id_query::Producer, Nothing, std::optional<std::int64_t>> {
+  static constexpr Call call{"ApiVersions", codec::id_query::response.versions, &codec::id_query::response};
+  static std::size_t capacity(Version) { return codec::id_query::producers_max; }
+
+  static void write(Writer& body, Version, const Items& items) {
+    std::vector<Key> producers;
+    for (const auto& entry : items) producers.push_back(entry.first);
+    codec::id_query::write_request(body, producers);
+  }
+  static Results read(const MessageValue& response, const Items& items) {
+    codec::Cursor ids(code_of(response) == Code::none ? response["Ids"].bytes : std::span<std::byte>());
+    Results results;
+    for (const auto& entry : items) {
+      const auto id = ids.integer<std::int64_t>();
+      results.emplace(entry.first, id < -1 ? Value(id) : std::nullopt);
+    }
+    return results;
+  }
+};
+
 struct MarkersItem {
   Markers markers;
   SendGuard guard;
@@ -112,22 +183,7 @@ struct Pipelined : MarkersApi<Lane::pipelined, PipelinedItem> {
     return units;
   }
 
-  // A Produce request takes one batch per partition.
-  static std::vector<Channel::Request> requests_before(const Items& items) {
-    std::vector<Produce::Items> rounds;
-    for (const auto& [partition, item] : items) {
-      rounds.resize(std::max(rounds.size(), item.batches.size()));
-      for (std::size_t i = 0; i < item.batches.size(); ++i)
-        rounds[i].emplace(partition, ProduceItem{item.topic_id, item.batches[i], nullptr});
-    }
-    std::vector<Channel::Request> requests;
-    requests.reserve(rounds.size());
-    for (auto& round : rounds)
-      requests.push_back({&Produce::call, [batches = std::move(round)](Writer& body, Version version) {
-                            Produce::write(body, version, batches, acks_none);
-                          }});
-    return requests;
-  }
+  static std::vector<Channel::Request> requests_before(const Items& items) { return unacknowledged(items); }
 };
 
 struct Deletion {
@@ -167,6 +223,22 @@ Async<Produced> WireBroker::produce(const TopicPartition& partition, Leader lead
   ProduceItem item{leader.topic_id, batch, std::move(guard)};
   return kind == BatchKind::padding ? submit<ProducePadding>(partition, std::move(item))
                                     : submit<Produce>(partition, std::move(item));
+}
+
+Async<Produced> WireBroker::produce_run(const TopicPartition& partition, Leader leader, BatchRun batches,
+                                        SendGuard guard) {
+  auto& turn = run_turn_;
+  for (std::size_t tried = 0; tried < ProduceRun::connections && batcher<ProduceRun>(turn, turn).is_busy(); ++tried)
+    turn = (turn + 1) % ProduceRun::connections;
+  const auto last = batches.back();
+  batches.pop_back();
+  return batcher<ProduceRun>(turn, turn)
+      .submit(partition, {{leader.topic_id, last, std::move(guard)}, std::move(batches)});
+}
+
+Async<std::optional<std::int64_t>> WireBroker::stored_id(const TopicPartition& partition, Leader leader,
+                                                         std::int64_t producer_id) {
+  return submit<StoredIds>({leader.topic_id.bytes, partition.partition, producer_id}, {});
 }
 
 Async<Nothing> WireBroker::write_markers(const TopicPartition& partition, Markers markers, SendGuard guard) {

@@ -1,3 +1,4 @@
+#include "config/merge_values.hpp"
 #include "config/mirrors.hpp"
 #include "proxy/commands/cli/mirror_options.hpp"
 #include "proxy/commands/switch.hpp"
@@ -53,6 +54,8 @@ Options merge_options() {
       {"--source-config", "FILE", "Client properties for the --from cluster"},
       {"--destination-config", "FILE", "Client properties for the --to listener"},
       {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
+      {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
+      {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--group", "NAME",
        "The consumer group at the source, for one --into only (default: named after the destination and --into)"}};
@@ -98,11 +101,10 @@ MirrorCommand read_copy(const Arguments& arguments) {
 int run_merge(const Arguments& arguments) {
   auto command = read_copy(arguments);
   command.mirror.name = "merge";
-  auto& into = command.merge.emplace().into;
-  arguments.read("--into", into, config::parse_not_empty);
-  arguments.read("--into", into, config::parse_topic_part);
-  if (into.starts_with("__"))
-    throw UsageError("--into: '" + into + "' begins with __, which is reserved for internal topics");
+  auto& merge = command.mirror.merge.emplace();
+  arguments.read("--into", merge.into, config::parse_merged_topic);
+  arguments.read("--partitions", merge.partitions, config::parse_partition_count);
+  arguments.read("--start", merge.start, config::parse_start);
   return mirror(std::move(command));
 }
 
@@ -179,7 +181,7 @@ std::vector<Command> mirror_commands() {
                     "mirror --from a:9092 --to b:9092 --dry-run '.*'"},
        .run = run_mirror},
       {.name = "merge",
-       .summary = "Copy topics through the proxy, at least once, keeping their batches",
+       .summary = "Copy topics through the proxy, keeping their batches",
        .usages = {direct},
        .options = merge_options(),
        .operands = Operands::topics,

@@ -68,7 +68,7 @@ std::vector<Command> service_commands() {
                      .run = run_state_list};
   return {
       {.name = "serve",
-       .summary = "Run the mirrors and proxy listeners of a configuration file",
+       .summary = "Run the merges, mirrors and listeners of a configuration file",
        .usages = {"--config FILE [OPTIONS]"},
        .options = {file, {"--join", "", "Share the ports of a running mirrorpid with the same configuration"}},
        .examples = {"serve --config mirrorpid.yaml"},

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/model/status.hpp"
 #include "proxy/mirror/replication/logs.hpp"
 
 // The metadata string of the mirror group's commits. Instances of different releases share it, so it must not change.
@@ -7,7 +8,14 @@ namespace proxy {
 inline constexpr std::string_view diverged_suffix = " is no copy";
 
 inline std::string metadata_of(const Checkpoint& checkpoint) {
-  return checkpoint.copy.text() + std::string(checkpoint.is_copy ? "" : diverged_suffix);
+  return checkpoint.copy.text() + std::string(checkpoint.is_copy ? "" : diverged_suffix) + checkpoint.details;
+}
+
+// Nothing while the partition's position is not known.
+inline std::optional<Checkpoint> checkpoint_of(const PartitionStatus& status) {
+  if (status.position < 0 && !status.has_diverged()) return std::nullopt;
+  return Checkpoint{std::max<std::int64_t>(status.position, 0), status.copy, !status.has_diverged(),
+                    status.leader_epoch, status.commit_details};
 }
 
 // Empty if a mirror did not make the commit.

@@ -193,8 +193,8 @@ Async<std::vector<ConfigAdjustment>> create_copy(const config::Mirror& config, k
                                                  std::string topic, kafka::TopicMetadata source_metadata,
                                                  kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode,
                                                  kafka::Configs more) {
-  auto configs = desired_config(source, policy);
-  configs.merge(more);
+  auto configs = std::move(more);
+  configs.merge(desired_config(source, policy));
   const auto fallbacks = second_choices(source);
   const auto brokers = std::ssize(destination.metadata().brokers);
   const kafka::TopicShape by_default{source_metadata.partitions(), config.replication_factor.value_or(-1)};

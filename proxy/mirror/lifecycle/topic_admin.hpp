@@ -19,7 +19,7 @@ Async<std::vector<ConfigAdjustment>> apply_config(kafka::Client& destination, st
                                                   kafka::Configs fallbacks = {});
 
 // Creates the copy of `topic` with the replication factor that `config` gives. By default that is the source's or the
-// destination's default, whichever is higher and possible. `more` adds settings.
+// destination's default, whichever is higher and possible. `more` adds or replaces settings.
 Async<std::vector<ConfigAdjustment>> create_copy(const config::Mirror& config, kafka::Client& destination,
                                                  std::string topic, kafka::TopicMetadata source_metadata,
                                                  kafka::TopicConfig source, ConfigPolicy policy, kafka::AdminMode mode,

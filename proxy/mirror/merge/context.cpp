@@ -4,47 +4,53 @@
 
 #include "config/patterns.hpp"
 #include "proxy/base/shell.hpp"
-#include "proxy/mirror/lifecycle/checkpoint.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {
 
-// Each destination and topic there needs all records, and so has a group of its own.
-std::string merge_group(const config::Mirror& config, const std::string& destination_id, const std::string& into) {
-  if (!config.group.empty()) return config.group;
-  const bool keeps_names =
-      into.empty() || (config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == into);
-  return fmt::format("{}merge-{}{}", mirror_group_prefix, destination_id, keeps_names ? "" : "-" + into);
+// Empty if every topic keeps its name.
+std::string new_name(const config::Mirror& config) {
+  const auto& into = config.merge->into;
+  return config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == into ? "" : into;
 }
 
 }  // namespace
 
-MergeClusters::MergeClusters(const config::Mirror& mirror, MergeOptions options, kafka::Client& source_client,
-                             kafka::Client& destination_client, std::function<std::optional<std::uint64_t>()> lease)
-    : config(mirror),
+MergeClusters::MergeClusters(const config::Mirror& merge, kafka::Client& source_client,
+                             kafka::Client& destination_client, std::unique_ptr<IdMapper> id_mapper,
+                             std::function<std::optional<std::uint64_t>()> lease)
+    : config(merge),
+      options(*merge.merge),
       scheduler(source_client.scheduler()),
       source(source_client),
       destination(destination_client),
-      group(merge_group(mirror, destination.metadata().cluster_id, options.into)),
-      into_(std::move(options.into)),
-      comparisons_(scheduler, 0),
-      context_{scheduler, mirror.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
+      mapper(std::move(id_mapper)),
+      group(merge.group.empty() ? default_group(new_name(merge)) : merge.group),
+      origin(source, destination.metadata().cluster_id, merge.state_topic),
+      comparisons_(scheduler, merge.memory_max / 2),
+      context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
 
-mapping::TopicId topic_pair_id(const TopicSettings& settings) {
-  mapping::TopicId id;
-  std::ranges::transform(settings.source_id.bytes, settings.destination_id.bytes, id.bytes.begin(), std::bit_xor());
-  return id;
+TopicPartition MergeClusters::destination_of(const TopicPartition& partition) const {
+  return {destination_of(partition.topic), partition.partition % options.partitions.value_or(INT32_MAX)};
 }
 
-std::optional<std::int64_t> resume_offset(const kafka::GroupOffsets& commits, const TopicPartition& partition,
-                                          const TopicSettings& settings) {
-  const auto found = commits.find(partition);
-  if (found == commits.end() || found->second.offset < 0) return std::nullopt;
-  const auto checkpoint = parse_checkpoint(found->second.offset, found->second.metadata);
-  if (checkpoint && checkpoint->copy != topic_pair_id(settings)) return std::nullopt;
-  return found->second.offset;
+// Each destination and topic there needs all records, and so has a group of its own.
+std::string MergeClusters::default_group(const std::string& into) const {
+  return fmt::format("{}merge-{}{}", mirror_group_prefix, destination.metadata().cluster_id,
+                     into.empty() ? "" : "-" + into);
+}
+
+std::string MergeClusters::setting(std::string_view key) const {
+  return config.is_from_file() ? fmt::format("`{}`", key) : fmt::format("--{}", key);
+}
+
+Async<std::optional<std::int64_t>> MergeRoute::stored_id(kafka::Leader leader, std::int64_t id) const {
+  if (!clusters.mapper) co_return co_await clusters.destination.stored_id(to, leader, id);
+  const mapping::ProducerId producer{id};
+  const auto mapped = co_await clusters.mapper->map(leader.topic_id, to.partition, producer);
+  co_return mapped.value;
 }
 
 FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end) {
@@ -54,13 +60,14 @@ FatalError beyond_log_end(const std::string& group, std::int64_t position, std::
                   log_end, position, shell_word(group)));
 }
 
-std::string too_few_partitions(const kafka::Client& destination, const std::string& topic, std::int32_t present,
+std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,
                                std::int32_t needed) {
   return fmt::format(
-      "topic {} has too few partitions at the destination ({} of {}), because partition n goes to partition n. Choose "
-      "another topic with --into, or add partitions, which moves other producers' keys: {} --alter --topic={} "
-      "--partitions {}",
-      topic, present, needed, destination.cluster().tool_command("kafka-topics.sh"), shell_word(topic), needed);
+      "topic {} has too few partitions at the destination ({} of {}). Set {} to {}, which folds the source's into "
+      "them, "
+      "or add partitions, which moves other producers' keys: {} --alter --topic={} --partitions {}",
+      topic, present, needed, clusters.setting("partitions"), present,
+      clusters.destination.cluster().tool_command("kafka-topics.sh"), shell_word(topic), needed);
 }
 
 }  // namespace proxy

@@ -1,8 +1,9 @@
 #pragma once
 #include "config/config.hpp"
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/mirror/merge/id_mapper.hpp"
+#include "proxy/mirror/merge/origin.hpp"
 #include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/merge_options.hpp"
 #include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
@@ -10,37 +11,51 @@ namespace proxy {
 // The two clusters of a merge, once both have responded.
 class MergeClusters {
  public:
-  // `lease`: see ReplicationContext.
-  MergeClusters(const config::Mirror& mirror, MergeOptions options, kafka::Client& source_client,
-                kafka::Client& destination_client, std::function<std::optional<std::uint64_t>()> lease);
+  // Without `mapper`, the destination is a listener of the proxy. `lease`: see ReplicationContext.
+  MergeClusters(const config::Mirror& merge, kafka::Client& source_client, kafka::Client& destination_client,
+                std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease);
 
-  const std::string& destination_of(const std::string& topic) const { return into_.empty() ? topic : into_; }
+  const std::string& destination_of(const std::string& topic) const {
+    return options.into.empty() ? topic : options.into;
+  }
+  TopicPartition destination_of(const TopicPartition& partition) const;
+  // How many partitions of the destination a topic with this many writes to.
+  std::int32_t partitions_for(std::int32_t count) const { return std::min(count, options.partitions.value_or(count)); }
+
+  // The default group of the merges into this topic. Empty: of those whose topics keep their names.
+  std::string default_group(const std::string& into) const;
+  // How the user writes a setting: as a flag, or as a key of the file.
+  std::string setting(std::string_view key) const;
 
   const config::Mirror& config;
+  const config::Merge& options;
   Scheduler& scheduler;
   kafka::Client& source;
   kafka::Client& destination;
+  const std::unique_ptr<IdMapper> mapper;
   const std::string group;  // the instances' consumer group at the source
+  Origin origin;
 
   const ReplicationContext& context() const { return context_; }
 
  private:
-  std::string into_;
-  Semaphore comparisons_;  // a merge makes none
+  Semaphore comparisons_;
   ReplicationContext context_;
 };
 
-// What a commit records beside its offset. It changes if either topic is recreated, which makes the offset meaningless.
-mapping::TopicId topic_pair_id(const TopicSettings& settings);
+// A partition of the source, and the one that it is merged into.
+struct MergeRoute {
+  MergeClusters& clusters;
+  TopicPartition from, to;
+  const TopicSettings& settings;
 
-// Where a partition continues after the group's commit. Nothing: at the source's log start. An operator's commit has no
-// metadata, and counts.
-std::optional<std::int64_t> resume_offset(const kafka::GroupOffsets& commits, const TopicPartition& partition,
-                                          const TopicSettings& settings);
+  // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
+  Async<std::optional<std::int64_t>> stored_id(kafka::Leader leader, std::int64_t id) const;
+};
 
 FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);
 
-std::string too_few_partitions(const kafka::Client& destination, const std::string& topic, std::int32_t present,
+std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,
                                std::int32_t needed);
 
 }  // namespace proxy

@@ -34,4 +34,7 @@ class MergePlan {
   codec::RecordHead record_{};                 // the reader's current record
 };
 
+// Whether compaction has removed records from the slice.
+bool has_compaction_gaps(const LogSlice& slice);
+
 }  // namespace proxy

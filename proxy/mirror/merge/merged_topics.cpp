@@ -4,32 +4,27 @@
 
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/topic_config.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/merge/commit.hpp"
+#include "proxy/mirror/merge/destination_topic.hpp"
 
 namespace proxy {
-namespace {
-
-bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& other) {
-  const auto is_lower = [&](const std::string& key) {
-    return retains_less(key, std::to_string(retention_limit(topic, key)), std::to_string(retention_limit(other, key)));
-  };
-  return (!is_compacted(topic) || is_compacted(other)) && !is_lower("retention.ms") && !is_lower("retention.bytes");
-}
-
-}  // namespace
 
 using namespace std::chrono_literals;
+using kafka::AdminMode;
 
 Async<> MergedTopics::run(std::function<void()> on_pass) {
   for (;;) {
+    std::string problem;
     try {
+      if (clusters_.mapper) co_await clusters_.mapper->load();
       co_await pass();
+      for (const auto& entry : topics_)
+        if (problem.empty()) problem = entry.second.delay;
     } catch (const std::runtime_error& error) {
-      next_problem_ = error.what();
+      problem = error.what();
     }
-    if (!next_problem_.empty() && next_problem_ != problem_)
-      log::warn("retrying: " + next_problem_, {{"mirror", clusters_.config.name}});
-    problem_ = std::exchange(next_problem_, {});
+    if (!problem.empty() && problem != problem_) log::warn("retrying: " + problem, {{"mirror", clusters_.config.name}});
+    problem_ = problem;
     on_pass();
     const auto pause = problem_.empty() ? metadata_interval(clusters_.source.metadata()) : 1000ms;
     co_await clusters_.scheduler.sleep(pause);
@@ -41,159 +36,236 @@ Async<> MergedTopics::pass() {
   co_await clusters_.source.refresh_metadata();
   co_await listing;
   const auto selection = select_topics(clusters_.config, clusters_.source.metadata(), {});
-  const auto warn = [this](const std::string& text) { log::warn(text, {{"mirror", clusters_.config.name}}); };
+  const auto note = [this](const std::string& text) {
+    if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}});
+  };
   if (!selection.unmatched.empty() && (!selection_ || selection_->unmatched != selection.unmatched))
-    warn(selection.unmatched_message());
+    note(selection.unmatched_message());
   for (const auto& name : selection.left_out)
     if (!selection_ || std::ranges::count(selection_->left_out, name) == 0)
-      warn(fmt::format("topic {} is left out: {}", name, left_out_reason));
+      note(fmt::format("topic {} is left out: {}", name, left_out_reason));
 
   std::map<std::string, std::vector<SelectedTopic>> by_destination;
   std::map<std::string, Topic> listed;
   for (const auto& topic : selection.topics) {
     by_destination[clusters_.destination_of(topic.name)].push_back(topic);
     listed[topic.name] = topics_[topic.name];
+    if (!selection_) first_listed_[topic.name] = topic;
   }
   topics_ = std::move(listed);
   selection_ = selection;
+  std::erase_if(histories_, [&](const auto& entry) { return !by_destination.contains(entry.first); });
   std::list<Async<>> attempts;
   for (const auto& [destination, sources] : by_destination) attempts.push_back(attempt(destination, sources));
   for (auto& one : attempts) co_await one;
 }
 
-Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic> sources) {
+Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic> selected) {
+  std::string delay, refusal;
   try {
+    std::vector<Async<Source>> describing;
+    describing.reserve(selected.size());
+    for (const auto& topic : selected) describing.push_back(describe_source(topic));
+    const auto sources = co_await gather(std::move(describing));
     co_await prepare(destination, sources);
+    if (histories_.contains(destination)) co_await follow_history(destination, sources);
   } catch (const kafka::Error& error) {
-    if (error.is_retriable() && error.code() != kafka::Code::invalid_replication_factor)
-      next_problem_ = error.what();
-    else
-      refuse(sources, error.what());
+    (error.is_retriable() && error.code() != kafka::Code::invalid_replication_factor ? delay : refusal) = error.what();
   } catch (const BlockedError& error) {
-    refuse(sources, error.what());
+    refusal = error.what();
   } catch (const RetriableError& error) {
-    next_problem_ = error.what();
+    delay = error.what();
+  }
+  for (const auto& source : selected) {
+    auto& topic = topics_.at(source.name);
+    // A topic that runs continues: its partitions report what stops them.
+    topic.delay = topic.settings && !refusal.empty() ? refusal : delay;
+    if (!topic.settings && !refusal.empty()) refuse(source.name, refusal);
   }
 }
 
-Async<> MergedTopics::prepare(const std::string& destination, const std::vector<SelectedTopic>& sources) {
+Async<> MergedTopics::prepare(const std::string& destination, const std::vector<Source>& sources) {
   const bool is_same_cluster = clusters_.source.metadata().cluster_id == clusters_.destination.metadata().cluster_id;
   if (is_same_cluster && topics_.contains(destination))
-    throw BlockedError(fmt::format(
-        "topic {} would be copied into itself, because --from and --to lead to one cluster. Check the addresses, or "
-        "name a topic with --into that is not selected",
-        destination));
-  std::vector<Async<kafka::TopicConfig>> describing;
-  describing.reserve(sources.size());
-  for (const auto& source : sources) {
-    if (source.partitions == 0) throw RetriableError("the source does not list the partitions of " + source.name);
-    describing.push_back(describe_source(source.name));
-  }
-  const auto configs = co_await gather(std::move(describing));
-
+    throw BlockedError(
+        fmt::format("topic {} would be copied into itself, because the source and the destination are one "
+                    "cluster. Check the addresses, or name a topic with {} that is not selected",
+                    destination, clusters_.setting("into")));
   const auto& listed = clusters_.destination.metadata().topics;
   auto target = listed.contains(destination) ? listed.at(destination) : kafka::TopicMetadata();
-  if (target.partitions() == 0) {
-    for (std::size_t i = 1; i < sources.size(); ++i)
-      if (!keeps_as_much(configs[0], configs[i]) || !keeps_as_much(configs[i], configs[0]))
-        throw BlockedError(
-            fmt::format("topics {} and {} differ in cleanup.policy or retention, so create {} with the settings that "
-                        "it should have",
-                        sources[0].name, sources[i].name, destination));
-    const auto widest = std::ranges::max_element(sources, {}, &SelectedTopic::partitions);
-    target = co_await create(destination, widest->name, configs[static_cast<std::size_t>(widest - sources.begin())]);
-  }
-  for (std::size_t i = 0; i < sources.size(); ++i) {
-    auto& topic = topics_.at(sources[i].name);
-    if (topic.settings && (topic.settings->source_id != sources[i].id || topic.settings->destination_id != target.id))
-      topic.settings.reset();
+  if (target.partitions() == 0) target = co_await create(destination, sources);
+  auto partitions = target.partitions();
+  const auto needed = clusters_.partitions_for(std::ranges::max(sources, {}, &Source::partitions).partitions);
+  if (partitions < needed) partitions = co_await grow(destination, partitions, needed);
+
+  for (const auto& source : sources) {
+    auto& topic = topics_.at(source.name);
+    if (topic.settings && (topic.settings->source_id != source.id || topic.settings->destination_id != target.id))
+      topic = {};
+    const auto used = clusters_.partitions_for(source.partitions);
+    const auto shortage = partitions < used ? too_few_partitions(clusters_, destination, partitions, used) : "";
     // Once a topic runs, only the partitions wait that the source has added.
-    if (!topic.settings && target.partitions() < sources[i].partitions) {
-      refuse({sources[i]},
-             too_few_partitions(clusters_.destination, destination, target.partitions(), sources[i].partitions));
+    if (!topic.settings && !shortage.empty()) {
+      refuse(source.name, shortage);
       continue;
     }
-    if (!topic.settings) {
-      co_await warn_of_differences(sources[i], configs[i], destination, target.partitions());
-      topic.settings = std::make_shared<TopicSettings>(TopicSettings{sources[i].id, target.id});
-    }
-    topic.settings->is_source_compacted = is_compacted(configs[i]);
-    topic.partitions = sources[i].partitions;
+    if (!topic.settings) co_await admit(source, destination, target.id);
+    if (const auto difference = partition_difference(partitions, used, source.partitions);
+        difference && shortage.empty())
+      warn(source.name, fmt::format("topic {} at the destination {}", destination, *difference));
+    topic.settings->write_block = shortage;
+    topic.settings->is_source_compacted = is_compacted(source.config);
+    topic.settings->delete_retention_ms = number_of(source.config, "delete.retention.ms", INT64_MAX);
+    topic.partitions = source.partitions;
     topic.refusal.clear();
   }
 }
 
-Async<> MergedTopics::warn_of_differences(const SelectedTopic& source, const kafka::TopicConfig& config,
-                                          const std::string& destination, std::int32_t partitions) {
-  const auto warn = [&](std::string_view difference) {
-    log::warn(fmt::format("topic {} at the destination {}", destination, difference),
-              {{"mirror", clusters_.config.name}, {"source_topic", source.name}});
-  };
-  std::optional<kafka::TopicConfig> actual;
-  try {
-    actual = co_await clusters_.destination.describe_config(destination);
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    warn("may not be described, so its settings are not compared with the source's");
-  }
-  if (actual && !keeps_as_much(*actual, config))
-    warn("removes records that the source keeps: compare their cleanup.policy, retention.ms and retention.bytes");
-  if (actual && actual->value("message.timestamp.type") == "LogAppendTime")
-    warn("has LogAppendTime, which replaces the records' timestamps");
-  if (partitions > source.partitions)
-    warn("has more partitions than the source, so other producers may put the same key into another partition");
+Async<> MergedTopics::admit(const Source& source, std::string destination, mapping::TopicId id) {
+  std::optional<kafka::TopicConfig> actual = source.config;
+  const bool exists = mode_ == AdminMode::apply || id != mapping::TopicId();
+  if (exists) actual = co_await describe_destination(destination);
+  std::vector<std::string> differences;
+  if (!actual) differences.emplace_back("may not be described, so its settings are not compared with the source's");
+  if (actual && exists) differences = setting_differences(*actual, source.config);
+  for (const auto& difference : differences)
+    warn(source.name, fmt::format("topic {} at the destination {}", destination, difference));
+  if (actual && mode_ == AdminMode::apply && has_history_settings(*actual))
+    histories_[destination] = {after_history(source.config)};
+  topics_.at(source.name).settings = std::make_shared<TopicSettings>(TopicSettings{source.id, id});
 }
 
 // Only a compacted log can end with a hole, so without its configuration a partition would wait there, and lose
 // nothing.
-Async<kafka::TopicConfig> MergedTopics::describe_source(std::string topic) {
+Async<MergedTopics::Source> MergedTopics::describe_source(SelectedTopic topic) {
+  if (topic.partitions == 0) throw RetriableError("the source does not list the partitions of " + topic.name);
+  Source source{topic, {}};
   try {
-    co_return co_await clusters_.source.describe_config(topic);
+    source.config = co_await clusters_.source.describe_config(topic.name);
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unsupported_api) throw;
-    co_return kafka::TopicConfig();
+  }
+  co_return source;
+}
+
+Async<std::optional<kafka::TopicConfig>> MergedTopics::describe_destination(std::string topic) {
+  try {
+    co_return co_await clusters_.destination.describe_config(topic);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    co_return std::nullopt;
   }
 }
 
 // Brokers list no topic that may not be described, so the topic may exist, and another merge may create it meanwhile.
-Async<kafka::TopicMetadata> MergedTopics::create(std::string destination, std::string model,
-                                                 kafka::TopicConfig config) {
+Async<kafka::TopicMetadata> MergedTopics::create(std::string destination, std::vector<Source> sources) {
+  const auto& model = *std::ranges::max_element(sources, {}, &Source::partitions);
+  for (const auto& source : sources)
+    if (!keeps_as_much(model.config, source.config) || !keeps_as_much(source.config, model.config))
+      throw BlockedError(fmt::format(
+          "topics {} and {} differ in cleanup.policy or retention, so create {} with the settings that it should have",
+          model.name, source.name, destination));
   auto& client = clusters_.destination;
-  const auto original = co_await clusters_.source.topic(model, kafka::Freshness::cached);
+  auto shape = co_await clusters_.source.topic(model.name, kafka::Freshness::cached);
+  shape.leaders.resize(static_cast<std::size_t>(clusters_.options.partitions.value_or(shape.partitions())));
+  const auto replicas = clusters_.config.replication_factor.value_or(replication_factor_of(shape));
+  auto settings = own_settings(model.config, std::min<std::int64_t>(replicas, std::ssize(client.metadata().brokers)));
+  if (is_compacted(model.config)) {
+    const auto permissions = co_await client.topic_permissions(destination);
+    if (!permissions.lacks(kafka::Permission::alter_configs)) settings.merge(history_settings());
+  }
   const ConfigPolicy policy{Retention::source};
-  // Unlike a mirror's copy, the topic is live from the start.
-  kafka::Configs durability;
-  const auto replicas = clusters_.config.replication_factor.value_or(replication_factor_of(original));
-  const auto min_in_sync = std::min<std::int64_t>(
-      {number_of(config, "min.insync.replicas", 1), replicas, std::ssize(client.metadata().brokers)});
-  if (min_in_sync > 1) durability["min.insync.replicas"] = std::to_string(min_in_sync);
-  const auto adjustments = co_await create_copy(clusters_.config, client, destination, original, config, policy,
-                                                kafka::AdminMode::apply, durability);
+  const auto adjustments =
+      co_await create_copy(clusters_.config, client, destination, shape, model.config, policy, mode_, settings);
+  for (const auto& line : describe_adjustments(adjustments))
+    warn(model.name, fmt::format("topic {}: {}", destination, line));
+  shape.id = {};
+  if (mode_ == AdminMode::validate_only) co_return shape;
   auto pending = client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
   const auto created = co_await pending;
-  for (const auto& line : describe_adjustments(adjustments))
-    log::warn(fmt::format("topic {}: {}", destination, line), {{"mirror", clusters_.config.name}});
   log::info("created a topic at the destination", {{"mirror", clusters_.config.name},
                                                    {"topic", destination},
                                                    {"partitions", std::to_string(created.partitions())}});
   co_return created;
 }
 
-// A topic that runs continues: its partitions report what stops them.
-void MergedTopics::refuse(const std::vector<SelectedTopic>& sources, const std::string& reason) {
-  for (const auto& source : sources) {
-    auto& topic = topics_.at(source.name);
-    if (topic.settings)
-      next_problem_ = reason;
-    else if (std::exchange(topic.refusal, reason) != reason)
-      log::error(fmt::format("topic {} cannot be merged: {}", source.name, reason),
-                 {{"mirror", clusters_.config.name}});
-  }
+// Returns how many partitions the topic has now.
+Async<std::int32_t> MergedTopics::grow(std::string destination, std::int32_t present, std::int32_t needed) {
+  const auto config = co_await describe_destination(destination);
+  if (!config || !is_created_by_merge(*config)) co_return present;
+  const auto permissions = co_await clusters_.destination.topic_permissions(destination);
+  if (permissions.lacks(kafka::Permission::alter)) co_return present;
+  if (mode_ == AdminMode::validate_only) co_return needed;
+  const kafka::SendGuard none;
+  const bool has_added = co_await clusters_.destination.create_partitions(destination, needed, none);
+  if (has_added)
+    log::info("added partitions at the destination",
+              {{"mirror", clusters_.config.name}, {"topic", destination}, {"partitions", std::to_string(needed)}});
+  co_return needed;
 }
 
-std::shared_ptr<const TopicSettings> MergedTopics::settings(const std::string& topic) const {
-  const auto found = topics_.find(topic);
-  return found == topics_.end() ? nullptr : found->second.settings;
+// The history ends where the source's logs ended when this was first called.
+Async<> MergedTopics::follow_history(std::string destination, std::vector<Source> sources) {
+  if (histories_.at(destination).ends.empty()) {
+    std::map<TopicPartition, Async<std::int64_t>> pending;
+    for (const auto& source : sources)
+      for (TopicPartition partition{source.name}; partition.partition < source.partitions; ++partition.partition)
+        if (settings(partition))
+          pending[partition] = clusters_.source.offset(partition, kafka::OffsetSpec::last_stable);
+    std::map<TopicPartition, std::int64_t> ends;
+    for (auto& entry : pending) {
+      const auto end = co_await entry.second;
+      ends[entry.first] = end;
+    }
+    if (histories_.contains(destination)) histories_.at(destination).ends = std::move(ends);
+  }
+  const kafka::Group group{clusters_.group};
+  const auto commits = co_await clusters_.source.group_offsets(group);
+  const auto is_copied = [&](const auto& entry) {
+    const auto topic = settings(entry.first);
+    const auto commit = find_commit(*commits, entry.first);
+    return !topic || (commit && commit->is_for(*topic) && commit->position >= entry.second);
+  };
+  if (histories_.contains(destination) && std::ranges::all_of(histories_.at(destination).ends, is_copied))
+    co_await end_history(destination);
+}
+
+Async<> MergedTopics::end_history(std::string destination) {
+  const auto changes = histories_.at(destination).after;
+  co_await clusters_.destination.alter_config(destination, changes, AdminMode::apply);
+  histories_.erase(destination);
+  log::info("the history is copied, so the topic gets the source's segment.ms",
+            {{"mirror", clusters_.config.name}, {"topic", destination}});
+}
+
+Async<> MergedTopics::end_histories() {
+  while (!histories_.empty()) co_await end_history(histories_.begin()->first);
+}
+
+void MergedTopics::refuse(const std::string& topic, const std::string& reason) {
+  if (std::exchange(topics_.at(topic).refusal, reason) != reason && mode_ == AdminMode::apply)
+    log::error(fmt::format("topic {} cannot be merged: {}", topic, reason), {{"mirror", clusters_.config.name}});
+}
+
+// Each warning is given once.
+void MergedTopics::warn(const std::string& topic, const std::string& text) {
+  auto& warnings = topics_.at(topic).warnings;
+  if (std::ranges::count(warnings, text) > 0) return;
+  warnings.push_back(text);
+  if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}, {"source_topic", topic}});
+}
+
+std::shared_ptr<const TopicSettings> MergedTopics::settings(const TopicPartition& partition) const {
+  const auto found = topics_.find(partition.topic);
+  return found == topics_.end() || partition.partition >= found->second.partitions ? nullptr : found->second.settings;
+}
+
+config::Start MergedTopics::start_of(const TopicPartition& partition) const {
+  const auto first = first_listed_.find(partition.topic);
+  const bool is_new = first == first_listed_.end() || partition.partition >= first->second.partitions ||
+                      first->second.id != settings(partition)->source_id;
+  const auto& start = clusters_.options.start;
+  return is_new && start.kind == config::Start::Kind::latest ? config::Start() : start;
 }
 
 std::size_t MergedTopics::refused_count() const {

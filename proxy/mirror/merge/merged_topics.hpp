@@ -11,35 +11,60 @@ class MergedTopics {
     std::int32_t partitions = 0;
     // Null until the destination is ready. A recreated topic at either cluster gets a new object.
     std::shared_ptr<TopicSettings> settings = {};
-    std::string refusal = {};  // why it cannot begin until an operator acts
+    std::string refusal = {};                // why it cannot begin until an operator acts
+    std::string delay = {};                  // why the last pass failed for it
+    std::vector<std::string> warnings = {};  // about its destination
   };
 
-  explicit MergedTopics(MergeClusters& clusters) : clusters_(clusters) {}
+  // With `validate_only` nothing is created, altered or logged.
+  MergedTopics(MergeClusters& clusters, kafka::AdminMode mode) : clusters_(clusters), mode_(mode) {}
 
   // Lists both clusters again and again, and calls `on_pass` each time.
   Async<> run(std::function<void()> on_pass);
+  Async<> pass();
+  // Gives the compacted topics that a merge has created their source's segment settings. A pass does that by itself
+  // once the group has caught up.
+  Async<> end_histories();
 
   const std::map<std::string, Topic>& topics() const { return topics_; }
-  std::shared_ptr<const TopicSettings> settings(const std::string& topic) const;
+  // Null until the partition's destination is ready.
+  std::shared_ptr<const TopicSettings> settings(const TopicPartition& partition) const;
+  // A partition that appears while the merge runs has no history to leave out.
+  config::Start start_of(const TopicPartition& partition) const;
   std::size_t refused_count() const;
   std::size_t pending_count() const;                                        // neither ready nor refused
   const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
   const std::string& problem() const { return problem_; }                   // of the last pass
 
  private:
-  Async<> pass();
-  Async<> attempt(std::string destination, std::vector<SelectedTopic> sources);
-  Async<> prepare(const std::string& destination, const std::vector<SelectedTopic>& sources);
-  Async<> warn_of_differences(const SelectedTopic& source, const kafka::TopicConfig& config,
-                              const std::string& destination, std::int32_t partitions);
-  Async<kafka::TopicConfig> describe_source(std::string topic);
-  Async<kafka::TopicMetadata> create(std::string destination, std::string model, kafka::TopicConfig config);
-  void refuse(const std::vector<SelectedTopic>& sources, const std::string& reason);
+  struct Source : SelectedTopic {
+    kafka::TopicConfig config;
+  };
+  // Of a destination topic that has history_settings().
+  struct History {
+    kafka::ConfigChanges after;
+    std::map<TopicPartition, std::int64_t> ends = {};  // at the source
+  };
+
+  Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
+  Async<> prepare(const std::string& destination, const std::vector<Source>& sources);
+  Async<Source> describe_source(SelectedTopic topic);
+  Async<std::optional<kafka::TopicConfig>> describe_destination(std::string topic);
+  Async<kafka::TopicMetadata> create(std::string destination, std::vector<Source> sources);
+  Async<std::int32_t> grow(std::string destination, std::int32_t present, std::int32_t needed);
+  Async<> admit(const Source& source, std::string destination, mapping::TopicId id);
+  Async<> follow_history(std::string destination, std::vector<Source> sources);
+  Async<> end_history(std::string destination);
+  void refuse(const std::string& topic, const std::string& reason);
+  void warn(const std::string& topic, const std::string& text);
 
   MergeClusters& clusters_;
+  kafka::AdminMode mode_;
   std::optional<Selection> selection_;
+  std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;
-  std::string problem_, next_problem_;
+  std::map<std::string, History> histories_;  // by destination
+  std::string problem_;
 };
 
 }  // namespace proxy

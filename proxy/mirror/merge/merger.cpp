@@ -10,7 +10,9 @@ namespace proxy {
 using namespace std::chrono_literals;
 
 Merger::Merger(MergeClusters& clusters, Subscribe subscribe)
-    : clusters_(clusters), topics_(clusters), topic_task_(topics_.run([this, subscribe = std::move(subscribe)] {
+    : clusters_(clusters),
+      topics_(clusters, kafka::AdminMode::apply),
+      topic_task_(topics_.run([this, subscribe = std::move(subscribe)] {
         update_slots();
         std::set<std::string> ready;
         for (const auto& [name, topic] : topics_.topics())
@@ -26,10 +28,11 @@ void Merger::assign(const std::vector<TopicPartition>& partitions) {
 
 void Merger::update_slots() {
   for (auto& [partition, slot] : slots_) {
-    const auto settings = topics_.settings(partition.topic);
+    const auto settings = topics_.settings(partition);
     if (slot.is_closed || (slot.merger && slot.merger->settings() == settings)) continue;
     retire(slot);
-    if (settings) slot.merger = std::make_shared<PartitionMerger>(clusters_, partition, settings);
+    if (settings)
+      slot.merger = std::make_shared<PartitionMerger>(clusters_, partition, settings, topics_.start_of(partition));
   }
 }
 
@@ -69,7 +72,11 @@ Async<> Merger::close() {
 
 Async<bool> Merger::finish(MirrorOutcome) {
   auto uncommitted = status("").partitions;
-  std::erase_if(uncommitted, [](const auto& entry) { return entry.second.offsets == 0; });
+  // The next run would choose another start, unless that is the earliest offset.
+  const bool has_fixed_start = clusters_.options.start.kind == config::Start::Kind::earliest;
+  std::erase_if(uncommitted, [&](const auto& entry) {
+    return entry.second.position < 0 || (entry.second.offsets == 0 && has_fixed_start);
+  });
   const kafka::Group group{clusters_.group};
   std::string reason = "the group does not accept them";
   for (const auto deadline = clusters_.scheduler.now() + 10s;
@@ -85,7 +92,7 @@ Async<bool> Merger::finish(MirrorOutcome) {
     }
   }
   if (!uncommitted.empty())
-    log::error("the last positions are not committed, so the next run may store records twice: " + reason,
+    log::error("the last positions are not committed, so the next run has to look for the last records: " + reason,
                {{"mirror", clusters_.config.name}, {"partitions", std::to_string(uncommitted.size())}});
   co_return uncommitted.empty() && unacknowledged_ == 0;
 }
@@ -106,6 +113,7 @@ Async<MirrorOutcome> Merger::copy_once() {
   const auto outcomes = co_await gather(std::move(waits));
   if (!is_complete || std::ranges::count(outcomes, MirrorOutcome::failed) > 0)
     throw FatalError("not everything is copied: the lines above say why");
+  co_await topics_.end_histories();
   const bool has_open_transaction = std::ranges::count(outcomes, MirrorOutcome::copied_committed) > 0;
   co_return has_open_transaction ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
 }
@@ -116,7 +124,7 @@ Async<MirrorOutcome> Merger::await_partition(TopicPartition partition, std::shar
   std::optional<CopyTarget> target;
   for (std::int64_t reached = -1; scheduler.now() < advanced_at_ + stall_max;) {
     try {
-      if (topics_.settings(partition.topic) != settings)
+      if (topics_.settings(partition) != settings)
         throw FatalError("a topic was deleted or recreated meanwhile. Repeat the command");
       if (!target) target = co_await find_copy_target(clusters_.source, partition, clusters_.config.name);
       const auto position = co_await position_of(partition, *settings);
@@ -149,7 +157,8 @@ Async<std::int64_t> Merger::position_of(const TopicPartition& partition, const T
   if (!is_member()) co_return -1;
   const kafka::Group group{clusters_.group};
   const auto commits = co_await clusters_.source.group_offsets(group);
-  const auto position = resume_offset(*commits, partition, settings).value_or(-1);
+  const auto commit = find_commit(*commits, partition);
+  const auto position = commit && commit->is_for(settings) ? commit->position : -1;
   const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
   if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
   co_return position;
@@ -164,15 +173,31 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   if (topics_.selection())
     status.idle =
         status.refused_topics == topics_.topics().size() ? nothing_to_copy : membership_problem(membership_error);
-  status.problem = topics_.problem();
-  if (status.problem.empty() && status.refused_topics > 0)
-    status.problem = "some topics cannot be merged: the log has the reasons";
+  std::map<std::string, TopicProblem> problems;  // the worst of each topic
+  for (const auto& [name, topic] : topics_.topics()) {
+    using State = TopicStatus::State;
+    const auto state = topic.settings ? State::mirroring : topic.refusal.empty() ? State::starting : State::refused;
+    status.topics.push_back({name, state});
+    if (state == State::refused) problems[name] = {name, TopicProblem::State::refused, topic.refusal};
+    if (state == State::starting && !topic.delay.empty())
+      problems[name] = {name, TopicProblem::State::waiting, topic.delay};
+  }
   status.total = retired_;
   for (const auto& [partition, slot] : slots_) {
     auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
     if (slot.merger) one = slot.merger->status();
     status.total += one;
+    if (one.reason.empty()) continue;
+    const auto state =
+        one.state == PartitionStatus::State::stopped ? TopicProblem::State::stopped : TopicProblem::State::waiting;
+    if (const auto known = problems.find(partition.topic); known == problems.end() || state < known->second.state)
+      problems[partition.topic] = {partition.topic, state,
+                                   fmt::format("partition {}: {}", partition.partition, one.explanation())};
   }
+  for (auto& entry : problems) status.topic_problems.push_back(std::move(entry.second));
+  std::ranges::stable_sort(status.topic_problems, {}, &TopicProblem::state);
+  status.problem = topics_.problem();
+  if (status.problem.empty() && status.refused_topics > 0) status.problem = status.topic_summary();
   return status;
 }
 

@@ -5,7 +5,7 @@
 
 namespace proxy {
 
-// One instance of `mirrorpid merge`. Its positions are the commits of its consumer group.
+// One instance of a merge. Its positions are the commits of its consumer group.
 class Merger final : public Instance {
  public:
   Merger(MergeClusters& clusters, Subscribe subscribe);
@@ -14,7 +14,7 @@ class Merger final : public Instance {
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) override;
   Async<MirrorOutcome> copy_once() override;
   Async<> close() override;
-  // Waits until the group has the final positions. False: the next run may store records twice.
+  // Waits until the group has the final positions. False: the next run has to look for records at the destination.
   Async<bool> finish(MirrorOutcome outcome) override;
   MirrorStatus status(const std::string& membership_error) const override;
 

@@ -1,23 +1,23 @@
 #pragma once
-#include "proxy/mirror/merge/context.hpp"
+#include "proxy/mirror/merge/commit.hpp"
+#include "proxy/mirror/merge/outgoing_batches.hpp"
+#include "proxy/mirror/merge/run_writer.hpp"
 #include "proxy/mirror/replication/progress.hpp"
 
 namespace proxy {
 
-// Copies one partition's committed batches to the destination, at least once and in order.
-//
-// Brokers check no sequence of a mapped producer ID, so a batch could overtake an earlier one that failed. A partition
-// therefore has one batch in flight. Partitions share their requests.
+// Copies one partition's committed batches to the destination, in order. It sends a batch again only if it has looked
+// for it there, and has not found it.
 class PartitionMerger {
  public:
-  // Starts at the group's commit.
+  // Starts at the group's commit, or else at `start`.
   PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                  std::shared_ptr<const TopicSettings> settings);
+                  std::shared_ptr<const TopicSettings> settings, config::Start start);
 
   const std::shared_ptr<const TopicSettings>& settings() const { return link_.settings; }
   PartitionStatus status() const;
 
-  // Sends nothing more, and waits a few seconds for the batch in flight. False: the destination may have stored a batch
+  // Sends nothing more, and waits a few seconds for the run in flight. False: the destination may have stored batches
   // beyond the position.
   Async<bool> close();
 
@@ -25,25 +25,32 @@ class PartitionMerger {
   Async<> run();
   void handle(const std::exception_ptr& error);
   Async<LogPair> find_leaders();
-  Async<Tail> find_position(LogView source);
+  Async<> resume(LogPair logs, const Tail& tail);
+  Async<Tail> find_position(LogPair logs);
+  Async<> recognize(LogPair logs, std::int64_t source_end);
+  void note_doubt(const std::string& reason);
+  Async<> note_destination_end(LogView destination);
+  void move_destination_offset(std::int64_t end);
   Async<> copy(LogPair logs, Tail tail);
-  Async<> copy_slice(LogSlice slice, std::int32_t epoch);
-  Async<> send(const Write& write);
-  Async<> produce(const Write& write, kafka::Freshness freshness);
-  Async<kafka::Leader> destination_leader(kafka::Freshness freshness);
+  Async<> copy_slice(LogSlice slice, LogPair logs);
+  Async<> await_commits();
+  Async<> send(std::span<const Write> run, kafka::Leader leader);
+  void note_stored(const Write& write);
 
   MergeClusters& clusters_;
   Scheduler& scheduler_;
-  TopicPartition target_;  // at the destination
-  PartitionLink link_;     // without logs: they are the two below
+  PartitionLink link_;  // without logs: they are the two below
+  MergeRoute route_;
+  config::Start start_;
   std::unique_ptr<PartitionLog> source_, destination_;
   PartitionProgress progress_;
+  RunWriter writer_;
+  std::optional<OutgoingBatches> batches_;  // once the position is known
+  CommitDetails details_;                   // likewise
+  bool is_open_at_group_ = false;
   kafka::Freshness freshness_ = kafka::Freshness::cached;
-  std::int32_t epoch_ = -1;                // in which the source had the records before the position
-  std::size_t batch_size_max_ = SIZE_MAX;  // lowered when the destination refuses a batch
-  bool is_closing_ = false;
-  bool is_in_flight_ = false;
-  bool may_be_stored_ = false;  // the current batch was sent, and no response has ruled that out
+  std::int32_t epoch_ = -1;  // in which the source had the records before the position
+  std::uint64_t recognized_ = 0, doubts_ = 0;
   Signal changed_;
   Async<> task_;
 };

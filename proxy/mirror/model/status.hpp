@@ -1,5 +1,6 @@
 #pragma once
 #include <algorithm>
+#include <array>
 #include <chrono>
 
 #include "proxy/clusters/client/types.hpp"
@@ -21,6 +22,10 @@ struct Copied {
   std::uint64_t expired = 0;    // offsets that the source deleted before they were copied
   std::uint64_t deleted = 0;    // offsets deleted from the copy within their retention, because the source did that
   std::uint64_t offsets = 0;    // by which the position advanced: records, markers and padding
+  // Of a merge:
+  std::uint64_t recognized = 0;  // records that were found at the destination after a failure, and not sent again
+  std::uint64_t doubts = 0;      // times that batches were sent again without knowing whether they had arrived
+  std::uint64_t returning = 0;   // records that were left out, because they came from the destination
 
   Copied& operator+=(const Copied& other) {
     records += other.records;
@@ -30,6 +35,9 @@ struct Copied {
     expired += other.expired;
     deleted += other.deleted;
     offsets += other.offsets;
+    recognized += other.recognized;
+    doubts += other.doubts;
+    returning += other.returning;
     return *this;
   }
 };
@@ -39,12 +47,13 @@ struct PartitionStatus : Copied {
   static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped", "seeding"};
 
   State state = State::starting;
-  std::string reason = {};         // why the partition waits or has stopped
-  std::string remedy = {};         // only if it has stopped
-  std::int64_t position = -1;      // the next offset to copy; -1: unknown, or the destination is not a copy
-  mapping::TopicId copy = {};      // the destination topic that `position` refers to
-  std::int32_t leader_epoch = -1;  // of a merge: the source had the records before `position` in this epoch
-  std::int64_t source_end = -1;    // the source's high watermark; -1: not known recently
+  std::string reason = {};          // why the partition waits or has stopped
+  std::string remedy = {};          // only if it has stopped
+  std::int64_t position = -1;       // the next offset to copy; -1: unknown, or the destination is not a copy
+  mapping::TopicId copy = {};       // the destination topic that `position` refers to
+  std::int32_t leader_epoch = -1;   // of a merge: the source had the records before `position` in this epoch
+  std::string commit_details = {};  // of a merge: what its commit holds beside the position
+  std::int64_t source_end = -1;     // the source's high watermark; -1: not known recently
   // Milliseconds since 1970: the newest record copied, else the first one to copy, else when lag was first seen.
   std::int64_t reached_timestamp = 0;
   std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched
@@ -84,6 +93,19 @@ struct TopicStatus {
   bool has_record = true;
 };
 
+// A topic of a merge that needs attention.
+struct TopicProblem {
+  enum class State { refused, stopped, waiting };  // the worst first
+
+  std::string topic;
+  State state = State::waiting;
+  std::string reason;
+
+  const char* state_name() const {
+    return std::array{"refused", "stopped", "waiting"}.at(static_cast<std::size_t>(state));
+  }
+};
+
 // A synced consumer group, on the partitions of one instance.
 struct GroupStatus {
   std::string name;
@@ -106,11 +128,19 @@ struct MirrorStatus {
   std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
   Copied total;                                          // since the start, including revoked partitions
   std::vector<TopicStatus> topics;
+  std::vector<TopicProblem> topic_problems;  // the worst first
   std::vector<GroupStatus> groups;
   std::set<std::string> older_instances;  // members of the group that run an older release
   bool is_retired = false;                // every topic has been promoted
 
   const std::string& trouble() const { return problem.empty() ? idle : problem; }
+  std::string topic_summary() const {
+    if (topic_problems.empty()) return "";
+    const auto& worst = topic_problems.front();
+    const auto others =
+        topic_problems.size() > 1 ? " (and " + std::to_string(topic_problems.size() - 1) + " more)" : "";
+    return "topic " + worst.topic + others + " is " + worst.state_name() + ": " + worst.reason;
+  }
   std::size_t falling_behind() const {
     return static_cast<std::size_t>(
         std::ranges::count_if(partitions, [](const auto& entry) { return entry.second.falls_behind(); }));

@@ -21,6 +21,10 @@ struct ProxyReport : Report {
   std::set<std::int32_t> unusable_brokers;
 };
 
+// Returns the brokers that are not usable.
+Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers,
+                                            Report& report);
+
 Async<MirrorReport> check_mirror(const config::Mirror& config, kafka::Client& source, kafka::Client& destination);
 
 // Checks the brokers and the state topic's ACLs. `destination` has its metadata already.

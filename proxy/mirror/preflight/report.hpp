@@ -28,6 +28,8 @@ inline constexpr FindingType estimate{"estimate"};
 inline constexpr FindingType markers{"markers"};
 inline constexpr FindingType falling_behind{"falling_behind"};
 inline constexpr FindingType unfillable{"unfillable"};
+inline constexpr FindingType not_merged{"not_merged"};
+inline constexpr FindingType topics_differ{"topics_differ"};
 }  // namespace found
 
 struct Report {

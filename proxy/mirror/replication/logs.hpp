@@ -24,6 +24,7 @@ struct Checkpoint {
   mapping::TopicId copy;           // the destination topic
   bool is_copy = true;             // false: the owner found that the logs differ, and the offset is 0
   std::int32_t leader_epoch = -1;  // only a merge commits one
+  std::string details = {};        // likewise
 
   bool operator==(const Checkpoint&) const = default;
 };

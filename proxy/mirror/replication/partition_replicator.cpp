@@ -244,7 +244,9 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
   const bool is_seeding = link_.settings->seed_phase == SeedPhase::writing;
   WritePlan plan(slice, link_.settings->batch_size_max,
                  is_seeding ? WritePlan::Filler::null_records : WritePlan::Filler::markers, limit);
-  if (plan.has_compaction_gaps()) progress_.met_compaction_gap();
+  if (plan.has_compaction_gaps())
+    progress_.met_compaction_gap(
+        "Run `mirrorpid verify`; if it finds any, delete the topic at the destination to copy it again");
   for (auto write = plan.next(); write; write = plan.next()) {
     progress_.sending(*write);
     const auto previous = last_sent_;

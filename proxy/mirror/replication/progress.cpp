@@ -115,14 +115,14 @@ void PartitionProgress::source_deleted_up_to(std::int64_t source_start) {
   warn("the source deleted records before they were copied", source_start - from);
 }
 
-void PartitionProgress::met_compaction_gap() {
+void PartitionProgress::met_compaction_gap(std::string_view remedy) {
   if (!link_.settings->is_source_compacted || !tombstones_complete_at_) return;
   if (link_.context.scheduler.timestamp() - *tombstones_complete_at_ <= link_.settings->delete_retention_ms) return;
   tombstones_complete_at_.reset();
   warn(
       "the copy was behind for longer than delete.retention.ms, so the source may have removed tombstones and deleted "
-      "keys may live on in the copy. Run `mirrorpid verify`; if it finds any, delete the topic at the destination to "
-      "copy it again",
+      "keys may live on in the copy. " +
+          std::string(remedy),
       status_.lag().value_or(0));
 }
 

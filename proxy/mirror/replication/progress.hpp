@@ -30,7 +30,11 @@ class PartitionProgress {
   void source_deleted_up_to(std::int64_t source_start);
   // The next deletion at the source removes padding and loses no records.
   void expect_padding_deletion() { is_padding_next_ = true; }
-  void met_compaction_gap();
+  // `remedy` ends the warning that tombstones may have been missed.
+  void met_compaction_gap(std::string_view remedy);
+  // When the copy last had every tombstone, unless it has warned since. A merge keeps that in its commit.
+  std::optional<std::int64_t> tombstones_complete_at() const { return tombstones_complete_at_; }
+  void had_all_tombstones_at(std::int64_t timestamp) { tombstones_complete_at_ = timestamp; }
 
   // Most errors end within seconds, so only lasting ones are reported.
   void retrying(const std::string& reason);

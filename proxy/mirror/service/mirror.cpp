@@ -27,7 +27,7 @@ class Mirror::Runner {
         lease_(config_.session_timeout),
         source_(loop_, config_.source, "source", {config_.memory_max, config_.rate_max}),
         destination_(loop_, mirror.destination_, "destination",
-                     {.listener_of = mirror.merge_ ? &source_.metadata().cluster_id : nullptr}) {}
+                     {.listener_of = mirror.has_listener() ? &source_.metadata().cluster_id : nullptr}) {}
 
   // Returns whether it has ended because a cluster was replaced.
   bool run() {
@@ -71,7 +71,7 @@ class Mirror::Runner {
       co_await instance_->close();
       publish();
       // A merge waits for its commits, which a blocked rebalance would hold up. A mirror still writes group offsets.
-      if (mirror_.merge_) is_closed_ = true;
+      if (config_.merge) is_closed_ = true;
       is_finished = co_await instance_->finish(outcome_);
     } else if (outcome_ == MirrorOutcome::running && !config_.groups.empty() && !retired_) {
       log::error(no_final_group_sync, {{"mirror", config_.name}});
@@ -106,19 +106,19 @@ class Mirror::Runner {
         co_return;
       } catch (const kafka::Error& error) {
         const bool is_final = !error.is_retriable() || error.code() == kafka::Code::authentication_failed;
-        if (error.code() == kafka::Code::wrong_listener) throw;
+        if (error.code() == kafka::Code::wrong_listener && !config_.is_from_file()) throw;
         if (mirror_.is_once_ && (is_final || loop_.now() > deadline)) throw;
         if (std::exchange(problem_, error.what()) != error.what())
           log::warn("retrying: " + problem_ + merge_hint(error), {{"mirror", config_.name}});
       }
-      if (!mirror_.is_once_ && !mirror_.merge_) retired_ = co_await retired_status(config_, destination_);
+      if (!mirror_.is_once_ && !config_.merge) retired_ = co_await retired_status(config_, destination_);
       const auto pause = retired_ ? 10s : 1s;
       co_await loop_.sleep(pause);
     }
   }
 
   const char* merge_hint(const kafka::Error& error) const {
-    if (!mirror_.merge_ || error.code() != kafka::Code::no_response) return "";
+    if (!config_.merge || config_.is_from_file() || error.code() != kafka::Code::no_response) return "";
     return source_.metadata().brokers.empty() ? ". --from must be the source cluster itself, and --to the proxy"
                                               : ". Check that `mirrorpid serve` runs at --to";
   }
@@ -126,11 +126,11 @@ class Mirror::Runner {
   // A listener is checked against the source's cluster id, so a merge connects to the source first.
   Async<> connect_once() {
     Async<> destination;
-    if (!mirror_.merge_) destination = destination_.connect(kafka::Use::write);
+    if (!config_.merge) destination = destination_.connect(kafka::Use::write);
     auto topics = source_.refresh_metadata();
     co_await source_.connect(kafka::Use::read);
     co_await topics;
-    if (mirror_.merge_) destination = destination_.refresh_metadata();
+    if (config_.merge) destination = destination_.refresh_metadata();
     co_await destination;
   }
 
@@ -139,8 +139,9 @@ class Mirror::Runner {
     const auto subscribe = [this](std::set<std::string> topics) {
       if (!is_stopping_) membership_->subscribe(std::move(topics));
     };
-    if (mirror_.merge_) {
-      merge_clusters_.emplace(config_, *mirror_.merge_, source_, destination_, lease);
+    if (config_.merge) {
+      auto mapper = mirror_.has_listener() ? nullptr : mirror_.make_mapper_(loop_, source_.metadata().cluster_id);
+      merge_clusters_.emplace(config_, source_, destination_, std::move(mapper), lease);
       join(merge_clusters_->group, "merging");
       instance_ = std::make_unique<Merger>(*merge_clusters_, subscribe);
       return;
@@ -209,8 +210,8 @@ class Mirror::Runner {
 
   // A mirror's next owner continues at the destination's end, and a merge that stops checks its commits itself.
   void note_failed_handover() const {
-    if (mirror_.merge_ && !is_closed_)
-      log::warn("the last positions were not committed, so the partitions' next owner may store records twice",
+    if (config_.merge && !is_closed_)
+      log::warn("the last positions were not committed, so the partitions' next owner has to look for the last records",
                 {{"mirror", config_.name}});
   }
 
@@ -218,10 +219,8 @@ class Mirror::Runner {
     const std::lock_guard lock(mirror_.mutex_);
     Membership::Positions positions;
     for (const auto& [partition, status] : mirror_.status_.partitions)
-      if (status.position >= 0 || status.has_diverged())
-        positions.emplace_hint(positions.end(), partition,
-                               Checkpoint{std::max<std::int64_t>(status.position, 0), status.copy,
-                                          !status.has_diverged(), status.leader_epoch});
+      if (auto checkpoint = checkpoint_of(status))
+        positions.emplace_hint(positions.end(), partition, std::move(*checkpoint));
     return positions;
   }
 
@@ -245,8 +244,11 @@ class Mirror::Runner {
   std::atomic<bool> is_closed_ = false;  // nothing is written any more, and the published positions are final
 };
 
-Mirror::Mirror(config::Mirror config, config::Cluster destination, bool is_once, std::optional<MergeOptions> merge)
-    : config_(std::move(config)), destination_(std::move(destination)), is_once_(is_once), merge_(std::move(merge)) {
+Mirror::Mirror(config::Mirror config, config::Cluster destination, bool is_once, MakeMapper make_mapper)
+    : config_(std::move(config)),
+      destination_(std::move(destination)),
+      is_once_(is_once),
+      make_mapper_(std::move(make_mapper)) {
   status_.name = config_.name;
 }
 

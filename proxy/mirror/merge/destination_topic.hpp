@@ -1,0 +1,25 @@
+#pragma once
+#include "proxy/clusters/client/types.hpp"
+
+// The settings of a topic that a merge writes to.
+namespace proxy {
+
+bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& other);
+
+// What a new topic gets beside or instead of the settings of a mirror's copy.
+kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t replicas);
+// A merge alters only such a topic.
+bool is_created_by_merge(const kafka::TopicConfig& topic);
+
+// Brokers roll segments by their records' timestamps, so the history of a compacted topic would get a segment for each
+// segment.ms, where the source's cleaner has joined them. A new topic has these settings until it has caught up.
+kafka::Configs history_settings();
+bool has_history_settings(const kafka::TopicConfig& topic);
+// The source's values of those settings.
+kafka::ConfigChanges after_history(const kafka::TopicConfig& source);
+
+// Each follows "topic NAME at the destination". `used` is how many of its partitions get the source's.
+std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
+std::optional<std::string> partition_difference(std::int32_t partitions, std::int32_t used, std::int32_t source);
+
+}  // namespace proxy

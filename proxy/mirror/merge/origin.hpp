@@ -1,0 +1,53 @@
+#pragma once
+#include "mapping/state/records.hpp"
+#include "proxy/base/coalesced.hpp"
+#include "proxy/clusters/client/client.hpp"
+
+namespace proxy {
+
+// What a cluster's state topic says about the mapped IDs that one other cluster's producers have in its logs.
+class OriginTable {
+ public:
+  explicit OriginTable(const std::string& cluster_id);
+
+  // Takes the records of each log partition in their order.
+  void apply(std::int32_t log_partition, const mapping::Decoded& record);
+
+  // Without a registration of the ID's region, the other cluster's natural region decides.
+  bool has(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId mapped) const;
+
+ private:
+  using Place = std::pair<mapping::TopicId, std::int32_t>;
+
+  std::string cluster_id_;
+  std::optional<mapping::Region> region_;  // as registered
+  std::int32_t log_partitions_ = 1;
+  std::map<std::pair<std::int32_t, mapping::Region>, bool> is_owner_;  // by log partition
+  // Of IDs from 2^31 up, whose salts cannot be drawn again from a mapped ID.
+  std::map<Place, std::map<mapping::ProducerId, std::int64_t>> salts_;
+};
+
+// Finds the batches at a merge's source that were merged there from its destination. They must not return.
+class Origin {
+ public:
+  // `state_topic` is the destination's name for it, which the source may use too. Empty: unknown.
+  Origin(kafka::Client& source, const std::string& destination_id, std::string state_topic);
+
+  // `id` is a mapped one, from a batch that has been fetched. Throws kafka::Error if only the source's state topic
+  // could tell, and may not be read.
+  Async<bool> is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id);
+
+ private:
+  Async<kafka::Nothing> read_state();
+  Async<> read_partition(kafka::TopicPartition partition);
+
+  kafka::Client& source_;
+  std::string destination_id_;
+  std::string state_topic_;
+  mapping::TopicId state_id_;
+  std::map<std::int32_t, std::int64_t> offsets_;  // up to which the state topic is read
+  OriginTable table_;
+  Coalesced<kafka::Nothing> read_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,201 @@
+#include "proxy/server/copy_metrics.hpp"
+
+#include <fmt/format.h>
+
+#include <boost/json/array.hpp>
+#include <cmath>
+#include <ranges>
+
+#include "proxy/mirror/instance/instance_view.hpp"
+
+namespace proxy {
+namespace {
+
+struct CopyCounter {
+  const char* name;
+  const char* help;
+  std::uint64_t Copied::* value;
+  std::string_view kind = {};  // empty: both
+
+  bool is_for(const config::Mirror& config) const { return kind.empty() || kind == config.kind(); }
+};
+constexpr CopyCounter copy_counters[] = {
+    {"records", "Records copied.", &Copied::records},
+    {"bytes", "Bytes of record batches copied.", &Copied::bytes},
+    {"markers", "Offsets filled because consumers see no record there at the source.", &Copied::markers, "mirror"},
+    {"pipelined_markers", "Markers that were written without waiting for replicas in between.", &Copied::pipelined,
+     "mirror"},
+    {"expired_offsets", "Offsets that the source had deleted before they were copied.", &Copied::expired},
+    {"deleted_within_retention_offsets", "Offsets deleted from copies, after the source, before retention would have.",
+     &Copied::deleted, "mirror"},
+    {"recognized_records", "Records found at the destination after a failure, and not sent again.", &Copied::recognized,
+     "merge"},
+    {"doubts", "Times that a partition sent batches again without knowing whether they had arrived.", &Copied::doubts,
+     "merge"},
+    {"returning_records", "Records left out because they came from the destination.", &Copied::returning, "merge"},
+};
+
+struct PartitionTotals {
+  explicit PartitionTotals(const MirrorStatus& status) {
+    const auto now = std::chrono::system_clock::now();
+    for (const auto& [partition, one] : status.partitions) {
+      ++partitions[static_cast<std::size_t>(one.state)];
+      lag += static_cast<std::uint64_t>(one.lag().value_or(0));
+      behind_seconds = std::max(behind_seconds, std::chrono::duration<double>(one.behind(now)).count());
+    }
+  }
+
+  std::array<std::uint64_t, std::size(PartitionStatus::state_names)> partitions{};
+  std::uint64_t lag = 0;
+  double behind_seconds = 0;
+};
+
+// Adds the series of one mirror or merge to the families of its kind.
+class CopySeries {
+ public:
+  using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+  CopySeries(std::vector<prometheus::MetricFamily>& families, const config::Mirror& config)
+      : families_(families), config_(config) {}
+
+  template <typename Number>
+  void gauge(const std::string& name, const char* help, Number value, Labels labels = {}) {
+    add(name, help, prometheus::MetricType::Gauge, std::move(labels)).gauge.value = static_cast<double>(value);
+  }
+  void counter(const std::string& name, const char* help, std::uint64_t value) {
+    add(name + "_total", help, prometheus::MetricType::Counter, {}).counter.value = static_cast<double>(value);
+  }
+
+ private:
+  prometheus::ClientMetric& add(const std::string& name, const char* help, prometheus::MetricType type, Labels labels) {
+    const auto full_name = fmt::format("mirrorpid_{}_{}", config_.kind(), name);
+    auto family = std::ranges::find(families_, full_name, &prometheus::MetricFamily::name);
+    if (family == families_.end()) family = families_.insert(family, {full_name, help, type, {}});
+    labels.insert(labels.begin(), {config_.kind(), config_.name});
+    auto& metric = family->metric.emplace_back();
+    metric.label = std::move(labels);
+    return metric;
+  }
+
+  std::vector<prometheus::MetricFamily>& families_;
+  const config::Mirror& config_;
+};
+
+void add_progress(CopySeries& series, const MirrorStatus& status) {
+  const PartitionTotals totals(status);
+  const bool is_lag_known = status.is_lag_known();
+  const auto unless_unknown = [&](double value) { return value > 0 || is_lag_known ? value : std::nan(""); };
+  for (std::size_t i = 0; i < totals.partitions.size(); ++i)
+    series.gauge("partitions", "Partitions that this instance owns, by how they are.", totals.partitions[i],
+                 {{"state", PartitionStatus::state_names[i]}});
+  series.gauge("lag_offsets", "Offsets that the source has and the copy has not, of this instance's partitions.",
+               unless_unknown(static_cast<double>(totals.lag)));
+  series.gauge("behind_seconds", "How old the last record copied is, of the partition that is furthest behind.",
+               unless_unknown(totals.behind_seconds));
+  series.gauge(
+      "problem",
+      "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not begun: the lag "
+      "says nothing.",
+      !is_lag_known);
+  for (std::size_t i = 1; i < std::size(bottleneck_names); ++i)
+    series.gauge("limited", "1 for the limit that a copy with a backlog has hit.",
+                 i == static_cast<std::size_t>(status.bottleneck), {{"limit", bottleneck_names[i]}});
+}
+
+void add_topic_count(CopySeries& series, const MirrorStatus& status, TopicStatus::State state, const char* label) {
+  series.gauge("topics", "Selected topics, by state.", std::ranges::count(status.topics, state, &TopicStatus::state),
+               {{"state", label}});
+}
+
+void add_mirror_series(CopySeries& series, const MirrorStatus& status) {
+  for (std::size_t i = 0; i < std::size(TopicStatus::state_names); ++i)
+    add_topic_count(series, status, static_cast<TopicStatus::State>(i), TopicStatus::state_names[i]);
+  const GroupTotals groups(status);
+  series.gauge("groups", "Synced groups that have offsets for this instance's partitions.", status.groups.size());
+  series.gauge("group_lag_offsets", "The sum of the differences between these groups' offsets in the two clusters.",
+               groups.lag);
+  series.gauge("group_behind_seconds",
+               "The longest time that a commit seen at the source has not reached the destination.",
+               groups.behind_seconds);
+  series.gauge("partitions_falling_behind", "Partitions whose source makes holes faster than the mirror can fill them.",
+               status.falling_behind());
+  series.gauge("failover_ready", "1 while this instance knows of nothing against a failover.",
+               failover_obstacles(status).empty());
+  series.gauge("promoted", "1 once every topic is promoted.", status.is_retired);
+}
+
+// Prometheus refuses a whole page with a label that is not UTF-8.
+std::string reason_label(const std::string& reason) {
+  constexpr std::size_t size_max = 400;
+  auto label = reason.substr(0, size_max);
+  std::ranges::replace_if(label, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return label;
+}
+
+void add_merge_series(CopySeries& series, const MirrorStatus& status) {
+  add_topic_count(series, status, TopicStatus::State::starting, "starting");
+  add_topic_count(series, status, TopicStatus::State::mirroring, "merging");
+  add_topic_count(series, status, TopicStatus::State::refused, "refused");
+  constexpr std::size_t series_max = 100;
+  for (const auto& problem : status.topic_problems | std::views::take(series_max))
+    series.gauge("topic_problem", "1 for a topic that is refused, or has a partition that waits or has stopped.", 1,
+                 {{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", reason_label(problem.reason)}});
+}
+
+boost::json::object copy_object(const config::Mirror& config, const MirrorStatus& status) {
+  const PartitionTotals totals(status);
+  boost::json::object object{{"name", status.name},
+                             {"group", status.group},
+                             {"problem", status.trouble()},
+                             {"idle", !status.has_begun && status.problem.empty() && !status.idle.empty()}};
+  for (std::size_t i = 0; i < totals.partitions.size(); ++i)
+    object[std::string("partitions_") + PartitionStatus::state_names[i]] = totals.partitions[i];
+  object["lag_offsets"] = totals.lag;
+  object["limit"] = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
+  object["lag_known"] = status.is_lag_known();
+  object["behind_seconds"] = totals.behind_seconds;
+  for (const auto& row : copy_counters)
+    if (row.is_for(config)) object[row.name] = status.total.*row.value;
+  auto& troubled = object["troubled"].emplace_array();  // the others need nobody's attention
+  for (const auto& [partition, one] : status.partitions)
+    if (!one.reason.empty())
+      troubled.push_back({{"partition", to_string(partition)},
+                          {"state", PartitionStatus::state_names[static_cast<std::size_t>(one.state)]},
+                          {"reason", one.explanation()}});
+  object["refused_topics"] = status.refused_topics;
+  auto& source = object["source"].emplace_array();
+  for (const auto& address : config.source.bootstrap_servers) source.emplace_back(to_string(address));
+  if (!config.merge) {
+    add_readiness(object, status);
+    return object;
+  }
+  object["into"] = config.merge->into;
+  auto& problems = object["topic_problems"].emplace_array();
+  for (const auto& problem : status.topic_problems)
+    problems.push_back({{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", problem.reason}});
+  return object;
+}
+
+}  // namespace
+
+void add_copies(std::vector<prometheus::MetricFamily>& families, const Mirrors& copies) {
+  for (const auto& copy : copies) {
+    const auto& config = copy.configuration();
+    const auto status = copy.status();
+    CopySeries series(families, config);
+    add_progress(series, status);
+    (config.merge ? add_merge_series : add_mirror_series)(series, status);
+    for (const auto& row : copy_counters)
+      if (row.is_for(config)) series.counter(row.name, row.help, status.total.*row.value);
+  }
+}
+
+void add_copies(boost::json::object& status, const Mirrors& copies) {
+  for (const auto& copy : copies) {
+    auto& list = status[copy.configuration().merge ? "merges" : "mirrors"];
+    if (list.is_null()) list.emplace_array();
+    list.as_array().push_back(copy_object(copy.configuration(), copy.status()));
+  }
+}
+
+}  // namespace proxy

@@ -1,0 +1,64 @@
+#include "config/merge_values.hpp"
+#include "tests/config/files.hpp"
+
+namespace config::test {
+namespace {
+
+Loaded load_merge(const std::string& settings, const std::string& more = "") {
+  return load(
+      "version: 1\n"
+      "destination: {bootstrap_servers: [\"b.test:9092\"]}\n"
+      "merges:\n"
+      "  - {name: eu, source: {bootstrap_servers: [\"eu.test:9092\"]}, topics: [orders], " +
+      settings + "}\n" + more);
+}
+
+}  // namespace
+
+TEST_CASE("a merge needs its source's servers and its topics, and no listener") {
+  const auto loaded = load_merge("into: all, partitions: 3, start: latest, region: 0x10, rate_max: 1MiB");
+  REQUIRE(loaded.problems.empty());
+  CHECK(loaded.config.mirrors.empty());
+  const auto& copy = loaded.config.merges.at(0);
+  CHECK(copy.merge->into == "all");
+  CHECK(copy.merge->partitions == 3);
+  CHECK(copy.merge->start.kind == Start::Kind::latest);
+  CHECK(copy.merge->region == 16U);
+  CHECK(copy.rate_max == 1U << 20U);
+  CHECK(&destination_of(loaded.config, copy) == &loaded.config.destination);
+}
+
+TEST_CASE("a merge with a listener writes there, and needs no state topic") {
+  const auto loaded = load_merge("listener: {bootstrap_servers: [\"proxy.test:19092\"]}", "state: off\n");
+  REQUIRE(loaded.problems.empty());
+  CHECK(destination_of(loaded.config, loaded.config.merges.at(0)).bootstrap_servers.at(0).port == 19092);
+}
+
+TEST_CASE("what a merge cannot do is refused") {
+  const auto [settings, more, problem] = GENERATE(table<std::string, std::string, std::string>({
+      {"into: __all", "", "reserved for internal topics"},
+      {"partitions: 0", "", "out of range"},
+      {"groups: [billing]", "", "unknown key 'groups'"},
+      {"into: all", "state: off\n", "needs the state topic"},
+      {"region: 1, listener: {bootstrap_servers: [\"p:1\"]}", "", "has no effect beside 'listener'"},
+      {"into: all", "mirrors: [{name: eu, source: {bootstrap_servers: [\"a:1\"]}, topics: [x]}]\n", "already used"},
+  }));
+  const auto loaded = load_merge(settings, more);
+  REQUIRE(loaded.problems.size() == 1);
+  CHECK(loaded.problems[0].message.find(problem) != std::string::npos);
+}
+
+TEST_CASE("a start is a day in UTC, or a time with its zone") {
+  constexpr std::int64_t midnight = 1'796'083'200'000, hour = 3'600'000;
+  const auto [text, timestamp] = GENERATE_COPY(table<std::string, std::int64_t>({
+      {"2026-12-01", midnight},
+      {"2026-12-01T08:00Z", midnight + 8 * hour},
+      {"2026-12-01 08:00:00.25+02:00", midnight + 6 * hour + 250},
+      {"2026-12-01t00:00:00-0100", midnight + hour},
+  }));
+  CHECK(parse_start(text).value.value().timestamp == timestamp);
+  for (const auto* wrong : {"", "now", "2026-02-30", "2026-12-01T08:00", "2026-12-01T24:00Z", "1969-12-31"})
+    CHECK_FALSE(parse_start(wrong).value);
+}
+
+}  // namespace config::test
