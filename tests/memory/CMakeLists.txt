@@ -1,6 +1,6 @@
 add_library(memory_cluster STATIC
   admin_requests.cpp authorizer.cpp batch.cpp clock.cpp cluster.cpp connection.cpp coordinators.cpp group_requests.cpp
-  log.cpp log_requests.cpp network.cpp retention.cpp security_requests.cpp settings.cpp state.cpp
+  log.cpp log_requests.cpp network.cpp produce_run.cpp retention.cpp security_requests.cpp settings.cpp state.cpp
   wire/front.cpp wire/messages.cpp wire/socket.cpp)
 target_link_libraries(memory_cluster PUBLIC kafka_client_lib)
 target_precompile_headers(memory_cluster REUSE_FROM kafka_client_lib)

@@ -185,10 +185,11 @@ kafka::ScramUsers& Cluster::scram_users() {
 // ---- Logs
 
 std::optional<std::int64_t> Cluster::produce(const std::string& principal, const Partition& partition,
-                                             const std::vector<codec::Record>& records, Acks acks) {
+                                             const std::vector<codec::Record>& records, Acks acks,
+                                             const codec::BatchOptions& options) {
   const auto at = writable(*state_, principal, partition, acks);
   if (at.partition == nullptr) return std::nullopt;
-  return append(*state_, at, codec::build_batch(records, {}));
+  return append(*state_, at, codec::build_batch(records, options));
 }
 
 bool Cluster::accepts_writes(const std::string& principal, const Partition& partition) const {
@@ -368,6 +369,19 @@ void Cluster::set_broker_default(std::int32_t node, const std::string& key, cons
 
 void Cluster::advertise(std::int32_t node, config::HostPort address) {
   state_->node(node).advertised = std::move(address);
+}
+
+void Cluster::lose_tail(const Partition& partition) {
+  auto& log = state_->locate(partition).partition->log;
+  log.truncate_to_high_watermark();
+  log.begin_epoch();
+}
+
+void Cluster::resume_followers() {
+  are_followers_stalled = false;
+  for (const auto& topic : topics())
+    for (Partition partition{topic, 0}; partition.partition < partitions(topic); ++partition.partition)
+      if (leader(partition) >= 0) state_->replicate(state_->locate(partition));
 }
 
 void Cluster::forget_leader_epoch(const Partition& partition) {

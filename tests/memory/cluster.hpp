@@ -63,7 +63,8 @@ class Cluster : public Policies {
 
   // Appends one batch, and returns its base offset.
   std::optional<std::int64_t> produce(const std::string& principal, const Partition& partition,
-                                      const std::vector<codec::Record>& records, Acks acks = Acks::all);
+                                      const std::vector<codec::Record>& records, Acks acks = Acks::all,
+                                      const codec::BatchOptions& options = {});
   // Whether produce() would accept one record with a key and a value of a few bytes.
   bool accepts_writes(const std::string& principal, const Partition& partition) const;
   // Appends an aborted transaction, which takes `count` offsets and one for its marker. Nothing refuses it.
@@ -125,6 +126,10 @@ class Cluster : public Policies {
   void set_broker_default(std::int32_t node, const std::string& key, const std::string& value);
   // Changes the address in Metadata and FindCoordinator responses. The broker listens where it did.
   void advertise(std::int32_t node, config::HostPort address);
+  // The leader loses what is above the high watermark, and leads in a new epoch.
+  void lose_tail(const Partition& partition);
+  // Ends `are_followers_stalled`.
+  void resume_followers();
   // OffsetForLeaderEpoch answers -1 for the current epoch until the next append (KAFKA-15608).
   void forget_leader_epoch(const Partition& partition);
 

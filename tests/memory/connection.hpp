@@ -9,6 +9,7 @@ struct Process {
   Network& network;
   std::string principal;
   std::shared_ptr<Faults> faults;
+  std::shared_ptr<IdListener> listener = {};  // null: it connects to the brokers themselves
 };
 
 // One run of a broker, from its start to its stop.

@@ -18,12 +18,15 @@ class Handler {
 
   // ---- log_requests.cpp
 
+  std::int64_t offset_at(const TopicPartition& partition, kafka::Leader leader, std::int64_t timestamp) const;
   std::int64_t list_offset(const TopicPartition& partition, kafka::Leader leader, kafka::OffsetSpec spec) const;
   kafka::EpochEnd epoch_end(const TopicPartition& partition, kafka::Leader leader, std::int32_t epoch) const;
   kafka::Fetched fetch(const TopicPartition& partition, kafka::Leader leader, const kafka::FetchRequest& request) const;
   std::vector<kafka::ProducerState> describe_producers(const TopicPartition& partition) const;
   std::int64_t log_size(const TopicPartition& partition) const;
   kafka::Produced produce(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const;
+  // With acks=0. A refusal closes the connection.
+  void produce_unacknowledged(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const;
   // `adds_partition`: from Produce version 12 on, the leader adds the partition to the transaction.
   kafka::Produced produce_in_transaction(const std::string& id, const TopicPartition& partition, kafka::Leader leader,
                                          const Bytes& batch, bool adds_partition) const;

@@ -193,14 +193,15 @@ kafka::Fetched Log::fetch(const kafka::FetchRequest& request) const {
     }
   }
   if (request.offset > end_) refuse(Code::offset_out_of_range);
-  if (request.offset >= fetched.last_stable_offset) return fetched;
+  const auto visible_end = request.mode == kafka::FetchMode::uncommitted ? high_watermark_ : fetched.last_stable_offset;
+  if (request.offset >= visible_end) return fetched;
 
   auto segment = std::prev(std::ranges::upper_bound(segments_, request.offset, {}, &Segment::base_offset));
   while (segment->batches.empty() || segment->batches.back().last_offset < request.offset)
     if (++segment == segments_.end()) return fetched;
   const auto& batches = segment->batches;
   const auto first = std::ranges::lower_bound(batches, request.offset, {}, &Entry::last_offset);
-  const auto unstable = std::ranges::lower_bound(batches, fetched.last_stable_offset, {}, &Entry::last_offset);
+  const auto unstable = std::ranges::lower_bound(batches, visible_end, {}, &Entry::last_offset);
   if (first == unstable) return fetched;
   const auto size_max = std::max(static_cast<std::size_t>(request.size_max), segment->batch(*first).size());
   const auto to =
@@ -250,6 +251,20 @@ std::vector<kafka::ProducerState> Log::producers() const {
 }
 
 // An epoch without records leaves no trace.
+void Log::truncate_to_high_watermark() {
+  while (segments_.size() > 1 && segments_.back().base_offset > high_watermark_) segments_.pop_back();
+  auto& active = segments_.back();
+  for (; !active.batches.empty() && active.batches.back().last_offset >= high_watermark_; active.batches.pop_back())
+    active.bytes.resize(active.batches.back().position);
+  end_ = high_watermark_;
+}
+
+std::int64_t Log::offset_at(std::int64_t timestamp) const {
+  for (const auto& record : committed_records())
+    if (record.timestamp >= timestamp) return record.offset;
+  return -1;
+}
+
 void Log::begin_epoch() {
   std::erase_if(epoch_starts_, [this](const auto& entry) { return entry.second >= end_; });
   epoch_starts_[++epoch_] = end_;

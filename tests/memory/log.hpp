@@ -31,6 +31,11 @@ class Log {
   // Moves the high watermark to the log end.
   void replicate() { high_watermark_ = end_; }
 
+  // What a new leader does. It leaves the producers' state, so the tail must have no ID that a broker checks.
+  void truncate_to_high_watermark();
+  // The first committed offset with this timestamp or a later one; -1: none.
+  std::int64_t offset_at(std::int64_t timestamp) const;
+
   // Like a broker, it reads from one segment only. Throws OFFSET_OUT_OF_RANGE.
   kafka::Fetched fetch(const kafka::FetchRequest& request) const;
   std::vector<Stored> committed_records() const;

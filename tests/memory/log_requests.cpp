@@ -47,6 +47,11 @@ std::int64_t Handler::list_offset(const TopicPartition& partition, kafka::Leader
   return log.end();
 }
 
+std::int64_t Handler::offset_at(const TopicPartition& partition, kafka::Leader leader, std::int64_t timestamp) const {
+  require(Permission::describe, Resource::topic, partition.topic);
+  return hosted(partition, Role::leader, leader.epoch).partition->log.offset_at(timestamp);
+}
+
 kafka::EpochEnd Handler::epoch_end(const TopicPartition& partition, kafka::Leader leader, std::int32_t epoch) const {
   if (!may(Permission::cluster_action, Resource::cluster))
     require(Permission::describe, Resource::topic, partition.topic);
@@ -78,6 +83,14 @@ std::int64_t Handler::log_size(const TopicPartition& partition) const {
 
 kafka::Produced Handler::produce(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const {
   return append(partition, leader, batch, MinIsr::required);
+}
+
+void Handler::produce_unacknowledged(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch) const {
+  try {
+    append(partition, leader, batch, MinIsr::ignored);
+  } catch (const kafka::Error&) {
+    throw kafka::Error(Code::no_response, "the connection was closed", proxy::FailureCause::closed);
+  }
 }
 
 kafka::Produced Handler::append(const TopicPartition& partition, kafka::Leader leader, const Bytes& batch,
@@ -153,11 +166,7 @@ kafka::Nothing Handler::write_markers(const TopicPartition& partition, kafka::Ma
 
 kafka::Nothing Handler::write_pipelined(const TopicPartition& partition, kafka::Leader leader,
                                         const std::vector<Bytes>& batches, kafka::Markers markers) const {
-  try {
-    for (const auto& batch : batches) append(partition, leader, batch, MinIsr::ignored);
-  } catch (const kafka::Error&) {
-    throw kafka::Error(Code::no_response, "the connection was closed", proxy::FailureCause::closed);
-  }
+  for (const auto& batch : batches) produce_unacknowledged(partition, leader, batch);
   return write_markers(partition, markers);
 }
 

@@ -3,6 +3,7 @@
 
 #include "proxy/base/finally.hpp"
 #include "tests/memory/connection.hpp"
+#include "tests/memory/produce_run.hpp"
 
 namespace memory {
 namespace {
@@ -77,16 +78,22 @@ Async<> outlive(Async<T> request) {
 }
 
 // Until it is sent, the guard or a cancellation withdraws the request. Afterwards nothing does.
-template <typename Serve>
-Async<ResultOf<Serve>> exchange_guarded(Link link, SendGuard guard, Serve serve) {
-  auto& network = link->network();
+template <typename T>
+Async<T> send_guarded(Network& network, SendGuard guard, std::function<Async<T>()> send) {
   co_await network.clock().yield();
   if (guard && !guard()) throw kafka::not_sent();
-  auto request = memory::exchange(link, std::move(serve));
+  auto request = send();
   const proxy::Finally keep([&] {
     if (!request.is_done()) network.adopt(outlive(std::move(request)));
   });
   co_return co_await request;
+}
+
+template <typename Serve>
+Async<ResultOf<Serve>> exchange_guarded(Link link, SendGuard guard, Serve serve) {
+  return send_guarded<ResultOf<Serve>>(link->network(), std::move(guard), [link, serve = std::move(serve)]() mutable {
+    return memory::exchange(link, std::move(serve));
+  });
 }
 
 class MemoryBroker final : public kafka::Broker {
@@ -108,6 +115,9 @@ class MemoryBroker final : public kafka::Broker {
   Async<std::int64_t> list_offset(const TopicPartition& partition, Leader leader, kafka::OffsetSpec spec) override {
     return read("ListOffsets", &Handler::list_offset, partition, leader, spec);
   }
+  Async<std::int64_t> offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp) override {
+    return read("ListOffsets", &Handler::offset_at, partition, leader, timestamp);
+  }
   Async<kafka::EpochEnd> epoch_end(const TopicPartition& partition, Leader leader, std::int32_t epoch) override {
     return read("OffsetForLeaderEpoch", &Handler::epoch_end, partition, leader, epoch);
   }
@@ -127,6 +137,21 @@ class MemoryBroker final : public kafka::Broker {
                                  kafka::BatchKind kind, SendGuard guard) override {
     return exchange_guarded(link("Produce", static_cast<int>(kind)), std::move(guard),
                             call(&Handler::produce, partition, leader, Bytes(batch.begin(), batch.end())));
+  }
+  Async<kafka::Produced> produce_run(const TopicPartition& partition, Leader leader, kafka::BatchRun batches,
+                                     SendGuard guard) override {
+    Run run{partition, leader, {}, process_->listener};
+    for (const auto& batch : batches) run.batches.emplace_back(batch.begin(), batch.end());
+    return send_guarded<kafka::Produced>(
+        process_->network, std::move(guard),
+        [connection = link("Produce", -1), run = std::move(run)] { return memory::produce_run(connection, run); });
+  }
+  Async<std::optional<std::int64_t>> stored_id(const TopicPartition& partition, Leader leader,
+                                               std::int64_t id) override {
+    return memory::exchange(link("ApiVersions"), [=, listener = process_->listener](const Handler&) {
+      return listener && listener->names_ids ? listener->stored_id(leader.topic_id, partition.partition, id)
+                                             : std::nullopt;
+    });
   }
   Async<Nothing> write_markers(const TopicPartition& partition, kafka::Markers markers, SendGuard guard) override {
     return write("WriteTxnMarkers", std::move(guard), &Handler::write_markers, partition, markers);
@@ -277,8 +302,10 @@ class MemoryTransport final : public kafka::Transport {
 
 }  // namespace
 
-std::unique_ptr<kafka::Transport> Network::transport(std::string principal, std::shared_ptr<Faults> faults) {
-  return std::make_unique<MemoryTransport>(Process{*this, std::move(principal), std::move(faults)});
+std::unique_ptr<kafka::Transport> Network::transport(std::string principal, std::shared_ptr<Faults> faults,
+                                                     std::shared_ptr<IdListener> listener) {
+  return std::make_unique<MemoryTransport>(
+      Process{*this, std::move(principal), std::move(faults), std::move(listener)});
 }
 
 void Network::listen(const config::HostPort& address, Listener listener) {

@@ -28,6 +28,20 @@ struct Faults {
   std::function<Fault(const config::HostPort&, std::string_view api)> decide;
 };
 
+// What a listener of the proxy does to the producer IDs in a merge's runs.
+class IdListener {
+ public:
+  virtual ~IdListener() = default;
+
+  // Nothing: a batch with this ID would be refused.
+  virtual std::optional<std::int64_t> stored_id(mapping::TopicId topic, std::int32_t partition,
+                                                std::int64_t id) const = 0;
+  // A batch with acks=all was refused, so its salt is stored soon.
+  virtual void request_salt(mapping::TopicId topic, std::int32_t partition, std::int64_t id) = 0;
+
+  bool names_ids = true;  // false: it is of release 0.3
+};
+
 // Connects clients to clusters. It must outlive both, and the clock must outlive it.
 class Network {
  public:
@@ -41,7 +55,8 @@ class Network {
   Network& operator=(const Network&) = delete;
 
   // `principal` has the form "User:name". A request that was sent takes effect even if its caller is destroyed.
-  std::unique_ptr<kafka::Transport> transport(std::string principal, std::shared_ptr<Faults> faults = {});
+  std::unique_ptr<kafka::Transport> transport(std::string principal, std::shared_ptr<Faults> faults = {},
+                                              std::shared_ptr<IdListener> listener = {});
 
   Clock& clock() const { return clock_; }
 

@@ -59,6 +59,7 @@ struct Policies {
   std::function<std::optional<std::string>(const std::string& topic, const kafka::Configs&)> topic_policy;
   bool demands_default_factor = false;  // POLICY_VIOLATION for any other replication factor
   std::function<bool(const kafka::Acl&)> refuses_acl;
+  bool are_followers_stalled = false;  // they stay in the ISR, so no high watermark advances
   // The rest is what other platforms do, and Apache Kafka does not.
   std::function<bool(const kafka::Configs& before, const kafka::Configs& changes)> refuses_change;
   std::set<std::string> ignored_settings;

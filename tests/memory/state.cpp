@@ -229,7 +229,7 @@ bool State::has_min_isr(Located at) {
 }
 
 void State::replicate(Located at) {
-  if (!has_min_isr(at)) return;
+  if (!has_min_isr(at) || policies.are_followers_stalled) return;
   at.partition->log.replicate();
   at.partition->changed.notify();
 }

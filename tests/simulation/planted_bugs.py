@@ -63,6 +63,11 @@ STANDBY_BUGS = [
     ),
     Bug("Ready without a look at the ISR", "proxy/mirror/lifecycle/copy_settings.cpp", " || !has_quorum", ""),
 ]
+MERGE_BUGS = [
+    Bug("a match without the ID", "proxy/mirror/merge/destination_scan.cpp", "there.producer_id != *stored_id || ", ""),
+    Bug("equal sequences of two partitions", "proxy/mirror/merge/outgoing_batches.cpp", " || is_shifted", ""),
+    Bug("no wait for late batches", "proxy/mirror/merge/recognition.cpp", "has_waited && !has_found", "true"),
+]
 
 SWITCH_BUGS = [
     Bug("a batch before the first one", "proxy/filters/first_batches.cpp", "if (has_ended())", "if (true)"),
@@ -139,6 +144,7 @@ def seed_violation(program: Path, seed: str | None) -> re.Match[str] | None:
 SIMULATIONS = {
     "replicator": (Path("tests/simulation/simulation_tests"), REPLICATOR_BUGS, replicator_violation),
     "standby": (Path("tests/standby/standby_simulation"), STANDBY_BUGS, seed_violation),
+    "merge": (Path("tests/standby/merge_simulation"), MERGE_BUGS, seed_violation),
     "switch": (Path("tests/switching/switch_simulation"), SWITCH_BUGS, seed_violation),
 }
 

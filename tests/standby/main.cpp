@@ -1,22 +1,6 @@
-// standby_simulation [FIRST_SEED [COUNT]]. With one seed it prints the log.
-#include <fmt/format.h>
-
-#include "tests/standby/random_run.hpp"
+#include "tests/standby/seeds.hpp"
 
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
 int main(int count, char** arguments) {
-  const std::uint64_t first = count > 1 ? std::stoull(arguments[1]) : 1;
-  const std::uint64_t runs = count > 2 ? std::stoull(arguments[2]) : count > 1 ? 1 : 600;
-  std::map<std::string, int> totals;
-  int failures = 0;
-  for (auto seed = first; seed < first + runs && failures < 3; ++seed) {
-    const auto result = standby::run_random(seed);
-    if (runs == 1) fmt::print("{}\n", fmt::join(result.log, "\n"));
-    for (const auto& [name, number] : result.counts) totals[name] += number;
-    if (result.violation.empty()) continue;
-    ++failures;
-    fmt::print("seed {}: {}\n", seed, result.violation);
-  }
-  for (const auto& [name, number] : totals) fmt::print("{}: {}\n", name, number);
-  return failures == 0 ? 0 : 1;
+  return standby::run_seeds(count, arguments, standby::run_random, 600);
 }

@@ -1,39 +1,9 @@
-// `merge` between clusters in memory. No proxy is between them, so their batches have no producer IDs.
-#include <random>
-
-#include "tests/standby/pair.hpp"
+// The topics, partitions and positions of a merge between clusters in memory.
+#include "mapping/state/salt.hpp"
+#include "proxy/mirror/merge/id_mapper.hpp"
+#include "tests/standby/merging.hpp"
 
 namespace standby {
-namespace {
-
-using Keys = std::vector<std::string>;
-
-Keys keys_of(const Cluster& cluster, const TopicPartition& partition) {
-  Keys keys;
-  if (!cluster.has_topic(partition.topic)) return keys;
-  for (const auto& record : cluster.read(partition)) keys.push_back(record.key.value_or(""));
-  return keys;
-}
-
-struct Merging : Pair {
-  using Pair::Pair;
-
-  void start_merge() { mirror = start_mirror(*this, merging()); }
-  int merge_once() { return copy_once(merging()); }
-  bool has_merged() {
-    return run_until([&] { return keys_of(b, orders) == keys_of(a, orders); }, 3min);
-  }
-  Route merging() const {
-    auto route = forth;
-    route.merge = proxy::MergeOptions{into};
-    return route;
-  }
-
-  std::string into;
-};
-
-}  // namespace
-
 TEST_CASE("a merge creates its topic like the source's, and resumes without duplicates") {
   Merging pair;
   pair.create_orders({{"cleanup.policy", "compact"}, {"min.insync.replicas", "2"}}, 3, 2);
@@ -45,12 +15,12 @@ TEST_CASE("a merge creates its topic like the source's, and resumes without dupl
   CHECK_FALSE(pair.has_logged("topic orders at the destination"));
   if (GENERATE(true, false)) {  // naming the same destination is no new merge
     pair.forth.config.topics = {"orders"};
-    pair.into = "orders";
+    pair.options().into = "orders";
   }
   pair.a.append_aborted(orders, 5);
   pair.fill(pair.a, orders, 10);
   REQUIRE(pair.merge_once() == 0);
-  CHECK(keys_of(pair.b, orders) == keys_of(pair.a, orders));
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
   CHECK(pair.b.log_end(orders) == 20);
 }
 
@@ -59,17 +29,17 @@ TEST_CASE("several topics go into one, which gets as many partitions as the wide
   pair.create_orders();
   pair.a.create_topic("invoices", 2, 1);
   pair.fill(pair.a, {"invoices", 1}, 5);
-  pair.into = "all";
+  pair.options().into = "all";
   REQUIRE(pair.merge_once() == 0);
-  CHECK(keys_of(pair.b, {"all", 0}) == keys_of(pair.a, orders));
-  CHECK(keys_of(pair.b, {"all", 1}) == keys_of(pair.a, {"invoices", 1}));
+  CHECK(merged_keys(pair.b, {"all", 0}) == merged_keys(pair.a, orders));
+  CHECK(merged_keys(pair.b, {"all", 1}) == merged_keys(pair.a, {"invoices", 1}));
 }
 
 TEST_CASE("topics with different cleanup go only into a topic that the operator has created") {
   Merging pair;
   pair.create_orders({{"cleanup.policy", "compact"}});
   pair.a.create_topic("invoices", 1, 1);
-  pair.into = "all";
+  pair.options().into = "all";
   CHECK(pair.merge_once() == 1);
   CHECK(pair.has_logged("create all with the settings"));
   CHECK_FALSE(pair.b.has_topic("all"));
@@ -79,33 +49,6 @@ TEST_CASE("topics with different cleanup go only into a topic that the operator 
     CHECK(pair.has_logged(warning));
 }
 
-TEST_CASE("lost requests, stopped brokers and kills lose no record of a merge, and change no order") {
-  const auto seed = GENERATE(range(1U, 21U));
-  CAPTURE(seed);
-  std::mt19937 random(seed);
-  Merging pair({}, {.default_replication_factor = 3});
-  pair.create_orders({}, 1, 3);
-  for (int step = 0; step < 30; ++step) {
-    if (!pair.mirror || random() % 8 == 0) pair.start_merge();
-    pair.mirror->faults->decide = [&](const config::HostPort&, std::string_view) {
-      return random() % 20 == 0 ? static_cast<memory::Fault>(random() % 5) : memory::Fault::none;
-    };
-    pair.fill(pair.a, orders, 30);
-    auto& cluster = random() % 2 == 0 ? pair.a : pair.b;
-    const auto node = static_cast<std::int32_t>(1 + random() % 3);
-    cluster.stop_broker(node);
-    pair.run_for(random() % 3000 * 1ms);
-    cluster.start_broker(node);
-  }
-  pair.mirror.reset();
-  REQUIRE(pair.merge_once() == 0);
-  Keys first_copies;
-  std::set<std::string> seen;
-  for (const auto& key : keys_of(pair.b, orders))
-    if (seen.insert(key).second) first_copies.push_back(key);
-  CHECK(first_copies == keys_of(pair.a, orders));
-}
-
 TEST_CASE("a merge begins again when either topic is recreated") {
   Merging pair;
   pair.create_orders();
@@ -113,16 +56,16 @@ TEST_CASE("a merge begins again when either topic is recreated") {
   REQUIRE(pair.has_merged());
   pair.run_for(5s);
   if (GENERATE(true, false)) pair.mirror.reset();
-  auto expected = keys_of(pair.a, orders);
+  auto expected = merged_keys(pair.a, orders);
   if (GENERATE(true, false)) {
     pair.b.delete_topic("orders");
   } else {
     pair.a.delete_topic("orders");
     pair.create_orders();
-    std::ranges::copy(keys_of(pair.a, orders), std::back_inserter(expected));
+    std::ranges::copy(merged_keys(pair.a, orders), std::back_inserter(expected));
   }
   if (!pair.mirror) pair.start_merge();
-  CHECK(pair.run_until([&] { return keys_of(pair.b, orders) == expected; }, 3min));
+  CHECK(pair.run_until([&] { return merged_keys(pair.b, orders) == expected; }, 3min));
 }
 
 TEST_CASE("a merge reports the records that the source has deleted meanwhile") {
@@ -151,19 +94,184 @@ TEST_CASE("a commit beyond the source's end stops a merge until the group is res
   CHECK(pair.b.log_end(orders) == 6);
 }
 
-TEST_CASE("partitions that the source adds wait for the destination's, and the others continue") {
+TEST_CASE("a topic that a merge has created grows with its source, and has no history to leave out") {
   Merging pair;
   pair.create_orders();
+  pair.options().start.kind = config::Start::Kind::latest;
+  pair.start_merge();
+  pair.run_for(10s);
+  const TopicPartition added{"orders", 1};
+  pair.a.add_partitions("orders", 2);
+  pair.fill(pair.a, added, 5);
+  CHECK(pair.run_until([&] { return merged_keys(pair.b, added) == merged_keys(pair.a, added); }, 1min));
+  CHECK(pair.b.log_end(orders) == 0);
+  CHECK_FALSE(pair.has_logged("waiting"));
+}
+
+TEST_CASE("partitions that the source adds wait for those of an operator's topic, and the others continue") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1);
   pair.start_merge();
   REQUIRE(pair.has_merged());
   const TopicPartition added{"orders", 1};
   pair.a.add_partitions("orders", 2);
   pair.fill(pair.a, added, 5);
   REQUIRE(pair.run_until([&] { return pair.has_logged("--partitions 2"); }));
+  const auto problems = pair.mirror->status().topic_problems;
+  REQUIRE(problems.size() == 1);
+  CHECK(problems[0].state == proxy::TopicProblem::State::waiting);
+  CHECK(problems[0].reason.find("too few partitions") != std::string::npos);
   pair.fill(pair.a, orders, 5);
   CHECK(pair.has_merged());
   pair.b.add_partitions("orders", 2);
-  CHECK(pair.run_until([&] { return keys_of(pair.b, added) == keys_of(pair.a, added); }, 1min));
+  CHECK(pair.run_until([&] { return merged_keys(pair.b, added) == merged_keys(pair.a, added); }, 1min));
+}
+
+TEST_CASE("a refused topic is in the status with its reason, until its partitions are folded") {
+  Merging pair;
+  pair.create_orders({}, 6);
+  pair.fill(pair.a, {"orders", 5}, 5);
+  const auto partitions = GENERATE(2, 4);
+  pair.b.create_topic("orders", partitions, 1);
+  pair.start_merge();
+  pair.run_for(10s);
+  const auto status = pair.mirror->status();
+  CHECK(status.trouble().starts_with("topic orders is refused: topic orders has too few partitions"));
+  CHECK(status.topics.at(0).state == proxy::TopicStatus::State::refused);
+  CHECK_FALSE(status.is_lag_known());
+  pair.mirror.reset();
+  pair.options().partitions = partitions;
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(merged_keys(pair.b, {"orders", 1}) == merged_keys(pair.a, {"orders", 5}));
+  CHECK(pair.has_logged("does not divide the source's 6") == (partitions == 4));
+}
+
+TEST_CASE("a position holds when topics are added to the command, or removed from it") {
+  Merging pair;
+  pair.create_orders();
+  pair.a.create_topic("web", 1, 1);
+  pair.fill(pair.a, {"web", 0}, 3);
+  pair.options().into = "orders";
+  for (const auto& topics : {Keys{"orders"}, Keys{"orders", "web"}, Keys{"orders"}}) {
+    pair.fill(pair.a, orders, 10);
+    pair.forth.config.topics = topics;
+    REQUIRE(pair.merge_once() == 0);
+  }
+  CHECK(pair.b.log_end(orders) == 43);
+}
+
+TEST_CASE("a partition waits while a merge in its other default group still runs") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(5s);
+  auto wider = pair.forth;
+  wider.config.merge->into = "orders";
+  const auto successor = start_mirror(pair, wider);
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.run_until([&] { return pair.has_logged("another merge copies it in the group"); }, 1min));
+  pair.mirror.reset();
+  pair.fill(pair.a, orders, 10);
+  CHECK(pair.has_merged());
+}
+
+TEST_CASE("a start applies only to partitions without a position") {
+  Merging pair;
+  pair.create_orders();
+  pair.run_for(1min);
+  const auto noon = pair.clock.timestamp();
+  pair.fill(pair.a, orders, 10);
+  using Kind = config::Start::Kind;
+  const auto [start, copied] = GENERATE_COPY(table<config::Start, int>(
+      {{{Kind::earliest}, 20}, {{Kind::latest}, 0}, {{Kind::time, noon}, 10}, {{Kind::time, noon + 1}, 0}}));
+  pair.options().start = start;
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == copied);
+  pair.fill(pair.a, orders, 5, 1);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == copied + 5);
+}
+
+TEST_CASE("the history of a compacted topic fills one segment, and then the topic rolls as its source does") {
+  Merging pair;
+  constexpr std::int64_t hour = 3'600'000;
+  pair.a.create_topic("orders", 1, 1, {{"cleanup.policy", "compact"}, {"segment.ms", std::to_string(hour)}});
+  for (int age = 150; age > 0; --age) pair.fill(pair.a, orders, 1, pair.clock.timestamp() - age * hour);
+  if (GENERATE(true, false)) {
+    REQUIRE(pair.merge_once() == 0);
+  } else {
+    pair.start_merge();
+    pair.run_for(1min);
+  }
+  CHECK(pair.b.log_end(orders) == 150);
+  CHECK(pair.b.segment_count(orders) == 1);
+  for (const auto* key : {"segment.ms", "max.compaction.lag.ms"})
+    CHECK(pair.b.topic_config("orders").value(key) == pair.a.topic_config("orders").value(key));
+}
+
+TEST_CASE("a merge warns if it was behind for longer than delete.retention.ms") {
+  Merging pair;
+  pair.create_orders({{"cleanup.policy", "compact"},
+                      {"segment.ms", "1"},
+                      {"min.cleanable.dirty.ratio", "0"},
+                      {"delete.retention.ms", "600000"}});
+  REQUIRE(pair.merge_once() == 0);
+  for (int i = 0; i < 4; ++i) {
+    pair.run_for(1s);
+    REQUIRE(pair.a.produce("User:admin", orders, {{pair.clock.timestamp(), "same", "v"}}));
+  }
+  const bool is_late = GENERATE(true, false);
+  pair.run_for(is_late ? 11min : 2min);
+  REQUIRE(pair.a.read(orders).size() < 14);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_logged("deleted keys may live on") == is_late);
+}
+
+TEST_CASE("records do not return to the cluster that they came from") {
+  Merging pair;
+  pair.create_orders();  // without a producer ID
+  pair.b.create_topic("orders", 1, 1);
+  pair.write_batches(pair.a, orders, 3);
+  pair.write_batches(pair.b, orders, 4);
+  if (GENERATE(true, false)) pair.options().into = pair.back.config.merge->into = "all";
+  pair.start_merge();
+  const auto opposite = start_mirror(pair, pair.back);
+  pair.run_for(2min);
+  for (const auto* cluster : {&pair.a, &pair.b})
+    CHECK(merged_keys(*cluster, orders).size() + merged_keys(*cluster, {"all", 0}).size() == 17);
+  CHECK(pair.mirror->status().total.returning == 4);
+  CHECK(opposite->status().total.returning == 13);
+}
+
+TEST_CASE("the source's state topic says which mapped IDs are the destination's") {
+  Merging pair;
+  pair.a.create_topic("orders", 1, 1);
+  pair.a.create_topic("__mirror_state", 1, 1, {{"cleanup.policy", "compact"}});
+  const auto store = [&](const auto& key, const auto& value) {
+    const auto text = [](const mapping::Bytes& bytes) {
+      return std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+    };
+    REQUIRE(pair.a.produce("User:admin", {"__mirror_state", 0},
+                           {{pair.clock.timestamp(), text(encode(key)), text(encode(value))}}));
+  };
+  // A third cluster owns the destination's region, so the destination's producers have salts.
+  const auto own = proxy::natural_source(pair.b.id());
+  for (const auto& id : {std::string("third"), own.cluster_id})
+    store(mapping::RegistrationKey{own.region, id, {}}, mapping::RegistrationValue{1, {}});
+  const mapping::SaltKey narrow{pair.a.topic_id("orders"), 0, own.cluster_id, {5}};
+  const mapping::SaltKey wide{narrow.topic_id, 0, own.cluster_id, {std::int64_t{1} << 40}};
+  store(wide, mapping::SaltValue{99, "third", {}});
+  const auto slot = [&](const mapping::SaltKey& key, std::int64_t salt) {
+    return mapping::layout::pack(mapping::salted(own.region, salt), key.original_pid).value;
+  };
+  pair.write_batches(pair.a, orders, 2, slot(narrow, 0));
+  const auto of_third = merged_keys(pair.a, orders);
+  pair.write_batches(pair.a, orders, 2, slot(narrow, mapping::draw_salt(narrow, 0)));
+  pair.write_batches(pair.a, orders, 2, slot(wide, 99));
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(merged_keys(pair.b, orders) == of_third);
 }
 
 TEST_CASE("a merge splits batches that the destination finds too large") {
@@ -172,7 +280,7 @@ TEST_CASE("a merge splits batches that the destination finds too large") {
   pair.fill(pair.a, orders, 20, {}, 1000);
   pair.b.create_topic("orders", 1, 1, {{"max.message.bytes", "3000"}});
   REQUIRE(pair.merge_once() == 0);
-  CHECK(keys_of(pair.b, orders) == keys_of(pair.a, orders));
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
 }
 
 TEST_CASE("what the destination refuses fails a merge, until the remedy is applied") {
@@ -201,7 +309,7 @@ TEST_CASE("what the destination refuses fails a merge, until the remedy is appli
     pair.b.add_acl(acl);
   }
   REQUIRE(pair.merge_once() == 0);
-  CHECK(keys_of(pair.b, orders) == keys_of(pair.a, orders));
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
 }
 
 TEST_CASE("a merge does not copy a topic into itself, or succeed without a topic") {
@@ -210,12 +318,12 @@ TEST_CASE("a merge does not copy a topic into itself, or succeed without a topic
   pair.forth.to = &pair.a;
   CHECK(pair.merge_once() == 1);
   CHECK(pair.has_logged("would be copied into itself"));
-  pair.into = "again";
+  pair.options().into = "again";
   pair.forth.config.topics = {"ordres"};
   CHECK(pair.merge_once() == 1);
   pair.forth.config.topics = {"orders"};
   CHECK(pair.merge_once() == 0);
-  CHECK(keys_of(pair.a, {"again", 0}) == keys_of(pair.a, orders));
+  CHECK(merged_keys(pair.a, {"again", 0}) == merged_keys(pair.a, orders));
 }
 
 }  // namespace standby

@@ -5,6 +5,7 @@
 #include "proxy/mirror/lifecycle/copy_target.hpp"
 #include "proxy/mirror/merge/merger.hpp"
 #include "proxy/mirror/model/errors.hpp"
+#include "tests/standby/proxy_model.hpp"
 #include "tests/standby/world.hpp"
 
 namespace standby {
@@ -55,9 +56,10 @@ class Instance {
   void start_engine() {
     const auto lease = [this] { return this->lease(); };
     const auto subscribe = [this](std::set<std::string> topics) { topics_ = std::move(topics); };
-    if (route_.merge) {
+    if (route_.config.merge) {
+      auto mapper = route_.maps_ids ? std::make_unique<ModelMapper>(world_.clock, route_.ids) : nullptr;
       group_name_ =
-          merge_clusters_.emplace(route_.config, *route_.merge, clients_.source, clients_.destination, lease).group;
+          merge_clusters_.emplace(route_.config, clients_.source, clients_.destination, std::move(mapper), lease).group;
       engine_ = std::make_unique<proxy::Merger>(*merge_clusters_, subscribe);
       return;
     }
@@ -169,10 +171,8 @@ class Instance {
 
   void commit_positions() {
     for (const auto& [partition, one] : engine_->status("").partitions)
-      if ((one.position >= 0 || one.has_diverged()) && route_.from->has_topic(partition.topic)) {
-        const proxy::Checkpoint checkpoint{std::max<std::int64_t>(one.position, 0), one.copy, !one.has_diverged()};
-        route_.from->commit(group_name_, partition, checkpoint.offset, metadata_of(checkpoint));
-      }
+      if (const auto checkpoint = checkpoint_of(one); checkpoint && route_.from->has_topic(partition.topic))
+        route_.from->commit(group_name_, partition, checkpoint->offset, metadata_of(*checkpoint));
   }
 
   World& world_;

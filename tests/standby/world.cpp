@@ -5,6 +5,7 @@
 #include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/mirror/preflight/preflight.hpp"
 #include "proxy/mirror/verify/verification.hpp"
+#include "tests/standby/proxy_model.hpp"
 
 namespace standby {
 namespace {
@@ -43,6 +44,13 @@ Route route(Cluster& from, Cluster& to) {
   result.config.source = from.config();
   result.config.topics = result.config.groups = {".*"};
   result.config.acls = from.options().has_authorizer && to.options().has_authorizer;
+  return result;
+}
+
+Route merge_route(World& world, Cluster& from, Cluster& to) {
+  auto result = route(from, to);
+  result.config.merge.emplace();
+  result.ids = std::make_shared<ProxyModel>(world.clock, proxy::natural_source(from.id()), true);
   return result;
 }
 

@@ -2,7 +2,6 @@
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/cutover/report.hpp"
 #include "proxy/mirror/lifecycle/topic_record.hpp"
-#include "proxy/mirror/model/merge_options.hpp"
 #include "tests/memory/cluster.hpp"
 
 // Mirrors and commands, as the program has them, between clusters in memory.
@@ -18,17 +17,23 @@ using State = TopicRecord::State;
 
 inline constexpr const char* mirror_user = "User:mirror";
 
+class World;
+
 // What a command line says about a mirror.
 struct Route {
   Cluster* from;
   Cluster* to;
   config::Mirror config = {};
   std::string source_user = mirror_user, destination_user = mirror_user;
-  std::optional<proxy::MergeOptions> merge = {};  // set: start_mirror() starts a merge
+  std::shared_ptr<memory::IdListener> ids = {};  // of a merge
+  bool maps_ids = false;                         // itself, and not through a listener
 };
 
 // Selects all topics and groups, and ACLs if both clusters have an authorizer.
 Route route(Cluster& from, Cluster& to);
+
+// A merge of all topics, through a listener of a source that owns its region.
+Route merge_route(World& world, Cluster& from, Cluster& to);
 
 enum class Verb { promote, prepare, commit, cancel, promote_unfenced, failover, reverse, recopy };
 
@@ -47,8 +52,6 @@ struct Readiness {
 
   bool is_ready() const { return reasons.empty(); }
 };
-
-class World;
 
 // A process is killed by destroying it.
 class Process {
@@ -132,7 +135,8 @@ class World {
 struct Clients {
   Clients(World& world, const Route& route, const std::shared_ptr<memory::Faults>& faults = {})
       : source(world.network.transport(route.source_user, faults), route.config.source, "source"),
-        destination(world.network.transport(route.destination_user, faults), route.to->config(), "destination") {}
+        destination(world.network.transport(route.destination_user, faults, route.maps_ids ? nullptr : route.ids),
+                    route.to->config(), "destination") {}
 
   kafka::Client source, destination;
 };

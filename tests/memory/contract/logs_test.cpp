@@ -272,4 +272,25 @@ TEST_CASE("the cleaner drops keyless and superseded records of closed segments")
   CHECK(test.error_of(test.produce(partition, batch_of({{now, std::nullopt, "7"}}))) == Code::invalid_record);
 }
 
+TEST_CASE_METHOD(Contract, "a run is appended in order, up to a batch that is refused") {
+  const auto partition = create("run");
+  const auto write = [&](const std::vector<Bytes>& batches) {
+    return error_of(admin.produce_run(partition, leader(partition), {batches.begin(), batches.end()}, nullptr));
+  };
+  const codec::BatchOptions mapped{-77, 0, 0};
+  CHECK(write({batch(1, mapped), batch(1, mapped), batch(2, mapped)}) == Code::none);
+  CHECK(offset(partition, OffsetSpec::high_watermark) == 4);
+  CHECK(write({batch(1, mapped), corrupted(batch(1, mapped)), batch(1, mapped), batch(1, mapped)}) ==
+        Code::no_response);
+  CHECK(offset(partition, OffsetSpec::log_end) == 5);
+}
+
+TEST_CASE_METHOD(Contract, "ListOffsets finds the first record from a time on") {
+  const auto partition = create("timed");
+  const auto time = now();
+  for (const auto timestamp : {time - 2000, time}) await(produce(partition, batch_at(timestamp)));
+  CHECK(await(admin.offset_at(partition, leader(partition), time - 1000)) == 1);
+  CHECK(await(admin.offset_at(partition, leader(partition), time + 1)) == -1);
+}
+
 }  // namespace contract
