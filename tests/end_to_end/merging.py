@@ -17,21 +17,24 @@ _BATCH = re.compile(r"baseOffset: .* producerId: (\S+) producerEpoch: (\S+) .* i
 _RECORD = re.compile(r"\| offset: \d+ \w+Time: (\S+) .* key: (\S+) payload: (seed-\d+-record-\d+)")
 
 
-def start(*arguments):
-    return Process([mirrorpid.program(), *arguments], temporary_directory("merge-") / "log")
+def start(*arguments, program=None):
+    return Process([program or mirrorpid.program(), *arguments], temporary_directory("merge-") / "log")
 
 
 def arguments(source, listener, *more):
     return ["merge", "--from", source.bootstrap[0], "--to", "{}:{}".format(*listener), *more]
 
 
-def once(source, listener, *more, exit_code=0):
+def once(source, listener, *more, exit_code=0, program=None):
     """Returns the log."""
-    process = start(*arguments(source, listener, "--once", *more))
+    process = start(*arguments(source, listener, "--once", *more), program=program)
     try:
         if process.wait(TIMEOUT) != exit_code:
-            raise AssertionError(f"exit code {process.exit_code}\n{process.log_tail()}")
+            raise AssertionError(f"exit code {process.exit_code}")
         return process.log()
+    except Exception as error:
+        error.add_note(process.log_tail())
+        raise
     finally:
         process.kill()
 
@@ -69,9 +72,10 @@ def _decode(lines):
 
 
 def read_records(cluster, topic):
-    """{partition: (committed records in order, set of aborted records)} of a topic with one replica."""
-    files = ",".join(str(path) for partition in cluster.leaders(topic) for path in cluster.segments(topic, partition))
-    lines = {partition: [] for partition in cluster.leaders(topic)}
+    """{partition: (committed records in order, set of aborted records)} in the leaders' segments."""
+    leaders = cluster.leaders(topic)
+    files = ",".join(str(path) for index, node in leaders.items() for path in cluster.segments(topic, index, node))
+    lines = {partition: [] for partition in leaders}
     current = []
     for line in cluster.tool("DumpLogSegments", "--print-data-log", "--files", files).splitlines():
         if dumping := re.match(r"Dumping .*-(\d+)/\d+\.log", line):

@@ -1,4 +1,4 @@
-"""Builds docker/Dockerfile with buildah, and merges under podman while the containers are killed. Needs root."""
+"""Builds docker/Dockerfile with buildah, and merges under podman while container and brokers are killed. Needs root."""
 
 import os
 import pathlib
@@ -66,16 +66,11 @@ class Container(Process):
 @unittest.skipUnless(collisions.IS_LONG, "needs MIRRORPID_LONG=1")
 @unittest.skipUnless(os.geteuid() == 0 and all(map(shutil.which, ("podman", "buildah", "mmdebstrap"))), "needs podman")
 class Image(unittest.TestCase):
-    def test_two_sources_are_merged_under_kills(self):
+    def test_one_file_merges_two_sources_exactly_once_under_kills(self):
         programs.check_built()
         build_image()
-        sources = {
-            name: kafka.Cluster(version, extra=merge_kills.BROKER_PROPERTIES)
-            for name, version in (("eu", "4.4.0"), ("us", "3.9.2"))
-        }
-        destination = kafka.Cluster("4.4.0")
+        sources, destination = merge_kills.source_clusters(), collisions.CLUSTER
         kafka.start_all([*sources.values(), destination])
         for cluster in (*sources.values(), destination):
             self.addCleanup(cluster.close)
-        counts = merge_kills.KilledMerge(self, sources, destination, Container).run(20)
-        print("\ncommitted {}, aborted {}, duplicates {}".format(*counts))
+        merge_kills.KilledService(self, sources, destination, Container).run(20)

@@ -9,7 +9,7 @@ import re
 import signal
 import unittest
 
-from tests.end_to_end import admin, collisions, kafka, merge_kills, merging, programs, shared_clusters, source_topics
+from tests.end_to_end import admin, kafka, merging, programs, shared_clusters, source_topics
 from tests.end_to_end.direct_copy import copy_directly
 from tests.end_to_end.mirror_runs import paused
 from tests.end_to_end.versions import long_only
@@ -23,8 +23,8 @@ TOPIC = "orders"
 PARTITIONS = 4
 RECORDS = 240  # of each producer: three batches a partition
 SOURCES = {
-    "eu": kafka.Cluster("4.4.0", cluster_id="MkU3OEVBNTcwNTJENDM2Qg", extra=merge_kills.BROKER_PROPERTIES),
-    "us": kafka.Cluster("3.9.2", cluster_id="4L6g3nShT-eMCtK--X86sw", extra=merge_kills.BROKER_PROPERTIES),
+    "eu": kafka.Cluster("4.4.0", cluster_id="MkU3OEVBNTcwNTJENDM2Qg"),
+    "us": kafka.Cluster("3.9.2", cluster_id="4L6g3nShT-eMCtK--X86sw"),
 }
 SHARES = "two nodes"
 DESTINATIONS = {version: shared_clusters.two_nodes(version) for version in ("4.4.0", "3.9.2")}
@@ -281,10 +281,6 @@ class Running(unittest.TestCase):
         wait_until(lambda: "waiting starving-refused" in process.log(), merging.TIMEOUT, "the refusal")
         source_topics.produce(source, "starving-healthy", source_topics.records(1))
         wait_until(lambda: merging.end_sum(destination, "starving-healthy") == 1, merging.TIMEOUT, "the healthy topic")
-
-    def test_kills_of_the_tool_and_the_proxy_lose_nothing(self):
-        scenario = merge_kills.KilledMerge(self, SOURCES, DESTINATIONS["4.4.0"], merging.start)
-        print("\ncommitted {}, aborted {}, duplicates {}".format(*scenario.run(20 if collisions.IS_LONG else 4)))
 
 
 if __name__ == "__main__":
