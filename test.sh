@@ -100,7 +100,8 @@ program=build/release/mirrorpid
 first_scripts=(tests/scripts/test_{documents,findings,folders}.py)
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
-long_modules=(tests/end_to_end/test_{reload,replication_{old_sources,tiered},switch_{failover,order,upgrade},tools,walkthrough}.py)
+long_modules=(tests/end_to_end/test_{merge_upgrade,reload,replication_{old_sources,tiered},tools,walkthrough}.py
+  tests/end_to_end/test_switch_{failover,order,upgrade}.py)
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {
@@ -112,6 +113,7 @@ first_part() {
   build build-release release
   unit_tests unit-tests release
   step standby-simulation check 3600 build/release/tests/standby/standby_simulation ${all:+1 20000}
+  step merge-simulation check 3600 build/release/tests/standby/merge_simulation ${all:+1 20000}
   step switch-simulation check 3600 build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
   python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
@@ -154,6 +156,7 @@ rest() {
 long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
+  step merge-planted-bugs check 7200 tests/simulation/planted_bugs.py merge build/release
   step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
   step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
   build build-tsan tsan

@@ -5,7 +5,7 @@ import json
 import subprocess
 import unittest
 
-from tests.end_to_end import admin, kafka, merging, programs
+from tests.end_to_end import admin, kafka, merge_service, merging, programs
 from tests.end_to_end.direct_copy import copy_directly
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.case import CLASSIC_ROLES, SwitchCase
@@ -108,6 +108,20 @@ class Proxy(unittest.TestCase):
             self.assertEqual(values(HUB, "all-visits", partition), expected)
 
 
+class Merges(unittest.TestCase):
+    def test_one_file_merges_two_sources_whose_producer_ids_collide(self):
+        for name, cluster in SOURCES.items():
+            cluster.create_topic("clicks")
+            producer = {"producer_id": 88_888, "producer_epoch": 0, "base_sequence": 0}
+            self.assertEqual(produce(cluster, "clicks", [name], **producer), 0)
+        merges = [merge_service.entry(name, cluster, "clicks", into="all-clicks") for name, cluster in SOURCES.items()]
+        with merge_service.Service(HUB, merges, "__mirror_state_merges") as service:
+            for name in SOURCES:
+                service.wait_for_status(name, records=1)
+        self.assertCountEqual(values(HUB, "all-clicks"), [b"eu", b"us"])
+        self.assertEqual(len({batch.producer_id for batch in read_batches(HUB, "all-clicks")[0]}), 2)
+
+
 class Mirror(unittest.TestCase):
     @staticmethod
     def command(name, source, destination, topic, *options, exit_code=0):
@@ -146,7 +160,7 @@ class Mirror(unittest.TestCase):
 class Switch(SwitchCase):
     def test_java_clients_and_a_streams_application_move_with_nothing_lost_or_doubled(self):
         programs = {"java": (applications.java(VERSION), (*CLASSIC_ROLES, "consumer", "streams"))}
-        deployment = self.deploy(US, HUB, switch={"exclude": ["payments", "visits"]})
+        deployment = self.deploy(US, HUB, switch={"exclude": ["clicks", "payments", "visits"]})
         running = self.start_clients(deployment, US, programs)
 
         refused = deployment.run(*deployment.aimed_at(HUB), "--replicas", "3", "--dry-run", exit_codes=(3,))
