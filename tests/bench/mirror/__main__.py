@@ -7,7 +7,7 @@ import sys
 import time
 from functools import partial
 
-from tests.bench.mirror import cutover_load, hole_loads, merge_load, partition_loads, record_loads
+from tests.bench.mirror import cutover_load, hole_loads, merge_load, partition_loads, record_loads, small_batch_load
 from tests.bench.mirror.cluster import VERSION, DistantCluster
 from tests.bench.mirror.harness import HEADER, Copy, Harness
 from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
@@ -20,6 +20,8 @@ LOADS = {
     "loopback-100k": partial(record_loads.loopback, partitions=20, batch_records=100, size=1000),
     "loopback-single": partial(record_loads.loopback, partitions=1, batch_records=1, size=100),
     "merge": merge_load.merge,
+    "merge-single": partial(small_batch_load.interleaved, round_trip=0),
+    "merge-single-1ms": partial(small_batch_load.interleaved, round_trip=0.001),
     "distant": record_loads.distant,
     "live": record_loads.live,
     "fairness": record_loads.fairness,
@@ -36,7 +38,8 @@ LOADS = {
 
 
 def _parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__)
+    epilog = "The merge loads also measure the program of 0.3 if MIRRORPID_RELEASED_0_3 names it."
+    parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")
     parser.add_argument("--scale", type=float, default=1, help="multiplies the size of each load (default: 1)")

@@ -27,10 +27,11 @@ class Route:
 
 
 class DistantCluster(kafka.Cluster):
-    """Its followers fetch through the delayed listeners too."""
+    """Its followers fetch through the delayed listeners too, unless `round_trip` is 0."""
 
     def __init__(self, round_trip: float, nodes: int = 1) -> None:
         super().__init__(VERSION, nodes)
+        self._round_trip = round_trip
         self._relayed_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
         self.relays = {node: Relay(*pair, round_trip) for node, pair in self._relayed_ports.items()}
         self.relay_address = f"127.0.0.1:{self._relayed_ports[1][0]}"
@@ -41,7 +42,8 @@ class DistantCluster(kafka.Cluster):
         properties["listeners"] += f",RELAYED://127.0.0.1:{listener_port}"
         properties["advertised.listeners"] += f",RELAYED://127.0.0.1:{relay_port}"
         if len(self.nodes) > 1:
-            properties |= {"inter.broker.listener.name": "RELAYED", "default.replication.factor": len(self.nodes)}
+            properties["default.replication.factor"] = len(self.nodes)
+            properties["inter.broker.listener.name"] = "RELAYED" if self._round_trip else "PLAINTEXT"
         properties["listener.security.protocol.map"] += ",RELAYED:PLAINTEXT"
         for name in ("log.segment.bytes", "log.index.size.max.bytes", "log.cleaner.dedupe.buffer.size"):
             del properties[name]  # Kafka's defaults

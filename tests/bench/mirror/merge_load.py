@@ -1,14 +1,15 @@
-"""`mirrorpid merge` and the proxy together, on batches that are compressed with zstd."""
+"""Merges of batches that are compressed with zstd."""
 
 import json
 import random
 from collections.abc import Iterator
 
-from tests.bench.mirror.cluster import Route, Topics
+from tests.bench.mirror import mergers
+from tests.bench.mirror.cluster import Topics
 from tests.bench.mirror.harness import Harness, megabytes
-from tests.bench.mirror.mirrors import MirrorMaker, Mirrorpid
+from tests.bench.mirror.mirrors import MirrorMaker
 from tests.end_to_end import admin
-from tests.support import kafka_batch, mirrorpid
+from tests.support import kafka_batch
 
 _PARTITIONS, _BATCH_RECORDS = 12, 200
 
@@ -40,21 +41,13 @@ def _fill(bench: Harness, names: list[str], batches: int) -> list[Topics]:
     return [{name: _PARTITIONS} for name in names]
 
 
-def _measure_merge(bench: Harness, load: str, topics: Topics, records: int) -> None:
-    listener = mirrorpid.Source("source", bench.source.cluster_id)
-    settings = {"state": {"replication_factor": 1}, "log": {"level": "info"}}
-    with mirrorpid.Mirrorpid([listener], bench.destination.bootstrap, extra=settings) as server:
-        proxy, tool = Mirrorpid(), bench.mirrorpid
-        proxy.process = server.process
-        route = Route(bench.direct.source, "{}:{}".format(*server.address("source")))
-        ends = bench.source.end_offsets(topics)
-        with tool.running("merge", route, topics):
-            copy = bench.watch(tool, topics, ends)
-            copy.cpu += proxy.total_cpu_seconds()
-            memory = f"{megabytes(tool.peak_rss_bytes())} + {megabytes(proxy.peak_rss_bytes())}"
-        bench.check_ends(tool, topics, ends)
-    result = f"{copy.rate(records):,.0f} records/s, peak RSS {memory}"
-    bench.row(load, "mirrorpid merge + proxy", result, "MirrorMaker 2's rate, on 1/5 of its CPU, in 100 MB", copy)
+def _measure_merge(bench: Harness, load: str, merger: mergers.Merger, topics: Topics, records: int) -> None:
+    ends = bench.source.end_offsets(topics)
+    with merger.copying(bench.direct, topics):
+        copy = bench.watch(merger, topics, ends)
+        result = f"{copy.rate(records):,.0f} records/s, peak RSS {merger.describe_memory()}"
+    bench.check_ends(merger, topics, ends)
+    bench.row(load, merger.name, result, "the rate of 0.3, on 1/5 of MirrorMaker 2's CPU, in 100 MB", copy)
 
 
 def merge(bench: Harness, load: str) -> None:
@@ -63,9 +56,11 @@ def merge(bench: Harness, load: str) -> None:
     warm_up, zstd, plain = _fill(bench, [f"{load}-warm-up", f"{load}-zstd", f"{load}-none"], batches)
     size = bench.source.disk_bytes(zstd, "")
     bench.row(load, "the source", f"{records:,} records, {megabytes(size)}, {size // batches // _PARTITIONS} B a batch")
-    with bench.attempt(load, "mirrorpid merge + proxy"):
-        _measure_merge(bench, f"{load}, warm-up", warm_up, records)
-        _measure_merge(bench, load, zstd, records)
+    programs = mergers.released_command(bench.source.cluster_id) + mergers.current(bench.source.cluster_id)
+    for name, topics in ((f"{load}, warm-up", warm_up), (load, zstd)):
+        for merger in programs:
+            with bench.attempt(name, merger.name):
+                _measure_merge(bench, name, merger, topics, records)
     for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
         runs = ((f"{load}, warm-up", warm_up, "zstd"), (load, zstd, "zstd"), (f"{load}, stored plain", plain, "none"))
         for name, topics, compression in runs:

@@ -1,0 +1,97 @@
+"""The ways to run a merge, behind the interface of the mirrors. Each copies one topic, into a topic of its own."""
+
+import abc
+import contextlib
+import json
+import os
+import pathlib
+from collections.abc import Iterator
+
+from tests.bench.mirror.cluster import Route, Topics
+from tests.bench.mirror.harness import megabytes
+from tests.bench.mirror.mirrors import Mirror, Mirrorpid
+from tests.end_to_end import released
+from tests.support import mirrorpid
+from tests.support.process import Process, temporary_directory, wait_until
+
+
+class Merger(Mirror):
+    def __init__(self, name: str, prefix: str, program: pathlib.Path) -> None:
+        self.name = name
+        self.prefix = prefix
+        self._program = program
+        self._parts: list[Mirrorpid] = []  # a process each, in the order of their start
+
+    @abc.abstractmethod
+    def _launch(self, route: Route, topic: str) -> None: ...
+
+    @contextlib.contextmanager
+    def copying(self, route: Route, topics: Topics) -> Iterator[None]:
+        (topic,) = topics
+        self._parts = []
+        try:
+            self._launch(route, topic)
+            yield
+            for part in reversed(self._parts):
+                if part.process.terminate() != 0:
+                    raise RuntimeError(f"{self.name} stopped with status {part.process.exit_code}")
+        except Exception as error:
+            for part in self._parts:
+                error.add_note(part.process.log_tail(15))
+            raise
+        finally:
+            for part in self._parts:
+                part.process.kill()
+
+    def total_cpu_seconds(self) -> float:
+        return sum(part.total_cpu_seconds() for part in self._parts)
+
+    def has_exited(self) -> bool:
+        return any(part.has_exited() for part in self._parts)
+
+    def describe_memory(self) -> str:
+        return " + ".join(megabytes(part.peak_rss_bytes()) for part in reversed(self._parts))
+
+    def _start(self, *arguments: object) -> Process:
+        part = Mirrorpid()
+        part.process = Process([self._program, *arguments], temporary_directory("mirrorpid-bench-") / "log")
+        self._parts.append(part)
+        return part.process
+
+    def _serve(self, route: Route, **keys: object) -> Process:
+        file = temporary_directory("mirrorpid-bench-") / "mirrorpid.yaml"
+        file.write_text(json.dumps({"version": 1, "destination": {"bootstrap_servers": [route.destination]}, **keys}))
+        return self._start("serve", "--config", file)
+
+
+class CommandWithProxy(Merger):
+    def __init__(self, name: str, prefix: str, program: pathlib.Path, source_cluster_id: str) -> None:
+        super().__init__(name, prefix, program)
+        self._listener = mirrorpid.Source("source", source_cluster_id)
+
+    def _launch(self, route: Route, topic: str) -> None:
+        self._listener.choose_ports()
+        proxy = self._serve(route, sources=[self._listener.config()])
+        wait_until(lambda: " serving " in proxy.log() or self.has_exited(), 120, "the proxy")
+        listener = f"127.0.0.1:{self._listener.listen_port}"
+        self._start("merge", "--from", route.source, "--to", listener, topic, "--into", self.prefix + topic)
+
+
+class OneFile(Merger):
+    def _launch(self, route: Route, topic: str) -> None:
+        merge = {"name": "source", "source": {"bootstrap_servers": [route.source]}, "topics": [topic]}
+        self._serve(route, merges=[merge | {"into": self.prefix + topic}])
+
+
+def released_command(source_cluster_id: str) -> list[Merger]:
+    """Empty unless MIRRORPID_RELEASED_0_3 names the program."""
+    if not os.environ.get(released.V0_3.variable):
+        return []
+    return [CommandWithProxy("0.3: merge + proxy", "released.", released.program(released.V0_3), source_cluster_id)]
+
+
+def current(source_cluster_id: str) -> list[Merger]:
+    return [
+        CommandWithProxy("mirrorpid merge + proxy", "command.", mirrorpid.program(), source_cluster_id),
+        OneFile("mirrorpid serve with merges", "served.", mirrorpid.program()),
+    ]
