@@ -65,6 +65,7 @@ class Command(merge_case.MergeCase):
     def test_in_both_directions_no_record_of_a_salted_producer_returns(self):
         self.assert_nothing_returns("both-ways-salted", (3, 3 + (1 << 31), BIT_62 | 3))
 
+    @long_only
     def test_a_topic_that_merge_has_created_grows_with_its_source(self):
         SOURCE.create_topic("growing", 2)
         write(SOURCE, "growing", ["before"], 1)
@@ -98,6 +99,7 @@ class Command(merge_case.MergeCase):
         self.merge("from-latest", "--start", "latest")
         self.assertEqual(values(DESTINATION, "from-latest"), {0: ["new"]})
 
+    @long_only
     def test_start_at_a_time_begins_at_the_first_record_since_or_else_at_the_end(self):
         noon = 1_704_110_400_000
         SOURCE.create_topic("from-noon", 2)

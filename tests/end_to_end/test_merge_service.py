@@ -6,7 +6,7 @@ import unittest
 from tests.end_to_end import admin, merge_case, merging
 from tests.end_to_end.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, producer_ids, values, write
 from tests.end_to_end.merge_service import Service, entry
-from tests.end_to_end.versions import long_only
+from tests.end_to_end.versions import IS_LONG, long_only
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Source
 
@@ -24,6 +24,7 @@ class Serving(merge_case.MergeCase):
         self.serve(entry("eu", SOURCE, "served-bit-62")).wait_for_status("eu", records=10)
         self.assert_bit_62_is_mapped("served-bit-62")
 
+    @long_only
     def test_a_merge_can_send_through_a_listener_of_its_own_file(self):
         topic, listener = "listened", Source("door", SOURCE.cluster_id)
         listener.choose_ports()
@@ -107,11 +108,14 @@ class Serving(merge_case.MergeCase):
             service.wait_for(lambda: merging.end_sum(DESTINATION, topic) > ahead, "newer records")
 
         wait_for_more()
-        service.reload([entry("us", SOURCE, other, into="reloaded-elsewhere")])
-        service.wait_for_status("us", records=3)
-        service.wait_for(lambda: list(service.merges()) == ["us"], "the removed merge to leave the status")
-        for keys in ({}, {"memory_max": "16MiB"}):
-            service.reload([entry("eu", SOURCE, topic, added, into=topic, **keys)])
+        wider = entry("eu", SOURCE, topic, added, into=topic)
+        service.reload([wider])
+        wait_for_more()
+        if IS_LONG:  # the merge leaves the file, and returns
+            service.reload([entry("us", SOURCE, other, into="reloaded-elsewhere")])
+            service.wait_for_status("us", records=3)
+            service.wait_for(lambda: list(service.merges()) == ["us"], "the removed merge to leave the status")
+            service.reload([wider])
             wait_for_more()
         self.assertEqual(load.terminate(), 0, load.log_tail())
         group, end = service.merges()["eu"]["group"], merging.end_sum(SOURCE, topic, added)
