@@ -154,11 +154,15 @@ struct Start {
   std::int64_t timestamp = 0;  // of `time`, in milliseconds since 1970
 };
 
+// What a merge does with the batches that were merged into its source. `automatic` leaves out those of its destination.
+enum class Chained { automatic, copy, skip };
+
 // What a merge has beside the settings that it shares with a mirror.
 struct Merge {
   std::string into = {};                        // the topic at the destination; empty: each topic keeps its name
   std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
   Start start = {};
+  Chained chained = Chained::automatic;
   std::optional<std::uint32_t> region = {};  // as a source's
   std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
 };

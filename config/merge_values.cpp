@@ -39,6 +39,10 @@ Parsed<std::int32_t> parse_partition_count(std::string_view text) {
   return {static_cast<std::int32_t>(*parsed.value), {}};
 }
 
+Parsed<Chained> parse_chained(std::string_view text) {
+  return parse_choice<Chained>(text, {{"auto", Chained::automatic}, {"copy", Chained::copy}, {"skip", Chained::skip}});
+}
+
 Parsed<Start> parse_start(std::string_view text) {
   if (boost::iequals(text, "earliest")) return {Start{Start::Kind::earliest}, {}};
   if (boost::iequals(text, "latest")) return {Start{Start::Kind::latest}, {}};

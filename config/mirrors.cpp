@@ -90,20 +90,47 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
 
 Mirror read_merge(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
   const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "region", "listener",
-                         "group", "rate_max", "memory_max", "session_timeout", "replication_factor"});
+                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region",
+                         "listener", "group", "rate_max", "memory_max", "session_timeout", "replication_factor"});
   auto mirror = read_copy(reader, node, section, "merges", names);
   mirror.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
   auto& merge = mirror.merge.emplace();
   section.read("into", merge.into, parse_merged_topic);
   section.read("partitions", merge.partitions, parse_partition_count);
   section.read("start", merge.start, parse_start);
+  section.read("chained", merge.chained, parse_chained);
   const auto region = section.read("region", merge.region, parse_region);
   if (const Entry* listener = section.find("listener"))
     merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
   if (region && merge.listener)
     reader.complain(region->place, "'region' has no effect beside 'listener': give it to that listener's source");
   return mirror;
+}
+
+// Two that share a group would each get only some of the partitions.
+bool share_a_group(const Mirror& merge, const Mirror& other) {
+  return !merge.group.empty() && merge.group == other.group &&
+         merge.source.bootstrap_servers == other.source.bootstrap_servers &&
+         (!other.merge || other.merge->into != merge.merge->into);
+}
+
+void check_merge(Reader& reader, const Config& config, const Mirror& merge) {
+  if (!merge.merge->listener && !config.state)
+    reader.complain(
+        merge.place,
+        "a merge needs the state topic to keep its source's producer IDs apart: remove 'state: off', or move "
+        "the merge to another file");
+  if (config.state && merge.merge->into == config.state->topic)
+    reader.complain(merge.place, "'into' is the state topic: choose another one");
+  for (const auto& other : config.merges)
+    if (&other < &merge && other.source.bootstrap_servers == merge.source.bootstrap_servers &&
+        other.topics == merge.topics && other.merge->into == merge.merge->into)
+      reader.warn(merge.place,
+                  "this has the source, topics and 'into' of '" + other.name + "'. Is the source's address right?");
+  for (const auto& other : copies_of(config))
+    if (share_a_group(merge, other))
+      reader.complain(merge.place,
+                      "'group' is also that of '" + other.name + "', which writes elsewhere: give each its own");
 }
 
 template <typename ReadItem>
@@ -205,11 +232,8 @@ void read_copies(Reader& reader, const Section& root, Config& config) {
       if (config.state) copy.state_topic = config.state->topic;
       // Their own connections go there too, and read such files when they begin.
       if (destination) copy.fingerprint ^= fingerprint(reader, *destination->value, NamedFiles::counted);
-      if (copy.merge && !copy.merge->listener && !config.state)
-        reader.complain(copy.place,
-                        "a merge needs the state topic to keep its source's producer IDs apart: remove 'state: off', "
-                        "or move the merge to another file");
     }
+  for (const auto& merge : config.merges) check_merge(reader, config, merge);
 }
 
 std::vector<Mirror> copies_of(const Config& config) {

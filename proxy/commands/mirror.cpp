@@ -204,6 +204,9 @@ int mirror(MirrorCommand command) {
       status.partitions, [](const auto& entry) { return entry.second.state == PartitionStatus::State::stopped; });
   const bool is_well = status.outcome != MirrorOutcome::failed && stopped == 0 && status.refused_topics == 0;
   const bool was_interrupted = command.is_once && status.outcome == MirrorOutcome::running;
+  if (status.total.returning > 0)
+    log::info("left out records that were merged into the source; see --chained",
+              {{"mirror", command.mirror.name}, {"records", std::to_string(status.total.returning)}});
   const auto* how = was_interrupted ? "ended before all was copied" : "ended";
   if (is_well && status.outcome == MirrorOutcome::copied) how = "all is copied";
   if (is_well && status.outcome == MirrorOutcome::copied_committed) how = "all committed records are copied";

@@ -32,7 +32,7 @@ constexpr CopyCounter copy_counters[] = {
      "merge"},
     {"doubts", "Times that a partition sent batches again without knowing whether they had arrived.", &Copied::doubts,
      "merge"},
-    {"returning_records", "Records left out because they came from the destination.", &Copied::returning, "merge"},
+    {"returning_records", "Records left out because they were merged into the source.", &Copied::returning, "merge"},
 };
 
 struct PartitionTotals {

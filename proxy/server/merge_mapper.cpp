@@ -9,6 +9,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// A process's merges load the state topic in turn. So one creates it, and one owns a shared region in all its
+// partitions. Null while another one has the turn.
+std::shared_ptr<const void> take_turn() {
+  static std::mutex mutex;
+  static std::weak_ptr<const void> holder;
+  const std::lock_guard lock(mutex);
+  if (!holder.expired()) return nullptr;
+  std::shared_ptr<const void> turn = std::make_shared<int>();
+  holder = turn;
+  return turn;
+}
+
 class StateMapper final : public IdMapper {
  public:
   StateMapper(Scheduler& scheduler, const config::Config& config, mapping::Source source,
@@ -21,9 +33,11 @@ class StateMapper final : public IdMapper {
 
   Async<> load() override {
     if (!store_ && scheduler_.now() < retry_at_) throw RetriableError(failure_);
-    if (!store_) store_.emplace(destination_, state_, std::vector{source_}, on_failure_).start();
-    for (const auto deadline = scheduler_.now() + 10s; scheduler_.now() < deadline;) {
-      const auto started = store_->wait_started(0ms);
+    for (const auto deadline = scheduler_.now() + 30s; scheduler_.now() < deadline;) {
+      if (!store_) turn_ = take_turn();
+      if (!store_ && turn_) store_.emplace(destination_, state_, std::vector{source_}, on_failure_).start();
+      const auto started = store_ ? store_->wait_started(0ms) : std::nullopt;
+      if (started) turn_.reset();
       if (started && *started) co_return;
       if (started) {  // a store that has failed does not try again
         failure_ = started->error().reason;
@@ -55,6 +69,7 @@ class StateMapper final : public IdMapper {
   const config::StateTopic state_;
   const mapping::Source source_;
   std::function<void()> on_failure_;
+  std::shared_ptr<const void> turn_;
   std::optional<StateStore> store_;
   std::string failure_;
   Scheduler::Time retry_at_;

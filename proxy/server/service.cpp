@@ -188,7 +188,7 @@ void Service::replace_mirrors(const std::set<std::string>& gone, Mirrors begun) 
     for (auto& mirror : *all)
       ends.push_back([&mirror] {
         mirror.stop();
-        log::info("mirror ended", {{"mirror", mirror.status().name}});
+        log::info(fmt::format("{} ended", mirror.configuration().kind()), {{"mirror", mirror.status().name}});
       });
     run_at_once(ends);
     all->clear();

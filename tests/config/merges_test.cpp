@@ -37,7 +37,10 @@ TEST_CASE("a merge with a listener writes there, and needs no state topic") {
 TEST_CASE("what a merge cannot do is refused") {
   const auto [settings, more, problem] = GENERATE(table<std::string, std::string, std::string>({
       {"into: __all", "", "reserved for internal topics"},
-      {"partitions: 0", "", "out of range"},
+      {"partitions: 0", "", "no number from 1"},
+      {"into: salts", "state: {topic: salts}\n", "is the state topic"},
+      {"group: g", "mirrors: [{name: m, source: {bootstrap_servers: [\"eu.test:9092\"]}, topics: [x], group: g}]\n",
+       "give each its own"},
       {"groups: [billing]", "", "unknown key 'groups'"},
       {"into: all", "state: off\n", "needs the state topic"},
       {"region: 1, listener: {bootstrap_servers: [\"p:1\"]}", "", "has no effect beside 'listener'"},

@@ -42,6 +42,19 @@ TEST_CASE("the next owner recognises a killed merge's batches, between those of 
   CHECK(pair.b.log_end(orders) == 38);
 }
 
+TEST_CASE("the next owner recognises the parts of batches that were too large") {
+  KilledMerge pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1, {{"max.message.bytes", "3000"}});
+  pair.start_merge();
+  pair.run_for(5s);
+  pair.fill(pair.a, orders, 20, {}, 1000);
+  while (pair.b.log_end(orders) < 25) pair.run_for(1ms);
+  pair.mirror.reset();
+  CHECK(pair.take_over().recognized > 0);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
+}
+
 TEST_CASE("a merge sends again what it cannot prove to be there, and says why") {
   KilledMerge pair(secured, secured);
   pair.create_orders();
@@ -125,9 +138,9 @@ TEST_CASE("small batches of interleaved producers share their round trips") {
 }
 
 TEST_CASE("a commit's metadata keeps its format") {
-  const proxy::CommitDetails details{3, 1200, true, false, 1'798'000'000'000};
+  const proxy::CommitDetails details{3, 1200, true, false, 1'798'000'000'000, 6};
   const std::string pair_id = "dgBbuQQyQMieIszxSu7PrQ",
-                    text = " partition=3 offset=1200 shifted=1 clean=0 complete=1798000000000";
+                    text = " partition=3 offset=1200 shifted=1 clean=0 complete=1798000000000 first=6";
   CHECK(text_of(details) == text);
   const auto read = [](const std::string& metadata) { return *proxy::find_commit({{orders, {7, metadata}}}, orders); };
   CHECK(read(pair_id + text + " later=1").details == details);

@@ -1,5 +1,6 @@
 // The topics, partitions and positions of a merge between clusters in memory.
 #include "mapping/state/salt.hpp"
+#include "proxy/mirror/merge/commit.hpp"
 #include "proxy/mirror/merge/id_mapper.hpp"
 #include "tests/standby/merging.hpp"
 
@@ -169,7 +170,10 @@ TEST_CASE("a partition waits while a merge in its other default group still runs
   pair.run_for(5s);
   auto wider = pair.forth;
   wider.config.merge->into = "orders";
+  pair.a.commit("mirrorpid-merge-" + pair.b.id() + "-orders", orders, GENERATE(5, 10),
+                proxy::topic_pair_id({pair.a.topic_id("orders"), pair.b.topic_id("orders")}).text());
   const auto successor = start_mirror(pair, wider);
+  pair.run_for(3s);
   pair.fill(pair.a, orders, 10);
   REQUIRE(pair.run_until([&] { return pair.has_logged("another merge copies it in the group"); }, 1min));
   pair.mirror.reset();
@@ -194,6 +198,17 @@ TEST_CASE("a start applies only to partitions without a position") {
   CHECK(pair.b.log_end(orders) == copied + 5);
 }
 
+TEST_CASE("with a start at the latest offset, a partition that was added since the first run is copied whole") {
+  Merging pair;
+  pair.create_orders();
+  pair.options().start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.add_partitions("orders", 2);
+  pair.fill(pair.a, {"orders", 1}, 5);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end({"orders", 1}) == 5);
+}
+
 TEST_CASE("the history of a compacted topic fills one segment, and then the topic rolls as its source does") {
   Merging pair;
   constexpr std::int64_t hour = 3'600'000;
@@ -209,6 +224,25 @@ TEST_CASE("the history of a compacted topic fills one segment, and then the topi
   CHECK(pair.b.segment_count(orders) == 1);
   for (const auto* key : {"segment.ms", "max.compaction.lag.ms"})
     CHECK(pair.b.topic_config("orders").value(key) == pair.a.topic_config("orders").value(key));
+}
+
+TEST_CASE("the history of a further source fills one segment too, also beside a source that has caught up") {
+  Merging pair;
+  constexpr std::int64_t hour = 3'600'000;
+  const kafka::Configs configs{{"cleanup.policy", "compact"}, {"segment.ms", std::to_string(hour)}};
+  auto& large = pair.add(named("c"));
+  for (auto* source : {&pair.a, &large}) source->create_topic("orders", 1, 1, configs);
+  for (int age = 400; age > 0; --age) pair.fill(large, orders, 1, pair.clock.timestamp() - age * hour);
+  pair.start_merge();
+  pair.run_for(GENERATE(0s, 60s));
+  auto route = merge_route(pair, large, pair.b);
+  route.ids->names_ids = false;  // one batch at a time
+  pair.network.latency_min = pair.network.latency_max = 20ms;
+  const auto other = start_mirror(pair, route);
+  pair.run_for(2min);
+  CHECK(pair.b.log_end(orders) == 400);
+  CHECK(pair.b.segment_count(orders) == 1);
+  CHECK(pair.b.topic_config("orders").value("segment.ms") == std::to_string(hour));
 }
 
 TEST_CASE("a merge warns if it was behind for longer than delete.retention.ms") {
@@ -243,6 +277,32 @@ TEST_CASE("records do not return to the cluster that they came from") {
     CHECK(merged_keys(*cluster, orders).size() + merged_keys(*cluster, {"all", 0}).size() == 17);
   CHECK(pair.mirror->status().total.returning == 4);
   CHECK(opposite->status().total.returning == 13);
+}
+
+TEST_CASE("a third cluster's records do not circulate between two topics") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1);
+  const bool skips = GENERATE(true, false);
+  if (skips) pair.options().chained = pair.back.config.merge->chained = config::Chained::skip;
+  pair.start_merge();
+  const auto opposite = start_mirror(pair, pair.back);
+  pair.run_for(10s);
+  pair.write_batches(pair.a, orders, 1, mapping::layout::pack({99}, {5}).value);
+  pair.write_batches(pair.a, orders, 1);
+  pair.run_for(1min);
+  CHECK(pair.a.log_end(orders) == 12);
+  CHECK(pair.b.log_end(orders) == (skips ? 11 : 10));
+  CHECK(pair.has_logged("Set --chained to skip") != skips);
+}
+
+TEST_CASE("records return to their cluster if they are to be copied") {
+  Merging pair;
+  pair.create_orders();
+  REQUIRE(pair.merge_once() == 0);
+  pair.back.config.merge = {.into = "restored", .chained = config::Chained::copy};
+  REQUIRE(pair.copy_once(pair.back) == 0);
+  CHECK(merged_keys(pair.a, {"restored", 0}) == merged_keys(pair.a, orders));
 }
 
 TEST_CASE("the source's state topic says which mapped IDs are the destination's") {

@@ -56,6 +56,8 @@ Options merge_options() {
       {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
       {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
       {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
+      {"--chained", "auto|copy|skip",
+       "Records that were merged into the source (default: auto, which skips the destination's)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--group", "NAME",
        "The consumer group at the source, for one --into only (default: named after the destination and --into)"}};
@@ -104,6 +106,7 @@ int run_merge(const Arguments& arguments) {
   auto& merge = command.mirror.merge.emplace();
   arguments.read("--into", merge.into, config::parse_merged_topic);
   arguments.read("--partitions", merge.partitions, config::parse_partition_count);
+  arguments.read("--chained", merge.chained, config::parse_chained);
   arguments.read("--start", merge.start, config::parse_start);
   return mirror(std::move(command));
 }

@@ -17,8 +17,12 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   };
   const auto partition = number("partition"), offset = number("offset");
   if (partition < 0 || partition > INT32_MAX || offset < 0) return std::nullopt;
-  return CommitDetails{static_cast<std::int32_t>(partition), offset, number("shifted") == 1, number("clean") == 1,
-                       std::max<std::int64_t>(number("complete"), 0)};
+  return CommitDetails{static_cast<std::int32_t>(partition),
+                       offset,
+                       number("shifted") == 1,
+                       number("clean") == 1,
+                       std::max<std::int64_t>(number("complete"), 0),
+                       static_cast<std::int32_t>(std::clamp<std::int64_t>(number("first"), 0, INT32_MAX))};
 }
 
 }  // namespace
@@ -34,8 +38,9 @@ mapping::TopicId topic_pair_id(const TopicSettings& settings) {
 }
 
 std::string text_of(const CommitDetails& details) {
-  return fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={}", details.partition, details.offset,
-                     details.is_shifted, details.is_clean, details.complete_at);
+  return fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}", details.partition,
+                     details.offset, details.is_shifted, details.is_clean, details.complete_at,
+                     details.first_partitions);
 }
 
 std::optional<MergeCommit> find_commit(const kafka::GroupOffsets& commits, const TopicPartition& partition) {
@@ -50,7 +55,11 @@ std::optional<MergeCommit> find_commit(const kafka::GroupOffsets& commits, const
 
 bool supersedes(const MergeCommit& other, const std::optional<MergeCommit>& own, const TopicSettings& settings) {
   if (!other.is_for(settings)) return false;
-  return !own || !own->is_for(settings) || (own->pair && other.position > own->position);
+  if (!own || !own->is_for(settings)) return true;
+  const auto rank = [](const MergeCommit& commit) {
+    return std::pair(commit.position, commit.details && !commit.details->is_clean);
+  };
+  return own->pair && rank(other) > rank(*own);
 }
 
 }  // namespace proxy

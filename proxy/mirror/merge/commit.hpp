@@ -6,11 +6,12 @@ namespace proxy {
 
 // What the next owner of a partition needs to find the batches that were sent after the commit.
 struct CommitDetails {
-  std::int32_t partition = 0;    // at the destination
-  std::int64_t offset = 0;       // there. No batch from the position on is stored before it
-  bool is_shifted = false;       // see OutgoingBatches
-  bool is_clean = false;         // the owner has stopped, and no batch from the position on is stored
-  std::int64_t complete_at = 0;  // when the copy last had every tombstone; 0: unknown
+  std::int32_t partition = 0;         // at the destination
+  std::int64_t offset = 0;            // there. No batch from the position on is stored before it
+  bool is_shifted = false;            // see OutgoingBatches
+  bool is_clean = false;              // the owner has stopped, and no batch from the position on is stored
+  std::int64_t complete_at = 0;       // when the copy last had every tombstone; 0: unknown
+  std::int32_t first_partitions = 0;  // of the topic when it was first merged. Later ones have no history to leave out
 
   bool operator==(const CommitDetails&) const = default;
 };

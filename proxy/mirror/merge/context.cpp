@@ -37,9 +37,8 @@ TopicPartition MergeClusters::destination_of(const TopicPartition& partition) co
 }
 
 // Each destination and topic there needs all records, and so has a group of its own.
-std::string MergeClusters::default_group(const std::string& into) const {
-  return fmt::format("{}merge-{}{}", mirror_group_prefix, destination.metadata().cluster_id,
-                     into.empty() ? "" : "-" + into);
+std::string merge_group(const std::string& destination_id, const std::string& into) {
+  return fmt::format("{}merge-{}{}", mirror_group_prefix, destination_id, into.empty() ? "" : "-" + into);
 }
 
 std::string MergeClusters::setting(std::string_view key) const {

@@ -8,6 +8,9 @@
 
 namespace proxy {
 
+// The default group of the merges into this topic. Empty: of those whose topics keep their names.
+std::string merge_group(const std::string& destination_id, const std::string& into);
+
 // The two clusters of a merge, once both have responded.
 class MergeClusters {
  public:
@@ -22,8 +25,9 @@ class MergeClusters {
   // How many partitions of the destination a topic with this many writes to.
   std::int32_t partitions_for(std::int32_t count) const { return std::min(count, options.partitions.value_or(count)); }
 
-  // The default group of the merges into this topic. Empty: of those whose topics keep their names.
-  std::string default_group(const std::string& into) const;
+  std::string default_group(const std::string& into) const {
+    return merge_group(destination.metadata().cluster_id, into);
+  }
   // How the user writes a setting: as a flag, or as a key of the file.
   std::string setting(std::string_view key) const;
 

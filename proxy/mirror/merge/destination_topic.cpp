@@ -64,6 +64,8 @@ std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, co
         "has LogAppendTime, which replaces the records' timestamps, so a failure can cause duplicates");
   if (const auto codec = topic.value("compression.type"); !codec.empty() && codec != "producer")
     differences.emplace_back("has its own compression.type, which changes batches, so a failure can cause duplicates");
+  if (number_of(topic, "max.message.bytes", INT64_MAX) < number_of(source, "max.message.bytes", 0))
+    differences.emplace_back("has a lower max.message.bytes than the source, so large batches are split");
   return differences;
 }
 

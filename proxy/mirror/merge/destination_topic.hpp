@@ -11,8 +11,7 @@ kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t repli
 // A merge alters only such a topic.
 bool is_created_by_merge(const kafka::TopicConfig& topic);
 
-// Brokers roll segments by their records' timestamps, so the history of a compacted topic would get a segment for each
-// segment.ms, where the source's cleaner has joined them. A new topic has these settings until it has caught up.
+// With these no segment is rolled for its age; see History.
 kafka::Configs history_settings();
 bool has_history_settings(const kafka::TopicConfig& topic);
 // The source's values of those settings.

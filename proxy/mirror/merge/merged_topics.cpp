@@ -4,7 +4,6 @@
 
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/topic_config.hpp"
-#include "proxy/mirror/merge/commit.hpp"
 #include "proxy/mirror/merge/destination_topic.hpp"
 
 namespace proxy {
@@ -130,9 +129,17 @@ Async<> MergedTopics::admit(const Source& source, std::string destination, mappi
   if (actual && exists) differences = setting_differences(*actual, source.config);
   for (const auto& difference : differences)
     warn(source.name, fmt::format("topic {} at the destination {}", destination, difference));
-  if (actual && mode_ == AdminMode::apply && has_history_settings(*actual))
-    histories_[destination] = {after_history(source.config)};
-  topics_.at(source.name).settings = std::make_shared<TopicSettings>(TopicSettings{source.id, id});
+  if (actual && mode_ == AdminMode::apply && !histories_.contains(destination)) {
+    const auto history = co_await History::begin(clusters_, source.name, source.config, *actual);
+    if (history) histories_[destination] = history;
+  }
+  if (clusters_.options.start.timestamp > clusters_.scheduler.timestamp())
+    warn(source.name, clusters_.setting("start") + " is in the future, so it means latest");
+  const auto& settings = topics_.at(source.name).settings =
+      std::make_shared<TopicSettings>(TopicSettings{source.id, id});
+  // Every owner splits batches in the same places, and so can recognise them.
+  settings->batch_size_max =
+      static_cast<std::size_t>(number_of(actual.value_or(kafka::TopicConfig()), "max.message.bytes", INT64_MAX));
 }
 
 // Only a compacted log can end with a hole, so without its configuration a partition would wait there, and lose
@@ -204,42 +211,24 @@ Async<std::int32_t> MergedTopics::grow(std::string destination, std::int32_t pre
   co_return needed;
 }
 
-// The history ends where the source's logs ended when this was first called.
 Async<> MergedTopics::follow_history(std::string destination, std::vector<Source> sources) {
-  if (histories_.at(destination).ends.empty()) {
-    std::map<TopicPartition, Async<std::int64_t>> pending;
-    for (const auto& source : sources)
-      for (TopicPartition partition{source.name}; partition.partition < source.partitions; ++partition.partition)
-        if (settings(partition))
-          pending[partition] = clusters_.source.offset(partition, kafka::OffsetSpec::last_stable);
-    std::map<TopicPartition, std::int64_t> ends;
-    for (auto& entry : pending) {
-      const auto end = co_await entry.second;
-      ends[entry.first] = end;
-    }
-    if (histories_.contains(destination)) histories_.at(destination).ends = std::move(ends);
-  }
-  const kafka::Group group{clusters_.group};
-  const auto commits = co_await clusters_.source.group_offsets(group);
-  const auto is_copied = [&](const auto& entry) {
-    const auto topic = settings(entry.first);
-    const auto commit = find_commit(*commits, entry.first);
-    return !topic || (commit && commit->is_for(*topic) && commit->position >= entry.second);
-  };
-  if (histories_.contains(destination) && std::ranges::all_of(histories_.at(destination).ends, is_copied))
-    co_await end_history(destination);
-}
-
-Async<> MergedTopics::end_history(std::string destination) {
-  const auto changes = histories_.at(destination).after;
-  co_await clusters_.destination.alter_config(destination, changes, AdminMode::apply);
-  histories_.erase(destination);
-  log::info("the history is copied, so the topic gets the source's segment.ms",
-            {{"mirror", clusters_.config.name}, {"topic", destination}});
+  const auto history = histories_.at(destination);
+  History::Partitions partitions;
+  for (const auto& source : sources)
+    for (TopicPartition partition{source.name}; settings(partition); ++partition.partition)
+      partitions[partition] = settings(partition);
+  const bool has_caught_up = co_await history->has_caught_up(partitions);
+  if (!has_caught_up) co_return;
+  const bool has_ended = co_await history->end();
+  if (has_ended) histories_.erase(destination);
 }
 
 Async<> MergedTopics::end_histories() {
-  while (!histories_.empty()) co_await end_history(histories_.begin()->first);
+  const auto histories = std::exchange(histories_, {});
+  std::vector<Async<bool>> ending;
+  ending.reserve(histories.size());
+  for (const auto& entry : histories) ending.push_back(entry.second->end());
+  co_await gather(std::move(ending));
 }
 
 void MergedTopics::refuse(const std::string& topic, const std::string& reason) {
@@ -260,12 +249,11 @@ std::shared_ptr<const TopicSettings> MergedTopics::settings(const TopicPartition
   return found == topics_.end() || partition.partition >= found->second.partitions ? nullptr : found->second.settings;
 }
 
-config::Start MergedTopics::start_of(const TopicPartition& partition) const {
-  const auto first = first_listed_.find(partition.topic);
-  const bool is_new = first == first_listed_.end() || partition.partition >= first->second.partitions ||
-                      first->second.id != settings(partition)->source_id;
-  const auto& start = clusters_.options.start;
-  return is_new && start.kind == config::Start::Kind::latest ? config::Start() : start;
+std::int32_t MergedTopics::first_listed(const std::string& topic) const {
+  const auto first = first_listed_.find(topic);
+  return first != first_listed_.end() && first->second.id == topics_.at(topic).settings->source_id
+             ? first->second.partitions
+             : 0;
 }
 
 std::size_t MergedTopics::refused_count() const {

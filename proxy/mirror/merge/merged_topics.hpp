@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/mirror/merge/context.hpp"
+#include "proxy/mirror/merge/history.hpp"
 #include "proxy/mirror/model/selection.hpp"
 
 namespace proxy {
@@ -22,15 +23,14 @@ class MergedTopics {
   // Lists both clusters again and again, and calls `on_pass` each time.
   Async<> run(std::function<void()> on_pass);
   Async<> pass();
-  // Gives the compacted topics that a merge has created their source's segment settings. A pass does that by itself
-  // once the group has caught up.
+  // Once all is copied; see History. A pass does that by itself when the group has caught up.
   Async<> end_histories();
 
   const std::map<std::string, Topic>& topics() const { return topics_; }
   // Null until the partition's destination is ready.
   std::shared_ptr<const TopicSettings> settings(const TopicPartition& partition) const;
-  // A partition that appears while the merge runs has no history to leave out.
-  config::Start start_of(const TopicPartition& partition) const;
+  // How many partitions a topic that is ready had when the merge began.
+  std::int32_t first_listed(const std::string& topic) const;
   std::size_t refused_count() const;
   std::size_t pending_count() const;                                        // neither ready nor refused
   const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
@@ -39,11 +39,6 @@ class MergedTopics {
  private:
   struct Source : SelectedTopic {
     kafka::TopicConfig config;
-  };
-  // Of a destination topic that has history_settings().
-  struct History {
-    kafka::ConfigChanges after;
-    std::map<TopicPartition, std::int64_t> ends = {};  // at the source
   };
 
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
@@ -54,7 +49,6 @@ class MergedTopics {
   Async<std::int32_t> grow(std::string destination, std::int32_t present, std::int32_t needed);
   Async<> admit(const Source& source, std::string destination, mapping::TopicId id);
   Async<> follow_history(std::string destination, std::vector<Source> sources);
-  Async<> end_history(std::string destination);
   void refuse(const std::string& topic, const std::string& reason);
   void warn(const std::string& topic, const std::string& text);
 
@@ -63,7 +57,7 @@ class MergedTopics {
   std::optional<Selection> selection_;
   std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;
-  std::map<std::string, History> histories_;  // by destination
+  std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
   std::string problem_;
 };
 

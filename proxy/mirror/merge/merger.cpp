@@ -32,7 +32,8 @@ void Merger::update_slots() {
     if (slot.is_closed || (slot.merger && slot.merger->settings() == settings)) continue;
     retire(slot);
     if (settings)
-      slot.merger = std::make_shared<PartitionMerger>(clusters_, partition, settings, topics_.start_of(partition));
+      slot.merger =
+          std::make_shared<PartitionMerger>(clusters_, partition, settings, topics_.first_listed(partition.topic));
   }
 }
 

@@ -60,21 +60,33 @@ Origin::Origin(kafka::Client& source, const std::string& destination_id, std::st
       destination_id_(destination_id),
       state_topic_(std::move(state_topic)),
       table_(destination_id),
-      read_(source.scheduler(), [this] { return read_state(); }) {}
+      read_(source.scheduler(), [this] { return update(); }) {}
 
 // The proxy stores a salt or registration before the first batch that depends on it, so reading now finds it.
-Async<bool> Origin::is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id) {
+Async<bool> Origin::is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id,
+                                   Scheduler::Time fetched_at) {
   if (source_.metadata().cluster_id == destination_id_) co_return false;
-  try {
-    co_await read_();
-  } catch (const kafka::Error& error) {
-    // A third cluster may have the same region, and its records must be copied.
-    if (!error.is_authorization_failure() || table_.has(topic, partition, id)) throw;
-  }
-  co_return table_.has(topic, partition, id);
+  if (read_at_ < fetched_at) co_await read_();
+  const bool result = table_.has(topic, partition, id);
+  // A third cluster may have the same region, and its records must be copied.
+  if (result && denial_) throw kafka::Error(*denial_);
+  co_return result;
 }
 
-Async<kafka::Nothing> Origin::read_state() {
+Async<kafka::Nothing> Origin::update() {
+  const auto began_at = source_.scheduler().now();
+  try {
+    co_await read_state();
+    denial_.reset();
+  } catch (const kafka::Error& error) {
+    if (!error.is_authorization_failure()) throw;
+    denial_ = error;
+  }
+  read_at_ = began_at;
+  co_return kafka::Nothing();
+}
+
+Async<> Origin::read_state() {
   const auto name = source_.metadata().topics.contains(state_topic_) ? state_topic_ : config::StateTopic().topic;
   kafka::TopicMetadata state;
   try {
@@ -86,7 +98,6 @@ Async<kafka::Nothing> Origin::read_state() {
   std::list<Async<>> reads;
   for (std::int32_t index = 0; index < state.partitions(); ++index) reads.push_back(read_partition({name, index}));
   for (auto& read : reads) co_await read;
-  co_return kafka::Nothing();
 }
 
 Async<> Origin::read_partition(kafka::TopicPartition partition) {

@@ -33,12 +33,14 @@ class Origin {
   // `state_topic` is the destination's name for it, which the source may use too. Empty: unknown.
   Origin(kafka::Client& source, const std::string& destination_id, std::string state_topic);
 
-  // `id` is a mapped one, from a batch that has been fetched. Throws kafka::Error if only the source's state topic
-  // could tell, and may not be read.
-  Async<bool> is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id);
+  // `id` is a mapped one, from a batch that was fetched by `fetched_at`. Throws kafka::Error if only the source's state
+  // topic could tell, and may not be read.
+  Async<bool> is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id,
+                             Scheduler::Time fetched_at);
 
  private:
-  Async<kafka::Nothing> read_state();
+  Async<kafka::Nothing> update();
+  Async<> read_state();
   Async<> read_partition(kafka::TopicPartition partition);
 
   kafka::Client& source_;
@@ -47,6 +49,8 @@ class Origin {
   mapping::TopicId state_id_;
   std::map<std::int32_t, std::int64_t> offsets_;  // up to which the state topic is read
   OriginTable table_;
+  Scheduler::Time read_at_ = Scheduler::Time::min();  // the table has what was stored before
+  std::optional<kafka::Error> denial_;                // of that reading
   Coalesced<kafka::Nothing> read_;
 };
 

@@ -1,6 +1,7 @@
 #include "proxy/mirror/merge/outgoing_batches.hpp"
 
 #include "codec/frame.hpp"
+#include "proxy/mirror/merge/positions.hpp"
 
 namespace proxy {
 
@@ -24,6 +25,11 @@ void label_batch(const Write& write, const TopicPartition& source, bool is_shift
   codec::store(write.batch, header);
 }
 
+MergePlan OutgoingBatches::plan(const LogSlice& slice) {
+  planned_at_ = route_.clusters.scheduler.now();
+  return {slice, std::min(batch_size_max_, route_.settings.batch_size_max)};
+}
+
 Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
   for (auto write = plan.next(); write; write = plan.next()) {
     const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
@@ -35,7 +41,7 @@ Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
     }
     if (write->to <= counted_to_) continue;
     if (returning_ == 0)
-      log::info("leaving out records that came from the destination",
+      log::info("leaving out records that were merged into the source",
                 {{"mirror", route_.clusters.config.name}, {"partition", to_string(route_.from)}});
     returning_ += static_cast<std::uint64_t>(header.record_count);
     counted_to_ = write->to;
@@ -44,13 +50,21 @@ Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
 }
 
 Async<bool> OutgoingBatches::is_returning(std::int64_t producer_id) {
-  constexpr std::size_t known_max = 1000;
-  if (const auto known = is_returning_.find(producer_id); known != is_returning_.end()) co_return known->second;
+  auto& clusters = route_.clusters;
+  if (clusters.options.chained != config::Chained::automatic)
+    co_return clusters.options.chained == config::Chained::skip;
   const mapping::ProducerId id{producer_id};
-  const bool result =
-      co_await route_.clusters.origin.is_destination(route_.settings.source_id, route_.from.partition, id);
-  if (is_returning_.size() == known_max) is_returning_.erase(is_returning_.begin());
-  co_return is_returning_[producer_id] = result;
+  const bool is_destinations =
+      co_await clusters.origin.is_destination(route_.settings.source_id, route_.from.partition, id, planned_at_);
+  if (is_destinations || clusters.scheduler.now() < one_way_until_) co_return is_destinations;
+  const bool is_two_way = co_await has_opposite_merge(route_);
+  if (is_two_way)
+    throw BlockedError(fmt::format(
+        "topic {} at the destination is merged back into this one, so the records that were merged here from elsewhere "
+        "would circulate. Set {} to skip in both directions, and merge their source into each topic directly",
+        route_.to.topic, clusters.setting("chained")));
+  one_way_until_ = clusters.scheduler.now() + std::chrono::seconds(5);
+  co_return false;
 }
 
 }  // namespace proxy

@@ -19,12 +19,12 @@ class OutgoingBatches {
  public:
   OutgoingBatches(const MergeRoute& route, bool is_shifted) : route_(route), is_shifted_(is_shifted) {}
 
-  MergePlan plan(const LogSlice& slice) const { return {slice, batch_size_max_}; }
+  MergePlan plan(const LogSlice& slice);
   Async<std::optional<Write>> next(MergePlan& plan);
 
   // The destination has refused a batch of this size.
   void split_below(std::size_t size) { batch_size_max_ = size / 2; }
-  // The records that were left out, because they came from the destination.
+  // The records that were left out, as config::Chained says.
   std::uint64_t returning() const { return returning_; }
 
  private:
@@ -33,7 +33,8 @@ class OutgoingBatches {
   const MergeRoute& route_;
   bool is_shifted_;
   std::size_t batch_size_max_ = SIZE_MAX;
-  std::map<std::int64_t, bool> is_returning_;  // by mapped ID
+  Scheduler::Time planned_at_;
+  Scheduler::Time one_way_until_;  // no merge goes the other way, as far as is known
   std::uint64_t returning_ = 0;
   std::int64_t counted_to_ = 0;  // a retry meets the same batches again
 };

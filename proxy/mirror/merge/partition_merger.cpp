@@ -38,12 +38,12 @@ const char* remedy_for(const kafka::Error& refusal) {
 }  // namespace
 
 PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                                 std::shared_ptr<const TopicSettings> settings, config::Start start)
+                                 std::shared_ptr<const TopicSettings> settings, std::int32_t first_listed)
     : clusters_(clusters),
       scheduler_(clusters.scheduler),
       link_{clusters.context(), partition, std::move(settings), nullptr, nullptr},
       route_{clusters, partition, clusters.destination_of(partition), *link_.settings},
-      start_(start),
+      first_listed_(first_listed),
       source_(std::make_unique<KafkaLog<>>(clusters.source, partition)),
       destination_(std::make_unique<KafkaLog<>>(clusters.destination, route_.to)),
       progress_(link_),
@@ -139,8 +139,11 @@ Async<LogPair> PartitionMerger::find_leaders() {
 Async<> PartitionMerger::resume(LogPair logs, const Tail& tail) {
   auto commit = co_await read_commit(route_);
   const bool is_recreated = commit && !commit->is_for(*link_.settings);
+  const auto first_partitions = co_await first_partition_count(route_, first_listed_);
   if (!commit || is_recreated) {
-    const auto start = is_recreated ? config::Start() : start_;
+    auto start = clusters_.options.start;
+    if (is_recreated || (start.kind == config::Start::Kind::latest && link_.name.partition >= first_partitions))
+      start = {};
     const auto position = co_await start_offset(route_, logs.source, start);
     commit = MergeCommit{position};
   }
@@ -152,7 +155,7 @@ Async<> PartitionMerger::resume(LogPair logs, const Tail& tail) {
     const bool is_shifted = co_await needs_shift(route_);
     details = {route_.to.partition, offset, is_shifted};
   }
-  details_ = {details.partition, details.offset, details.is_shifted};
+  details_ = {details.partition, details.offset, details.is_shifted, false, 0, first_partitions};
   batches_.emplace(route_, details.is_shifted);
   epoch_ = commit->leader_epoch;
   progress_.recovered(commit->position, tail);
@@ -209,7 +212,7 @@ Async<> PartitionMerger::recognize(LogPair logs, std::int64_t source_end) {
     note_stored(write);
     details_.offset = offset;
   };
-  const auto result = co_await recognition.run(details_.is_shifted, found);
+  const auto result = co_await recognition.run(details_.is_shifted, writer_.last_duration(), found);
   if (recognized_ > before)
     log::info("found records at the destination, which are not sent again",
               {{"mirror", link_.context.mirror},
@@ -298,7 +301,8 @@ Async<> PartitionMerger::await_commits() {
     if (!is_open_at_group_ && writer_.may_send()) is_open_at_group_ = co_await is_open_at_group(route_, details_);
     if (is_open_at_group_ && writer_.may_send()) co_return;
     progress_.retrying("commits to the group at the source do not succeed");
-    co_await scheduler_.sleep_until(scheduler_.next_tick(50ms));
+    const auto pause = progress_.failing_for() < 2s ? 50ms : 500ms;
+    co_await scheduler_.sleep_until(scheduler_.next_tick(pause));
   }
 }
 

@@ -10,9 +10,9 @@ namespace proxy {
 // for it there, and has not found it.
 class PartitionMerger {
  public:
-  // Starts at the group's commit, or else at `start`.
+  // Starts at the group's commit, or else at the merge's start. `first_listed`: see MergedTopics.
   PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                  std::shared_ptr<const TopicSettings> settings, config::Start start);
+                  std::shared_ptr<const TopicSettings> settings, std::int32_t first_listed);
 
   const std::shared_ptr<const TopicSettings>& settings() const { return link_.settings; }
   PartitionStatus status() const;
@@ -41,7 +41,7 @@ class PartitionMerger {
   Scheduler& scheduler_;
   PartitionLink link_;  // without logs: they are the two below
   MergeRoute route_;
-  config::Start start_;
+  std::int32_t first_listed_;
   std::unique_ptr<PartitionLog> source_, destination_;
   PartitionProgress progress_;
   RunWriter writer_;

@@ -20,30 +20,45 @@ Async<Commits> commits_of(const MergeRoute& route, std::string name) {
   }
 }
 
-Async<> require_inactive(const MergeRoute& route, std::string group) {
-  const auto members = co_await route.clusters.source.members(group);
-  for (const auto& member : members)
-    if (!member.topics || member.topics->contains(route.from.topic))
-      throw RetriableError(fmt::format("another merge copies it in the group {}: stop that one", group));
+Async<bool> has_subscriber(const MergeRoute& route, std::string group) {
+  std::vector<kafka::GroupMember> members;
+  try {
+    members = co_await route.clusters.source.members(group);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  co_return std::ranges::any_of(
+      members, [&](const auto& member) { return !member.topics || member.topics->contains(route.from.topic); });
 }
 
 }  // namespace
 
 Async<std::optional<MergeCommit>> read_commit(const MergeRoute& route) {
   const auto& clusters = route.clusters;
-  auto pending = commits_of(route, clusters.group);
-  std::optional<MergeCommit> other;
+  if (!clusters.config.group.empty() || route.from.topic != route.to.topic) {
+    const auto commits = co_await commits_of(route, clusters.group);
+    co_return find_commit(*commits, route.from);
+  }
   const auto by_name = clusters.default_group("");
   const auto other_group = clusters.group == by_name ? clusters.default_group(route.to.topic) : by_name;
-  if (clusters.config.group.empty() && route.from.topic == route.to.topic) {
-    const auto commits = co_await commits_of(route, other_group);
-    other = find_commit(*commits, route.from);
-  }
+  // Before the commits, which then are the last ones of a merge that has ended.
+  const auto has_members = co_await has_subscriber(route, other_group);
+  auto pending = commits_of(route, clusters.group);
+  const auto others = co_await commits_of(route, other_group);
   const auto commits = co_await pending;
-  const auto own = find_commit(*commits, route.from);
-  if (!other || !supersedes(*other, own, route.settings)) co_return own;
-  co_await require_inactive(route, other_group);
-  co_return other;
+  const auto own = find_commit(*commits, route.from), other = find_commit(*others, route.from);
+  // The merge that is ahead keeps running, and the other one commits nothing while it waits.
+  const bool is_ahead = own && (!other || own->position > other->position);
+  if (has_members && !is_ahead)
+    throw RetriableError(fmt::format("another merge copies it in the group {}: stop one of the two", other_group));
+  co_return other&& supersedes(*other, own, route.settings) ? other : own;
+}
+
+Async<std::int32_t> first_partition_count(const MergeRoute& route, std::int32_t listed) {
+  const auto commits = co_await commits_of(route, route.clusters.group);
+  const auto first = find_commit(*commits, {route.from.topic, 0});
+  const bool is_known = first && first->details && first->is_for(route.settings);
+  co_return is_known ? first->details->first_partitions : listed;
 }
 
 Async<std::int64_t> start_offset(const MergeRoute& route, LogView source, config::Start start) {
@@ -81,6 +96,22 @@ Async<bool> needs_shift(const MergeRoute& route) {
   if (!is_alone || !config.group.empty()) co_return true;
   const auto peer = co_await find_unshifted_peer(route);
   co_return peer.has_value();
+}
+
+Async<bool> has_opposite_merge(const MergeRoute& route) {
+  const auto& clusters = route.clusters;
+  const std::array names{std::string(), route.from.topic};
+  for (const auto& into : names) {
+    const kafka::Group group{merge_group(clusters.source.metadata().cluster_id, into)};
+    try {
+      const auto commits = co_await clusters.destination.group_offsets(group);
+      const auto commit = find_commit(*commits, route.to);
+      if (commit && commit->pair == topic_pair_id(route.settings)) co_return true;
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable()) throw;
+    }
+  }
+  co_return false;
 }
 
 Async<bool> is_open_at_group(const MergeRoute& route, CommitDetails details) {

@@ -12,8 +12,11 @@ namespace proxy {
 using namespace std::chrono_literals;
 
 // A broker still appends the requests that it has received on a connection that is closed. So the search ends only when
-// a second has passed in which no further batch has arrived.
-Async<Recognition::Result> Recognition::run(bool is_shifted, Found found) {
+// no further batch has arrived for a second. It waits longer for a run that has timed out, or is seen to trickle in: a
+// quota makes the broker pause between its requests.
+Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration duration, Found found) {
+  constexpr Scheduler::Duration slow_pause = 15s;
+  Scheduler::Duration pause = duration > 10s ? slow_pause : 1s;
   for (bool has_waited = false;; has_waited = true) {
     const auto end = co_await await_replication();
     scan_.extend_to(end);
@@ -30,7 +33,8 @@ Async<Recognition::Result> Recognition::run(bool is_shifted, Found found) {
     }
     if (rest_.from >= rest_.to) co_return Result{end, ""};
     if (has_waited && !has_found) co_return Result{end, scan_.doubt()};
-    co_await route_.clusters.scheduler.sleep(1s);
+    if (has_waited) pause = std::min(4 * pause, slow_pause);
+    co_await route_.clusters.scheduler.sleep(pause);
   }
 }
 

@@ -22,7 +22,8 @@ class Recognition {
               std::int64_t destination_offset)
       : route_(route), logs_(logs), batches_(batches), rest_(source), scan_(logs.destination, destination_offset) {}
 
-  Async<Result> run(bool is_shifted, Found found);
+  // `duration`: how long the failed run was in flight.
+  Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
 
  private:
   Async<std::int64_t> await_replication();

@@ -69,7 +69,8 @@ Async<std::int64_t> RunWriter::write(std::span<const Write> run, kafka::Leader l
   const auto length_max = run_length_max();
   run_length_max_ = 1;  // unless this run succeeds
   is_in_flight_ = true;
-  const Finally notify([this] {
+  const Finally notify([&] {
+    last_duration_ = scheduler_.now() - began_at;
     is_in_flight_ = false;
     landed_.notify();
   });

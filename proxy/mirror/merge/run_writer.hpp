@@ -26,6 +26,7 @@ class RunWriter {
 
   bool may_send() const { return !is_closing_ && route_.clusters.context().lease().has_value(); }
   bool is_in_flight() const { return is_in_flight_; }
+  Scheduler::Duration last_duration() const { return last_duration_; }  // of a run, also one that failed
   // Whether the destination may have batches that are not confirmed, of this owner or of the one before.
   bool is_uncertain() const { return is_uncertain_; }
   void set_uncertain(bool is_uncertain) { is_uncertain_ = is_uncertain; }
@@ -39,6 +40,7 @@ class RunWriter {
   Scheduler& scheduler_;
   std::size_t run_length_max_ = 1;
   Scheduler::Time written_at_;
+  Scheduler::Duration last_duration_{};
   bool is_closing_ = false;
   bool is_in_flight_ = false;
   bool is_uncertain_ = false;

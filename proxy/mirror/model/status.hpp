@@ -25,7 +25,7 @@ struct Copied {
   // Of a merge:
   std::uint64_t recognized = 0;  // records that were found at the destination after a failure, and not sent again
   std::uint64_t doubts = 0;      // times that batches were sent again without knowing whether they had arrived
-  std::uint64_t returning = 0;   // records that were left out, because they came from the destination
+  std::uint64_t returning = 0;   // records that were left out, because they were merged into the source
 
   Copied& operator+=(const Copied& other) {
     records += other.records;

@@ -69,16 +69,18 @@ void Membership::run() {
     const KafkaMessage message(rd_kafka_consumer_poll(consumer_.get(), poll_ms));
     if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
       const std::string reason = rd_kafka_message_errstr(message.get());
+      const bool is_denied = message->err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED;
+      if (is_denied && reason != problem())
+        log::warn("the source denies Read on the group: `check --connect` prints the command that grants it",
+                  {{"mirror", config_.name}, {"group", group_}});
       failures_.write(log::Level::debug, "the mirror's group", {{"mirror", config_.name}, {"reason", reason}});
       const std::lock_guard lock(mutex_);
       problem_ = reason;
     }
     take_commits(0);
-    if (std::chrono::steady_clock::now() < next_commit &&
-        (lease_.era() > 0 || committed_at_ != Lease::Duration::zero()))
-      continue;
+    if (std::chrono::steady_clock::now() < next_commit && (lease_.era() > 0 || commits_in_flight_ > 0)) continue;
     next_commit = std::chrono::steady_clock::now() + commit_interval * (committed_.size() > 1000 ? 2 : 1);
-    if (committed_at_ == Lease::Duration::zero()) commit(calls_.positions());
+    if (commits_in_flight_ == 0) commit(calls_.positions());
   }
   leave();
 }
@@ -175,48 +177,56 @@ void Membership::rebalance(rd_kafka_resp_err_t what, rd_kafka_topic_partition_li
 bool Membership::commit_now(const Positions& positions) {
   constexpr int patience_ms = 1000;
   take_commits(patience_ms);
-  if (committed_at_ != Lease::Duration::zero()) return false;
+  if (commits_in_flight_ > 0) return false;
   commit(positions);
   take_commits(patience_ms);
   const auto is_accepted = [this](const auto& entry) {
     return !owned_.contains(entry.first) || committed_.contains(entry.first);
   };
-  return committed_at_ == Lease::Duration::zero() && std::ranges::all_of(positions, is_accepted);
+  return commits_in_flight_ == 0 && std::ranges::all_of(positions, is_accepted);
 }
 
 // The answer comes to `commits_`.
 void Membership::commit(Positions positions) {
-  if (committed_at_ != Lease::Duration::zero()) return;
+  if (commits_in_flight_ > 0) return;
   // A position that is published late must not replace the next owner's commit.
   std::erase_if(positions, [this](const auto& entry) { return !owned_.contains(entry.first); });
   if (positions.empty()) return;
-  const List list(rd_kafka_topic_partition_list_new(1));
+  // A coordinator stores a request as one batch, which may have 1 MB by default.
+  constexpr std::size_t request_size_max = 400'000, overhead = 50;
+  std::vector<List> lists;
+  std::size_t size = 0;
   auto before = committed_.begin();
   for (const auto& [partition, position] : positions) {
     // An unchanged position is left out, except for one that renews the lease.
     while (before != committed_.end() && before->first < partition) ++before;
-    if (list->cnt > 0 && before != committed_.end() && before->first == partition && before->second == position)
+    if (!lists.empty() && before != committed_.end() && before->first == partition && before->second == position)
       continue;
-    auto* one = rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition);
+    if (lists.empty() || size > request_size_max) {
+      lists.emplace_back(rd_kafka_topic_partition_list_new(1));
+      size = 0;
+    }
+    auto* one = rd_kafka_topic_partition_list_add(lists.back().get(), partition.topic.c_str(), partition.partition);
     const auto copy = metadata_of(position);
+    size += group_.size() + partition.topic.size() + copy.size() + overhead;
     one->offset = position.offset;
     rd_kafka_topic_partition_set_leader_epoch(one, position.leader_epoch);
     one->metadata = strdup(copy.c_str());  // which the list frees
     one->metadata_size = copy.size();
   }
   committed_at_ = Lease::now();
-  const auto error = rd_kafka_commit_queue(consumer_.get(), list.get(), commits_.get(), nullptr, nullptr);
-  if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
-    committed_at_ = Lease::Duration::zero();
-  else
-    committed_ = std::move(positions);
+  for (const auto& list : lists)
+    if (rd_kafka_commit_queue(consumer_.get(), list.get(), commits_.get(), nullptr, nullptr) ==
+        RD_KAFKA_RESP_ERR_NO_ERROR)
+      ++commits_in_flight_;
+  committed_ = commits_in_flight_ == lists.size() ? std::move(positions) : Positions();
 }
 
 void Membership::take_commits(int timeout_ms) {
-  while (committed_at_ != Lease::Duration::zero()) {
+  while (commits_in_flight_ > 0) {
     const KafkaEvent event(rd_kafka_queue_poll(commits_.get(), timeout_ms));
     if (!event) return;
-    const auto sent = std::exchange(committed_at_, Lease::Duration::zero());
+    --commits_in_flight_;
     auto error = rd_kafka_event_error(event.get());
     const auto* list = rd_kafka_event_topic_partition_list(event.get());
     for (int i = 0; list != nullptr && i < list->cnt; ++i)
@@ -228,7 +238,7 @@ void Membership::take_commits(int timeout_ms) {
       if (error == RD_KAFKA_RESP_ERR_NO_ERROR) break;
     }
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      lease_.renew(sent);
+      lease_.renew(committed_at_);
     } else {
       committed_.clear();
       failures_.write(log::Level::debug, "positions were not committed",

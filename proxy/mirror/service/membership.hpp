@@ -68,8 +68,9 @@ class Membership {
   Calls calls_;
   KafkaClient consumer_;
   KafkaQueue commits_;
-  Lease::Duration committed_at_{};  // when the commit under way was sent; 0: none is
-  Positions committed_;             // as last sent, unless that failed
+  std::size_t commits_in_flight_ = 0;  // the requests of one set of positions
+  Lease::Duration committed_at_{};     // when they were sent
+  Positions committed_;                // as last sent, unless that failed
   std::set<TopicPartition> owned_;
   log::Limit failures_;
 
