@@ -14,10 +14,10 @@ STATE_TOPIC = "__mirror_state_merge_cases"
 BIT_62 = 1 << 62
 
 
-def proxy(source, destination):
+def proxy(source, destination, **state):
     """Not started yet. Its listener is named `source`."""
-    state = {"state": {"topic": STATE_TOPIC, "partitions": 1}}
-    return Mirrorpid([Source("source", source.cluster_id)], destination.bootstrap, extra=state)
+    extra = {"state": state or {"topic": STATE_TOPIC, "partitions": 1}}
+    return Mirrorpid([Source("source", source.cluster_id)], destination.bootstrap, extra=extra)
 
 
 def write(cluster, topic, texts, partition=0, producer_id=None, first_sequence=0, timestamps=None):

@@ -51,10 +51,13 @@ class Command(merge_case.MergeCase):
             for producer_id in producer_ids:
                 write(cluster, topic, numbered(f"{name} {producer_id}", 2), producer_id=producer_id)
         a, b = values(SOURCE, topic)[0], values(DESTINATION, topic)[0]
-        back = self.enterContext(merge_case.proxy(DESTINATION, SOURCE))
-        self.merge(topic)
-        merging.once(DESTINATION, back.address("source"), topic)
-        self.merge(topic)
+        # The command looks for salts under the state topic's default name.
+        forth, back = (
+            (source, self.enterContext(merge_case.proxy(source, target, topic="__mirror_state")).address("source"))
+            for source, target in ((SOURCE, DESTINATION), (DESTINATION, SOURCE))
+        )
+        for route in (forth, back, forth):
+            merging.once(*route, topic)
         self.assertEqual((values(SOURCE, topic), values(DESTINATION, topic)), ({0: a + b}, {0: b + a}))
 
     @long_only

@@ -190,6 +190,9 @@ TEST_CASE("a start applies only to partitions without a position") {
   using Kind = config::Start::Kind;
   const auto [start, copied] = GENERATE_COPY(table<config::Start, int>(
       {{{Kind::earliest}, 20}, {{Kind::latest}, 0}, {{Kind::time, noon}, 10}, {{Kind::time, noon + 1}, 0}}));
+  pair.options().start = {Kind::time, noon + 3'600'000};
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("--start is in the future"));
   pair.options().start = start;
   REQUIRE(pair.merge_once() == 0);
   CHECK(pair.b.log_end(orders) == copied);

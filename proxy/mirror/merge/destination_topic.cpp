@@ -72,7 +72,8 @@ std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, co
 std::optional<std::string> partition_difference(std::int32_t partitions, std::int32_t used, std::int32_t source) {
   if (partitions > used)
     return fmt::format(
-        "has more partitions ({}) than the merge uses ({}), so other sources and producers may put the "
+        "has more partitions ({} when all sources fit) than this one uses ({}), so other sources and producers may put "
+        "the "
         "same key into another partition",
         partitions, used);
   if (source % used != 0)

@@ -90,6 +90,8 @@ Async<> MergedTopics::prepare(const std::string& destination, const std::vector<
         fmt::format("topic {} would be copied into itself, because the source and the destination are one "
                     "cluster. Check the addresses, or name a topic with {} that is not selected",
                     destination, clusters_.setting("into")));
+  if (clusters_.options.start.timestamp > clusters_.scheduler.timestamp())
+    throw BlockedError(clusters_.setting("start") + " is in the future: correct it, or wait until then");
   const auto& listed = clusters_.destination.metadata().topics;
   auto target = listed.contains(destination) ? listed.at(destination) : kafka::TopicMetadata();
   if (target.partitions() == 0) target = co_await create(destination, sources);
@@ -133,8 +135,6 @@ Async<> MergedTopics::admit(const Source& source, std::string destination, mappi
     const auto history = co_await History::begin(clusters_, source.name, source.config, *actual);
     if (history) histories_[destination] = history;
   }
-  if (clusters_.options.start.timestamp > clusters_.scheduler.timestamp())
-    warn(source.name, clusters_.setting("start") + " is in the future, so it means latest");
   const auto& settings = topics_.at(source.name).settings =
       std::make_shared<TopicSettings>(TopicSettings{source.id, id});
   // Every owner splits batches in the same places, and so can recognise them.
