@@ -50,16 +50,21 @@ Async<bool> History::has_caught_up(Partitions partitions) {
 }
 
 // Producers may write old timestamps for ever, so the wait has a limit.
-Async<bool> History::end() {
-  if (!waits_since_) waits_since_ = clusters_.scheduler.now();
-  if (clusters_.scheduler.now() < *waits_since_ + 6h) {
-    const auto topic = co_await clusters_.destination.topic(destination_, kafka::Freshness::cached);
-    std::vector<Async<bool>> samples;
-    samples.reserve(topic.leaders.size());
-    for (std::int32_t index = 0; index < topic.partitions(); ++index)
-      samples.push_back(gets_old_records({destination_, index}));
-    const auto are_old = co_await gather(std::move(samples));
-    if (std::ranges::count(are_old, true) > 0) co_return false;
+Async<bool> History::end(Scheduler::Duration quiet) {
+  const auto now = clusters_.scheduler.now();
+  if (sample_ && now < sample_->at + quiet) co_return false;
+  const auto next = co_await take_sample();
+  const auto previous = std::exchange(sample_, next);
+  if (!previous) {
+    deadline_ = now + 6h;
+    co_return false;
+  }
+  for (std::size_t index = 0; index < std::min(previous->offsets.size(), next.offsets.size()) && now < deadline_;
+       ++index) {
+    if (previous->offsets[index] >= next.offsets[index]) continue;
+    const TopicPartition partition{destination_, static_cast<std::int32_t>(index)};
+    const bool is_old = co_await has_old_records(partition, previous->offsets[index]);
+    if (is_old) co_return false;
   }
   co_await clusters_.destination.alter_config(destination_, after_, kafka::AdminMode::apply);
   log::info("the history is copied, so the topic gets its segment.ms",
@@ -67,12 +72,18 @@ Async<bool> History::end() {
   co_return true;
 }
 
-Async<bool> History::gets_old_records(TopicPartition partition) {
-  const auto offset = co_await clusters_.destination.offset(partition, kafka::OffsetSpec::high_watermark);
-  co_await clusters_.scheduler.sleep_until(clusters_.scheduler.next_tick(1s) + 1s);
-  const auto end = co_await clusters_.destination.offset(partition, kafka::OffsetSpec::high_watermark);
-  if (end == offset) co_return false;
-  const kafka::FetchRequest request{offset, kafka::FetchMode::uncommitted, 64 << 10};
+Async<History::Sample> History::take_sample() {
+  const auto topic = co_await clusters_.destination.topic(destination_, kafka::Freshness::cached);
+  std::vector<Async<std::int64_t>> pending;
+  pending.reserve(topic.leaders.size());
+  for (std::int32_t index = 0; index < topic.partitions(); ++index)
+    pending.push_back(clusters_.destination.offset({destination_, index}, kafka::OffsetSpec::high_watermark));
+  auto offsets = co_await gather(std::move(pending));
+  co_return Sample{clusters_.scheduler.now(), std::move(offsets)};
+}
+
+Async<bool> History::has_old_records(TopicPartition partition, std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::uncommitted};
   kafka::Fetched fetched;
   try {
     fetched = co_await clusters_.destination.read(partition, request);

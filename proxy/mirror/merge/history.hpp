@@ -18,18 +18,27 @@ class History {
 
   // Whether the group has copied what these partitions had at the first call.
   Async<bool> has_caught_up(Partitions partitions);
-  // Gives the topic the source's settings. False: another source's history is arriving, whose merge will do that.
-  Async<bool> end();
+  // Gives the topic the source's settings, once it has got no old records for `quiet`. Until then another source's
+  // history may be arriving. False: not yet.
+  Async<bool> end(Scheduler::Duration quiet);
 
  private:
-  Async<bool> gets_old_records(TopicPartition partition);
+  // The destination's high watermarks at some time.
+  struct Sample {
+    Scheduler::Time at;
+    std::vector<std::int64_t> offsets;
+  };
+
+  Async<Sample> take_sample();
+  Async<bool> has_old_records(TopicPartition partition, std::int64_t offset);
 
   MergeClusters& clusters_;
   std::string destination_;
   kafka::ConfigChanges after_;
   std::int64_t segment_ms_;
   std::map<TopicPartition, std::int64_t> ends_;  // at the source
-  std::optional<Scheduler::Time> waits_since_;
+  std::optional<Sample> sample_;
+  Scheduler::Time deadline_;  // from the first sample on
 };
 
 }  // namespace proxy

@@ -219,16 +219,22 @@ Async<> MergedTopics::follow_history(std::string destination, std::vector<Source
       partitions[partition] = settings(partition);
   const bool has_caught_up = co_await history->has_caught_up(partitions);
   if (!has_caught_up) co_return;
-  const bool has_ended = co_await history->end();
+  const bool has_ended = co_await history->end(30s);  // a source with a rate limit comes in bursts
   if (has_ended) histories_.erase(destination);
 }
 
 Async<> MergedTopics::end_histories() {
   const auto histories = std::exchange(histories_, {});
-  std::vector<Async<bool>> ending;
-  ending.reserve(histories.size());
-  for (const auto& entry : histories) ending.push_back(entry.second->end());
-  co_await gather(std::move(ending));
+  if (histories.empty()) co_return;
+  // The first round takes the samples. A history that is still arriving is ended by its own merge.
+  for (int round = 0; round < 2; ++round) {
+    if (round > 0) co_await clusters_.scheduler.sleep(2s);
+    std::vector<Async<bool>> ending;
+    ending.reserve(histories.size());
+    for (const auto& entry : histories) ending.push_back(entry.second->end(0s));
+    const auto have_ended = co_await gather(std::move(ending));
+    if (std::ranges::count(have_ended, false) == 0) co_return;
+  }
 }
 
 void MergedTopics::refuse(const std::string& topic, const std::string& reason) {
