@@ -91,7 +91,13 @@ def clang_tidy_commands(names: list[str], build: Path, alone: bool) -> list[list
     checked = (included_by(names) | set(names)) - exempt_files()
     header_filter = "/(" + "|".join(re.escape(name) for name in sorted(checked)) + ")$"
     options = ["--quiet", f"-p={build / 'lint'}", "--config-file=.clang-tidy", f"--header-filter={header_filter}"]
-    return [["clang-tidy-19", *options, str(unit)] for unit in write_units(sorted(set(names) - covered), build, alone)]
+    commands = []
+    for unit in write_units(sorted(set(names) - covered), build, alone):
+        # With Catch2's macros this check takes a third of the time.
+        is_test = unit.is_relative_to(REPOSITORY / "tests") or f'"{REPOSITORY}/tests/' in unit.read_text()
+        skipped = ["--checks=-readability-identifier-naming"] if is_test and not alone else []
+        commands.append(["clang-tidy-19", *options, *skipped, str(unit)])
+    return commands
 
 
 def commands_of(checker: str, names: list[str], build: Path, alone: bool) -> list[list[str]]:
@@ -125,7 +131,7 @@ def main() -> int:
     parser.add_argument("--only", choices=CHECKERS, action="append", help="run this checker; may be repeated")
     parser.add_argument("--build", type=Path, default=REPOSITORY / "build/dev", help="a finished build made by clang")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="default: one per core")
-    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone, which takes longer")
+    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone, with all checks")
     options = parser.parse_args()
     for path in options.files:
         if not path.is_file() or not path.resolve().is_relative_to(REPOSITORY):
