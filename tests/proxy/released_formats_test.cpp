@@ -11,7 +11,7 @@
 #include "proxy/clusters/client/types.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
 #include "proxy/mirror/lifecycle/topic_record.hpp"
-#include "proxy/mirror/merge/context.hpp"
+#include "proxy/mirror/merge/commit.hpp"
 #include "proxy/mirror/replication/context.hpp"
 #include "proxy/switching/formats.hpp"
 #include "proxy/switching/journal.hpp"
@@ -195,9 +195,11 @@ TEST_CASE("merge continues at a commit of 0.3, unless a topic has been recreated
   const kafka::GroupOffsets commits{{partition, {100, "5CzrclmpAikwkumzY3YCFw"}}};
   TopicSettings settings{.source_id = released_id("eIFowkXDQj2kccZYc4hAXg"),
                          .destination_id = released_id("nK2DsBxqQBSU4y_rEP5CSQ")};
-  CHECK(resume_offset(commits, partition, settings) == 100);
+  const auto commit = find_commit(commits, partition).value();
+  CHECK(commit.position == 100);
+  CHECK(commit.is_for(settings));
   settings.destination_id = released_id("AQAAAAAAAAAAAAAAAAAAAA");
-  CHECK_FALSE(resume_offset(commits, partition, settings));
+  CHECK_FALSE(commit.is_for(settings));
 }
 
 TEST_CASE("a topic record of 0.3 keeps its values when it is written again") {
