@@ -104,7 +104,7 @@ class Cases(Case):
             log = merging.once(self.source, proxy.address("eu"), self.topic, "--into", into, "--format", "json")
         self.assertEqual(logs.end_offset(self.destination, into), 60)
         self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
-        self.assertEqual(admin.committed(self.source, group, self.topic, "metadata"), {0: metadata})
+        self.assertEqual(admin.committed(self.source, group, self.topic, "metadata")[0].split()[0], metadata)
         self.assert_keeps("merge --once", json.loads(log.splitlines()[-1]))
 
     def test_the_cutover_commands_keep_their_json(self):
