@@ -124,7 +124,6 @@ first_part() {
 # These steps only compute, so they use the time in which the tests on real Kafka wait.
 checks_without_waits() {
   build build-dev dev
-  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
   step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
   # It uses the dev build's precompiled headers.
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
@@ -157,6 +156,7 @@ rest() {
 long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
+  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
   step merge-planted-bugs check 7200 tests/simulation/planted_bugs.py merge build/release
   step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
   step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
