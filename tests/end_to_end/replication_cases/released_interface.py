@@ -104,7 +104,8 @@ class Cases(Case):
             log = merging.once(self.source, proxy.address("eu"), self.topic, "--into", into, "--format", "json")
         self.assertEqual(logs.end_offset(self.destination, into), 60)
         self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
-        self.assertEqual(admin.committed(self.source, group, self.topic, "metadata")[0].split()[0], metadata)
+        details = " partition=0 offset=60 shifted=0 clean=[01] complete=0 first=1"
+        self.assertRegex(admin.committed(self.source, group, self.topic, "metadata")[0], f"^{metadata}{details}$")
         self.assert_keeps("merge --once", json.loads(log.splitlines()[-1]))
 
     def test_the_cutover_commands_keep_their_json(self):
