@@ -2,6 +2,7 @@
 MIRRORPID_LONG=1, Kafka 3.9. CONTRACT_TESTS=FILE names the program, and CONTRACT_FILTER=PATTERN selects its cases."""
 
 import os
+import re
 import socket
 import subprocess
 import unittest
@@ -83,7 +84,8 @@ class Contract(unittest.TestCase):
     def check(self, version):
         with _Site(version) as site:
             exit_code, output = _run(site)
-        self.assertEqual(exit_code, 0, output)
+        failures = re.findall(r"(?m)^\S+ FAILED:\n.*", output)  # first, because a summary keeps only the beginning
+        self.assertEqual(exit_code, 0, "\n".join([*failures, output]))
         self.assertIn("All tests passed", output)
 
     def test_kafka_4_4_behaves_as_the_in_memory_cluster(self):

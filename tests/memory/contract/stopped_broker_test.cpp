@@ -26,6 +26,10 @@ TEST_CASE_METHOD(Contract, "a stopped broker leaves the ISR, hands over or takes
   const TopicPartition unmoved{"lenient", (lenient.partition + 1) % 3};
   for (const auto& partition : {strict, lenient, single}) CHECK(append(partition, batch(2)) == 0);
   const auto before = leader(strict);
+  // A follower learns the high watermark with its next Fetch, and as a leader under min ISR it could never raise it.
+  at_every_broker([&](std::int32_t node) {
+    return await(admin.fetch(strict, {node, before.epoch, before.topic_id}, {0})).high_watermark == 2;
+  });
 
   site->stop_broker();
   REQUIRE(eventually([&] {
