@@ -58,6 +58,7 @@ class Contract {
   }
   // Whether the condition comes to hold within a minute. Retriable errors count as false.
   bool eventually(const std::function<bool()>& condition);
+  void at_every_broker(const std::function<bool(std::int32_t node)>& condition);
 
   // These return when every running broker has applied the change. The topic's first partition is returned.
   TopicPartition create(const std::string& topic, kafka::Configs configs = {}, kafka::TopicShape shape = {1, 1});
@@ -92,8 +93,6 @@ class Contract {
   static proxy::Async<> store(proxy::Async<T> call, std::optional<T>& result) {
     result = co_await call;
   }
-
-  void at_every_broker(const std::function<bool(std::int32_t node)>& condition);
 
   std::vector<Acl> added_;
 };
