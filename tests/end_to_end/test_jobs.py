@@ -8,7 +8,7 @@ import unittest
 from tests.end_to_end import admin, kafka, merge_service, merging, programs
 from tests.end_to_end.direct_copy import copy_directly
 from tests.end_to_end.switching import applications
-from tests.end_to_end.switching.case import CLASSIC_ROLES, SwitchCase
+from tests.end_to_end.switching.case import CLASSIC_ROLES, SETTLE, SwitchCase
 from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
@@ -165,7 +165,7 @@ class Switch(SwitchCase):
 
         refused = deployment.run(*deployment.aimed_at(HUB), "--replicas", "3", "--dry-run", exit_codes=(3,))
         self.assertIn(("replica_count", "problem"), [(one["code"], one["severity"]) for one in refused["findings"]])
-        deployment.switch(HUB, "--replicas", "2", "--settle", "3s", victims="idempotent")
+        deployment.switch(HUB, "--replicas", "2", *SETTLE, victims="idempotent")
         running.wait_for_progress()
         running.finish_and_check(self, HUB)
 

@@ -13,7 +13,7 @@ class Switch(SwitchCase):
         a, b = self.start_clusters(SwitchCluster(version), SwitchCluster("4.4.0", node_ids=[2]))
         deployment = self.deploy(a, b)
         running = self.start_clients(deployment, a, programs)
-        self.there_and_back_and_there(deployment, running, a, b, "--settle", "3s")
+        self.there_and_back_and_there(deployment, running, a, b)
         deployment.restart()
         running.wait_for_progress()
         running.finish_and_check(self, b)

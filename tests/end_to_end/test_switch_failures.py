@@ -6,7 +6,7 @@ import unittest
 
 from tests.end_to_end import admin, source_topics, topic_reader
 from tests.end_to_end.switching import applications
-from tests.end_to_end.switching.case import SwitchCase
+from tests.end_to_end.switching.case import SETTLE, SwitchCase
 from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.proxy.test_released import assert_keeps
 
@@ -20,8 +20,8 @@ class SwitchFailures(SwitchCase):
         self.running.start(self.a, "librdkafka", applications.librdkafka(), roles)
         self.running.wait_for_progress()
 
-    def begin_until(self, step, *options, settle="1s"):
-        command = self.deployment.begin_switch(self.b, "--settle", settle, *options)
+    def begin_until(self, step):
+        command = self.deployment.begin_switch(self.b, *SETTLE)
         self.deployment.wait(lambda: f'"step":"{step}"' in command.log(), f"the step {step}")
         return command
 
@@ -46,7 +46,7 @@ class SwitchFailures(SwitchCase):
         wrong = self.deployment.run("check", "--connect", file="wrong.yaml", exit_codes=(3,))
         self.assertEqual([problem["code"] for problem in wrong["problems"]], ["same_cluster"])
 
-        command = self.begin_until("replicas", settle="10s")
+        command = self.begin_until("replicas")
         cancellation = self.deployment.run("switch", "cancel", "--yes")
         self.assertEqual(cancellation["result"], "done")
         assert_keeps(self, "switch cancel", cancellation)
@@ -55,12 +55,13 @@ class SwitchFailures(SwitchCase):
         assert_keeps(self, "switch, cancelled", cancelled)
         self.expect_clients_at(self.a)
 
-        command = self.begin_until("settle", "--timeout", "12s", settle="5s")
         with admin.transaction(self.a, "batch-job") as transaction:
+            limits = ("--settle", "4s", "--timeout", "8s", "--accept", "open_transaction")
+            command = self.deployment.begin_switch(self.b, *limits)
             self.assertIn(transaction["transactional_id"], self.deployment.result(command, 1)["error"])
         self.expect_clients_at(self.a)
 
-        command = self.begin_until("settle", settle="10s")
+        command = self.begin_until("settle")
         command.send_signal(signal.SIGSTOP)
         self.expect_clients_at(self.a)
         command.send_signal(signal.SIGCONT)
@@ -68,7 +69,7 @@ class SwitchFailures(SwitchCase):
 
         self.begin_until("commit").kill()
         self.deployment.wait_for_phase("idle")
-        self.deployment.switch(self.b, "--settle", "1s")
+        self.deployment.switch(self.b, *SETTLE)
         self.expect_clients_at(self.b)
         self.running.finish_and_check(self, self.b)
         self.assert_released_journal_keys(self.b)
@@ -97,7 +98,7 @@ class SwitchFailures(SwitchCase):
             self.assertEqual(old[:10], new[:10])
         self.deployment.wait_until_reversible("--recopy")
         assert_keeps(self, "reverse with switch", self.deployment.reverse("--recopy"))
-        assert_keeps(self, "switch", self.deployment.switch(self.a, "--settle", "1s"))
+        assert_keeps(self, "switch", self.deployment.switch(self.a, *SETTLE))
         self.expect_clients_at(self.a)
 
     @staticmethod

@@ -1,6 +1,7 @@
 """Many switches under running clients, while replicas, brokers and the command are killed at random moments."""
 
 import collections
+import math
 import os
 import random
 import time
@@ -24,7 +25,7 @@ class SwitchKills(SwitchCase):
     def attempt(self, deployment, target, chance):
         """Returns whether the clients have moved."""
         step, victim = chance.choice(STEPS), chance.choice(VICTIMS)
-        command = deployment.begin(*deployment.aimed_at(target), "--yes", "--settle", "1s")
+        command = deployment.begin(*deployment.aimed_at(target), "--yes", "--settle", "3s")
         deployment.wait(lambda: f'"step":"{step}"' in command.log() or command.exit_code is not None, step)
         if command.exit_code == 3:
             victim = "nobody, because the preflight has refused"
@@ -71,7 +72,7 @@ class SwitchKills(SwitchCase):
                 deployment.reverse()
             running.wait_for_progress()
         print(dict(self.outcomes))
-        running.finish_and_check(self, active)
+        running.finish_and_check(self, active, spared_since=math.inf)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from tests.end_to_end.switching.case import SwitchCase, java_and_librdkafka
+from tests.end_to_end.switching.case import SETTLE, SwitchCase, java_and_librdkafka
 from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.switching.producers import Producers
 from tests.end_to_end.versions import long_only
@@ -26,7 +26,7 @@ class Order(SwitchCase):
         for number in range(SWITCHES):
             if number > 0:
                 deployment.reverse()
-            deployment.switch(standby, "--replicas", "2", "--settle", "3s", victims="idempotent")
+            deployment.switch(standby, "--replicas", "2", *SETTLE, victims="idempotent")
             self.assertNotEqual(active.leaders("numbers"), standby.leaders("numbers"))
             active, standby = standby, active
             producers.wait_for_progress()

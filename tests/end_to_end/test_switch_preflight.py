@@ -2,7 +2,6 @@
 
 import unittest
 
-from tests.end_to_end import admin
 from tests.end_to_end.switching import client
 from tests.end_to_end.switching.case import SwitchCase
 from tests.end_to_end.switching.clusters import DefaultCluster, RoutedCluster
@@ -14,11 +13,6 @@ from tests.end_to_end.zookeeper_cluster import ZooKeeperCluster
 class OldCluster(ZooKeeperCluster):
     def settings(self):
         return {"bootstrap_servers": self.bootstrap}
-
-
-def groups_with_members(cluster):
-    groups = admin.call(cluster, "ListGroups", 4, {})["groups"]
-    return {group["group_id"] for group in groups if group["group_state"] != "Empty"}
 
 
 class Preflight(SwitchCase):
@@ -56,7 +50,7 @@ class Preflight(SwitchCase):
         pattern.tell("commit")
 
         deployment.stop()
-        deployment.wait(lambda: groups_with_members(a) == {"billing", "audit"}, "the old replicas' sessions to end")
+        deployment.wait(lambda: a.groups_with_members() == {"billing", "audit"}, "the old replicas' sessions to end")
         for cluster in (a, b):
             cluster.show_replicas_at("127.0.0.3")
         deployment.start()

@@ -6,7 +6,7 @@ import unittest
 from tests.end_to_end import secured
 from tests.end_to_end.secured import ALTER, ALTER_CONFIGS, CREATE, DELETE, DESCRIBE, DESCRIBE_CONFIGS, READ, WRITE
 from tests.end_to_end.switching import applications
-from tests.end_to_end.switching.case import CLASSIC_ROLES, SwitchCase
+from tests.end_to_end.switching.case import CLASSIC_ROLES, SETTLE, SwitchCase
 from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.switching.connect import Connect
 from tests.end_to_end.versions import IS_LONG
@@ -86,7 +86,7 @@ class SecuredSwitch(SwitchCase):
 
         refusal = deployment.run(*deployment.aimed_at(b), "--dry-run", exit_codes=(3,))
         self.assertIn("user app: not tested", "\n".join(refusal["problems"]))
-        options = ("--settle", "3s", "--client-config", running.directory / "java.properties")
+        options = ("--client-config", running.directory / "java.properties")
         self.there_and_back_and_there(deployment, running, a, b, *options, victims=None)
         connect.wait_for_progress()
 
@@ -96,7 +96,7 @@ class SecuredSwitch(SwitchCase):
         deployment.destination, deployment.peer = b, c
         deployment.write_files()
         deployment.restart()
-        deployment.switch(c, *options)
+        deployment.switch(c, *SETTLE, *options)
         running.wait_for_progress()
         connect.finish_and_check(self, c)
         running.finish_and_check(self, c)

@@ -4,7 +4,7 @@ import unittest
 
 from tests.end_to_end import released
 from tests.end_to_end.switching import applications
-from tests.end_to_end.switching.case import SwitchCase
+from tests.end_to_end.switching.case import SETTLE, SwitchCase
 from tests.end_to_end.switching.clusters import SwitchCluster
 from tests.end_to_end.switching.deployment import Deployment
 from tests.end_to_end.versions import long_only
@@ -52,10 +52,11 @@ class Upgrade(SwitchCase):
         deployment.wait_until_switchable(b, "--replicas", "2")
         self.assertIn("replica", self.assert_refuses(deployment, old, b))
         deployment.program = new
-        deployment.switch(b, "--replicas", "2", "--settle", "1s", victims="idempotent")
+        upgraded = applications.now()
+        deployment.switch(b, "--replicas", "2", *SETTLE, victims="idempotent")
         self.assertEqual(deployment.state()["term"], 3)
         running.wait_for_progress()
-        running.finish_and_check(self, b)
+        running.finish_and_check(self, b, spared_since=upgraded)
 
 
 if __name__ == "__main__":

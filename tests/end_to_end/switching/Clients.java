@@ -2,11 +2,13 @@ import java.io.FileReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -28,18 +30,20 @@ public class Clients {
   static final Duration POLL = Duration.ofMillis(100);
   static final Properties COMMON = new Properties();
   static Path directory;
-  static String input, sessionMs;
+  static String input;
+  static Map<String, String> classicTimers;
 
   public static void main(String[] arguments) throws Exception {
     directory = Path.of(arguments[0]);
     COMMON.load(new FileReader(directory.resolve("java.properties").toFile()));
-    sessionMs = Files.readString(directory.resolve("session-ms"));
+    classicTimers = Map.of("session.timeout.ms", Files.readString(directory.resolve("session-ms")),
+        "heartbeat.interval.ms", Files.readString(directory.resolve("heartbeat-ms")));
     input = arguments[1] + "-in";
     for (var role : List.of(arguments).subList(2, arguments.length)) {
       var name = arguments[1] + "-" + role;
       new Thread(() -> {
         try {
-          run(role, name);
+          run(withoutMember(role), name);
           say("stopped", name, "");
         } catch (Throwable error) {
           fail(name, error);
@@ -57,6 +61,10 @@ public class Clients {
       case "newstreams" -> count(name, "streams");
       default -> consume(role, name);
     }
+  }
+
+  static String withoutMember(String name) {
+    return name.split("\\.")[0];
   }
 
   static void say(String event, String name, Object detail) {
@@ -86,10 +94,20 @@ public class Clients {
 
   static KafkaConsumer<String, String> consumer(String name, String protocol, Object... pairs) {
     var properties = settings(name, pairs);
-    properties.putAll(Map.of("group.id", name, "isolation.level", "read_committed", "auto.offset.reset", "earliest",
-        "enable.auto.commit", "false", "group.protocol", protocol));
-    if (protocol.equals("classic")) properties.put("session.timeout.ms", sessionMs);
+    properties.putAll(Map.of("group.id", withoutMember(name), "isolation.level", "read_committed",
+        "auto.offset.reset", "earliest", "enable.auto.commit", "false", "group.protocol", protocol));
+    if (protocol.equals("classic")) properties.putAll(classicTimers);
     return new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+  }
+
+  record LossReporter(String name) implements ConsumerRebalanceListener {
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+    public void onPartitionsLost(Collection<TopicPartition> partitions) {
+      if (!partitions.isEmpty()) say("lost", name, partitions);
+    }
   }
 
   static void produce(String name) throws Exception {
@@ -134,12 +152,14 @@ public class Clients {
   static void transform(String name) {
     try (var consumer = consumer(name, "classic"); var producer = producer(settings(name, "transactional.id", name))) {
       producer.initTransactions();
-      consumer.subscribe(List.of(input));
+      consumer.subscribe(List.of(input), new LossReporter(name));
       while (keepsRunning("consumers")) {
         var records = consumer.poll(POLL);
         if (records.isEmpty()) continue;
         producer.beginTransaction();
-        records.forEach(record -> producer.send(new ProducerRecord<>(name, record.partition(), null, record.value())));
+        for (var record : records) {
+          producer.send(new ProducerRecord<>(withoutMember(name), record.partition(), null, record.value()));
+        }
         producer.sendOffsetsToTransaction(positions(records), consumer.groupMetadata());
         producer.commitTransaction();
         say("transformed", name, records.count());
@@ -151,7 +171,7 @@ public class Clients {
     var pairs = role.equals("static") ? new Object[] {"group.instance.id", name} : new Object[0];
     try (var consumer = consumer(name, role.equals("consumer") ? "consumer" : "classic", pairs)) {
       if (role.equals("assign")) consumer.assign(List.of(new TopicPartition(input, 0), new TopicPartition(input, 1)));
-      else consumer.subscribe(List.of(input));
+      else consumer.subscribe(List.of(input), new LossReporter(name));
       while (keepsRunning("consumers")) {
         var records = consumer.poll(POLL);
         if (records.isEmpty()) continue;
@@ -161,11 +181,11 @@ public class Clients {
           consumer.commitSync(offsets);
           offsets.forEach((partition, next) -> say("committed", name, partition.partition() + " " + next.offset()));
         } catch (CommitFailedException | RebalanceInProgressException error) {
-          say("rebalanced", name, "");
+          say("rebalanced", name, error);
         } catch (UnknownMemberIdException error) {
           // The consumer protocol throws this if the session has expired, which only the kills may cause.
           if (!Files.exists(directory.resolve("brokers-are-killed"))) throw error;
-          say("rebalanced", name, "");
+          say("rebalanced", name, error);
         }
       }
     }
@@ -176,7 +196,7 @@ public class Clients {
         "state.dir", directory.resolve("state").toString(), "statestore.cache.max.bytes", 0,
         "commit.interval.ms", 300, "default.key.serde", Serdes.StringSerde.class,
         "default.value.serde", Serdes.StringSerde.class);
-    if (protocol.equals("classic")) properties.put("session.timeout.ms", sessionMs);
+    if (protocol.equals("classic")) properties.putAll(classicTimers);
     else properties.put("group.protocol", protocol);
     var builder = new StreamsBuilder();
     builder.<String, String>stream(input)

@@ -7,6 +7,8 @@ A program runs several roles, each named PROGRAM-ROLE, on the two partitions of 
     transform                           copies the topic to the topic NAME in transactions
     streams, newstreams                 count each producer's records into the topic NAME, exactly once
 
+ROLE.2 is a second member of that role's group, for measurements: the checks expect one.
+
 Producers stop once the file stop-producers exists, and the others with stop-consumers. Each line of output is
 MILLISECONDS EVENT NAME DETAILS.
 """
@@ -16,6 +18,7 @@ import itertools
 import json
 import pathlib
 import re
+import time
 
 from tests.end_to_end import admin, client_programs, kafka_jars, topic_reader
 from tests.support.process import Process, temporary_directory
@@ -30,10 +33,15 @@ _LINE = re.compile(r"(?m)^(\d{13}) (\w+) (\S+) ?(.*)\n")
 Event = collections.namedtuple("Event", "time kind details")
 
 
-def java(version):
+def now():
+    """On the clock of the events."""
+    return time.time() * 1000
+
+
+def java(version, source=_HERE / "Clients.java"):
     jars = kafka_jars.get(version, "streams")
     flags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"]
-    return [kafka_jars.java(), *flags, "-cp", f"{jars}/*", _HERE / "Clients.java"]
+    return [kafka_jars.java(), *flags, "-cp", f"{jars}/*", source]
 
 
 def librdkafka():
@@ -71,6 +79,7 @@ class Applications:
         (self.directory / "librdkafka.json").write_text(json.dumps((librdkafka_settings or {}) | bootstrap))
         (self.directory / "bootstrap").write_text(deployment.bootstrap)
         (self.directory / "session-ms").write_text(str(session_ms))
+        (self.directory / "heartbeat-ms").write_text(str(session_ms // 15))  # the ratio of Kafka's defaults
         self._roles, self._processes = {}, {}
         self._events, self._errors = collections.defaultdict(list), []
         self._parsed, self._progress = collections.Counter(), collections.Counter()
@@ -87,7 +96,8 @@ class Applications:
         self._processes[name] = Process([*program, self.directory, name, *roles], self.directory / f"{name}.log")
 
     def names(self, *roles):
-        return [f"{name}-{role}" for name, own in self._roles.items() for role in own if role in (roles or own)]
+        everyone = ((name, role) for name, own in self._roles.items() for role in own)
+        return [f"{name}-{role}" for name, role in everyone if not roles or role.partition(".")[0] in roles]
 
     def events(self):
         """By the role's name."""
@@ -97,8 +107,8 @@ class Applications:
                 text = log.read()
             text = text[: text.rfind(b"\n") + 1]
             self._parsed[name] += len(text)
-            for time, kind, role, details in _LINE.findall(text.decode(errors="replace")):
-                self._events[role].append(Event(int(time), kind, details))
+            for moment, kind, role, details in _LINE.findall(text.decode(errors="replace")):
+                self._events[role].append(Event(int(moment), kind, details))
                 self._progress[role] += kind in _PROGRESS
                 self._errors += [(role, details)] * (kind == "error")
         return self._events
@@ -137,13 +147,15 @@ class Applications:
         (self.directory / f"stop-{kind}").touch()
         self._wait(lambda _, events: any(one.kind == "stopped" for one in events), names, f"the {kind} to stop")
 
-    def finish_and_check(self, test, cluster):
+    def finish_and_check(self, test, cluster, spared_since=0):
+        """From the time `spared_since` on, no member may have lost partitions, failed to commit or read twice."""
         self.stop("producers", self.names(*PRODUCERS))
         for program, roles in self._roles.items():
             stored = committed_records(cluster, f"{program}-in")
             for role in roles:
                 with test.subTest(role=f"{program}-{role}"):
                     self._check(test, cluster, role, f"{program}-{role}", stored)
+                    self._check_spared(test, f"{program}-{role}", spared_since)
         self.stop("consumers", self.names())
 
     def _check(self, test, cluster, role, name, stored):
@@ -156,6 +168,15 @@ class Applications:
             self._wait(lambda *_: sum(map(len, committed_records(cluster, name).values())) >= total, [name], "results")
             results = committed_records(cluster, name)
             (self._check_copy if role == "transform" else self._check_counts)(test, stored, results)
+
+    def _check_spared(self, test, name, since):
+        read, disturbances = set(), []
+        for event in self.events()[name]:
+            if event.kind in ("lost", "rebalanced") or (event.kind == "read" and event.details in read):
+                disturbances.append(event)
+            elif event.kind == "read":
+                read.add(event.details)
+        test.assertEqual([one for one in disturbances if one.time >= since], [])
 
     def _check_producer(self, test, name, stored):
         """Every acknowledged record is there once and in order, and no other."""

@@ -4,9 +4,11 @@ import asyncio
 import contextlib
 import dataclasses
 import itertools
+import re
 import threading
 
 _PRODUCE = b"\0\0"  # the API key, behind the size of a request
+_MEMBER = re.compile(rb"member-(\d)")  # in a client id
 
 
 @dataclasses.dataclass
@@ -19,7 +21,7 @@ class Balancer:
 
     def __init__(self, routes):
         self.lost_bytes = 0
-        self._victims = None
+        self._victims = self._shift = None
         self._turn = itertools.count()
         self._loop = asyncio.new_event_loop()
         self._servers = [self._loop.run_until_complete(self._listen(*route)) for route in routes.items()]
@@ -29,6 +31,10 @@ class Balancer:
     def lose_responses(self, client_id_part):
         """From the next Produce request of such a client, no response on that connection arrives. None ends that."""
         self._victims = client_id_part and client_id_part.encode()
+
+    def spread_members(self, shift=0):
+        """New connections of a client with `member-N` in its id go to the replica N + shift. Not for TLS."""
+        self._shift = shift
 
     def close(self):
         asyncio.run_coroutine_threadsafe(self._stop(), self._loop).result()
@@ -47,17 +53,20 @@ class Balancer:
     async def _listen(self, port, targets):
         return await asyncio.start_server(lambda *ends: self._serve(targets, *ends), "127.0.0.1", port)
 
-    async def _connect(self, targets):
-        first = next(self._turn)
+    async def _connect(self, targets, first_request):
+        member = _MEMBER.search(first_request)
+        first = int(member[1]) + self._shift if member else next(self._turn)
         for i in range(len(targets)):
             with contextlib.suppress(OSError):
                 return await asyncio.open_connection("127.0.0.1", targets[(first + i) % len(targets)])
         return None
 
     async def _serve(self, targets, client_reader, client_writer):
-        with contextlib.closing(client_writer), contextlib.suppress(asyncio.CancelledError):
-            if not (replica := await self._connect(targets)):
+        with contextlib.closing(client_writer), contextlib.suppress(asyncio.CancelledError, OSError):
+            first_request = b"" if self._shift is None else await client_reader.read(1 << 20)
+            if not (replica := await self._connect(targets, first_request)):
                 return
+            replica[1].write(first_request)
             link = _Link()
             with contextlib.closing(replica[1]):
                 tasks = [

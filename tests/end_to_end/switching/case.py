@@ -6,9 +6,10 @@ import unittest
 from tests.end_to_end import kafka
 from tests.end_to_end.switching import applications
 from tests.end_to_end.switching.client import Client
-from tests.end_to_end.switching.deployment import Deployment
+from tests.end_to_end.switching.deployment import Deployment, findings
 
 CLASSIC_ROLES = ("idempotent", "transactional", "classic", "static", "assign", "transform")
+SETTLE = ("--settle", "12s")  # a limit that a busy machine keeps, below the members' session timeout
 
 
 def java_and_librdkafka(has_new_protocols):
@@ -52,11 +53,28 @@ class SwitchCase(unittest.TestCase):
         running.wait_for_progress()
         return running
 
+    def assert_handover(self, deployment, report, clean, unclean_names):
+        """In the command's report, and in the status and the metrics of each replica."""
+        counts = {"clean": clean, "unclean": len(unclean_names)}
+        self.assertEqual(report["group_handover"], counts, report["findings"])
+        for replica in range(len(deployment.replicas)):
+            deployment.wait(lambda one=replica: deployment.status(one)["switch"]["phase"] == "idle", "the switch's end")
+            self.assertEqual(deployment.status(replica)["switch"]["groups"], counts | {"unclean_names": unclean_names})
+            metrics = deployment.metrics(replica)
+            self.assertEqual({key: metrics.get("mirrorpid_switch_groups", handover=key) for key in counts}, counts)
+            named = [labels["group"] for name, labels, _ in metrics.all if name == "mirrorpid_switch_unclean_group"]
+            self.assertEqual(named, unclean_names)
+
+    def assert_clean(self, deployment, report, group_count):
+        self.assert_handover(deployment, report, group_count, [])
+        for code in ("member_late", "not_handed_over", "not_rejoined"):
+            self.assertEqual(findings(report, code), [])
+
     def there_and_back_and_there(self, deployment, running, a, b, *options, victims="idempotent"):
         for target in (b, a, b):
             if deployment.state()["term"] > 0:
                 deployment.reverse()
             lost = deployment.balancer.lost_bytes
-            deployment.switch(target, "--replicas", len(deployment.replicas), *options, victims=victims)
+            deployment.switch(target, "--replicas", len(deployment.replicas), *SETTLE, *options, victims=victims)
             self.assertEqual(deployment.balancer.lost_bytes > lost, victims is not None)
             running.wait_for_progress()

@@ -9,7 +9,7 @@ import pathlib
 import re
 
 from tests.end_to_end import client_programs, jvm
-from tests.end_to_end.switching.applications import Event
+from tests.end_to_end.switching import applications
 from tests.support.process import Process, temporary_directory
 
 _PROGRAMS = pathlib.Path(__file__).with_name("programs")
@@ -19,6 +19,10 @@ _LINE = re.compile(r"(?m)^(\d{13}) (\w+) ?(.*)\n")
 def java(name, version):
     classes = jvm.compile_class("3.9.2", _PROGRAMS / f"{name}.java")
     return [*jvm.command(version, "-Xmx256m", classes=classes), name]
+
+
+def streams(name, version):
+    return applications.java(version, _PROGRAMS / f"{name}.java")
 
 
 def librdkafka(name):
@@ -56,7 +60,7 @@ class Client:
         text = text[: text.rfind(b"\n") + 1]
         self._parsed += len(text)
         for time, event, details in _LINE.findall(text.decode(errors="replace")):
-            self._events[event].append(Event(int(time), event, details))
+            self._events[event].append(applications.Event(int(time), event, details))
         return self._events[kind]
 
     def details(self, kind):

@@ -2,13 +2,12 @@
 
 import time
 
-from tests.end_to_end import kafka, relays, source_topics
+from tests.end_to_end import admin, kafka, relays, source_topics
 from tests.end_to_end.switching.applications import committed_records
 
 # What the tests' brokers set only to be quick or predictable.
 _TUNING = (
     "auto.create.topics.enable",
-    "group.initial.rebalance.delay.ms",
     "log.retention.ms",
     "log.segment.bytes",
     "offsets.topic.num.partitions",
@@ -17,7 +16,12 @@ _TUNING = (
 
 
 class _Cluster(kafka.Cluster):
-    """Its node ids need not include 1."""
+    """Its node ids need not include 1, and a new group has Kafka's default delay."""
+
+    def _properties(self, node):
+        properties = super()._properties(node)
+        del properties["group.initial.rebalance.delay.ms"]
+        return properties | self.extra
 
     def connect(self, node=1, timeout=60.0):
         if node not in self.nodes or not self.is_running(node):
@@ -32,6 +36,10 @@ class _Cluster(kafka.Cluster):
         with self.connect() as connection:
             return {topic["name"] for topic in connection.call("Metadata", 9, {"topics": None})["topics"]}
 
+    def groups_with_members(self):
+        groups = admin.call(self, "ListGroups", 4, {})["groups"]
+        return {group["group_id"] for group in groups if group["group_state"] != "Empty"}
+
     def write(self, topic, *values):
         """One batch without a producer ID, to partition 0."""
         source_topics.produce(self, topic, [(None, value) for value in values], timestamp=int(time.time() * 1000))
@@ -41,13 +49,14 @@ class _Cluster(kafka.Cluster):
 
 
 class SwitchCluster(_Cluster):
-    """Its sessions are short, because going back waits for their end."""
+    """Its sessions are short, because going back waits for their end. So are its heartbeats, which `settle` awaits."""
 
-    def __init__(self, version, extra=None, session_ms=15_000, **options):
+    def __init__(self, version, extra=None, session_ms=15_000, heartbeat_ms=1000, **options):
         sessions = {
-            f"group.{protocol}.{key}": session_ms
+            f"group.{protocol}.{bound}{key}": value
             for protocol in ("consumer", "streams")
-            for key in ("min.session.timeout.ms", "session.timeout.ms")
+            for bound in ("min.", "")
+            for key, value in (("session.timeout.ms", session_ms), ("heartbeat.interval.ms", heartbeat_ms))
         }
         super().__init__(version, extra=sessions | (extra or {}), **options)
 

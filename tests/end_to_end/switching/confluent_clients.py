@@ -11,7 +11,10 @@ import confluent_kafka as ck
 
 DIRECTORY, PREFIX, ROLES = pathlib.Path(sys.argv[1]), sys.argv[2], sys.argv[3:]
 COMMON = json.loads((DIRECTORY / "librdkafka.json").read_text())
-SESSION_MS = int((DIRECTORY / "session-ms").read_text())
+CLASSIC_TIMERS = {
+    "session.timeout.ms": (DIRECTORY / "session-ms").read_text(),
+    "heartbeat.interval.ms": (DIRECTORY / "heartbeat-ms").read_text(),
+}
 INPUT = f"{PREFIX}-in"
 _REBALANCED = (ck.KafkaError.UNKNOWN_MEMBER_ID, ck.KafkaError.ILLEGAL_GENERATION, ck.KafkaError.REBALANCE_IN_PROGRESS)
 # With or without the proxy, a commit gives up with one of these if its coordinator is down or loading for too long.
@@ -36,14 +39,27 @@ def rounds(kind):
     return itertools.takewhile(lambda _: not (DIRECTORY / f"stop-{kind}").exists(), itertools.count())
 
 
+def without_member(name):
+    return name.partition(".")[0]
+
+
 def producer(name, **settings):
     return ck.Producer(COMMON | {"client.id": name, "enable.idempotence": True} | settings)
 
 
 def consumer(name, protocol="classic", **settings):
-    settings |= {"client.id": name, "group.id": name, "auto.offset.reset": "earliest", "enable.auto.commit": False}
-    settings |= {"session.timeout.ms": SESSION_MS} if protocol == "classic" else {"group.protocol": protocol}
+    settings |= {"client.id": name, "group.id": without_member(name)}
+    settings |= {"auto.offset.reset": "earliest", "enable.auto.commit": False}
+    settings |= CLASSIC_TIMERS if protocol == "classic" else {"group.protocol": protocol}
     return ck.Consumer(COMMON | settings)
+
+
+def subscribe(client, name):
+    def report(_, partitions):
+        if partitions:
+            say("lost", name, *(one.partition for one in partitions))
+
+    client.subscribe([INPUT], on_lost=report)
 
 
 def produce(name):
@@ -91,14 +107,14 @@ def poll(client):
 def transform(name):
     reader, writer = consumer(name), producer(name, **{"transactional.id": name})
     writer.init_transactions()
-    reader.subscribe([INPUT])
+    subscribe(reader, name)
     for _ in rounds("consumers"):
         messages, offsets = poll(reader)
         if not messages:
             continue
         writer.begin_transaction()
         for message in messages:
-            writer.produce(name, message.value(), partition=message.partition())
+            writer.produce(without_member(name), message.value(), partition=message.partition())
         writer.send_offsets_to_transaction(offsets, reader.consumer_group_metadata())
         writer.commit_transaction()
         say("transformed", name, len(messages))
@@ -111,7 +127,7 @@ def consume(role, name):
     if role == "assign":
         client.assign([ck.TopicPartition(INPUT, partition) for partition in (0, 1)])
     else:
-        client.subscribe([INPUT])
+        subscribe(client, name)
     for _ in rounds("consumers"):
         messages, offsets = poll(client)
         for message in messages:
@@ -125,12 +141,12 @@ def consume(role, name):
                 continue
             if error.args[0].code() not in _REBALANCED:
                 raise
-            say("rebalanced", name)
+            say("rebalanced", name, error)
     client.close()
 
 
 def run(role):
-    name = f"{PREFIX}-{role}"
+    name, role = f"{PREFIX}-{role}", without_member(role)
     try:
         special = {"idempotent": produce, "transactional": transact, "transform": transform}.get(role)
         special(name) if special else consume(role, name)

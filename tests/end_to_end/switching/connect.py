@@ -1,7 +1,8 @@
-"""A distributed Kafka Connect worker that copies a growing file to a topic, exactly once, and on to another file."""
+"""Distributed Kafka Connect workers that copy a growing file to a topic, exactly once, and on to another file."""
 
 import itertools
 import json
+import re
 import threading
 import urllib.request
 
@@ -16,17 +17,16 @@ _CONVERTER = "org.apache.kafka.connect.storage.StringConverter"
 
 
 class Connect:
-    def __init__(self, deployment, cluster, security):
+    def __init__(self, deployment, cluster, security, workers=1):
         self._deployment = deployment
         self._directory = temporary_directory("mirrorpid-connect-")
-        self._port = ports.free_ports()
+        self._port = ports.free_ports(workers)
         self._written = 0
         self._stopped = threading.Event()
         cluster.create_topic(TOPIC, replication_factor=len(cluster.nodes))
         settings = {
             "bootstrap.servers": deployment.bootstrap,
             "group.id": "connect",
-            "listeners": f"http://127.0.0.1:{self._port}",
             "key.converter": _CONVERTER,
             "value.converter": _CONVERTER,
             "exactly.once.source.support": "enabled",
@@ -38,20 +38,26 @@ class Connect:
         }
         for kind in ("config", "offset", "status"):
             settings |= {f"{kind}.storage.topic": f"connect-{kind}", f"{kind}.storage.partitions": 1}
+            settings[f"{kind}.storage.replication.factor"] = len(cluster.nodes)
         for prefix in ("", "producer.", "consumer.", "admin."):
             settings |= {prefix + key: value for key, value in security.items()}
-        file = self._directory / "worker.properties"
+        self._workers = [self._start_worker(cluster, number, settings) for number in range(workers)]
+        self._writer = threading.Thread(target=self._write, daemon=True)
+        self._writer.start()
+
+    def _start_worker(self, cluster, number, common):
+        settings = common | {"listeners": f"http://127.0.0.1:{self._port + number}", "client.id": f"member-{number}"}
+        file = self._directory / f"worker-{number}.properties"
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         command = [kafka_jars.java(), "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
         command += [f"-Dlog4j2.configurationFile={cluster.directory}/log4j2.properties"]
         command += ["-cp", f"{kafka_jars.get(VERSION, 'connect')}/*", "org.apache.kafka.connect.cli.ConnectDistributed"]
-        self._process = Process([*command, file], self._directory / "worker.log")
-        self._writer = threading.Thread(target=self._write, daemon=True)
-        self._writer.start()
+        return Process([*command, file], file.with_suffix(".log"))
 
     def close(self):
         self._stopped.set()
-        self._process.kill()
+        for worker in self._workers:
+            worker.kill()
 
     def _write(self):
         with (self._directory / "in").open("w", buffering=1) as file:
@@ -71,22 +77,28 @@ class Connect:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
                 return json.load(response)
         except OSError:
-            assert self._process.exit_code is None, self._process.log_tail()
+            for worker in self._workers:
+                assert worker.exit_code is None, worker.log_tail()
             return None
 
     def start_connectors(self):
+        self._deployment.wait(lambda: all("Joined group" in one.log() for one in self._workers), "the workers to join")
         for name, settings in (("Source", {"topic": TOPIC, "file": "in"}), ("Sink", {"topics": TOPIC, "file": "out"})):
             body = settings | {"connector.class": f"FileStream{name}", "file": str(self._directory / settings["file"])}
             self._deployment.wait(lambda name=name, body=body: self._request(f"/{name}/config", body), f"the {name}")
         self.wait_for_progress()
 
-    def _copied(self):
+    def task_changes(self):
+        """For each worker, the tasks that it has started and stopped so far."""
+        return [re.findall(r"(?:Creating|Stopping) task \S+", worker.log()) for worker in self._workers]
+
+    def copied(self):
         file = self._directory / "out"
-        return set(file.read_text().split()) if file.exists() else set()
+        return file.read_text().split() if file.exists() else []
 
     def wait_for_progress(self):
         wanted = {str(number) for number in range(self._written)}
-        self._deployment.wait(lambda: wanted <= self._copied(), f"Connect, whose log is in {self._directory}")
+        self._deployment.wait(lambda: wanted <= set(self.copied()), f"Connect, whose log is in {self._directory}")
 
     def finish_and_check(self, test, cluster):
         self._stopped.set()

@@ -1,6 +1,7 @@
 """The Python programs' side of ../client.py."""
 
 import itertools
+import os
 import pathlib
 import sys
 import time
@@ -9,7 +10,8 @@ ARGUMENTS = sys.argv[2:]
 
 
 def say(event, *details):
-    print(int(time.time() * 1000), event, *details, flush=True)
+    line = " ".join(map(str, (int(time.time() * 1000), event, *details)))
+    os.write(sys.stdout.fileno(), f"{line}\n".encode())  # at once, so that the lines of threads do not mix
 
 
 def is_told(instruction):

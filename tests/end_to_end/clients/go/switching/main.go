@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -41,8 +42,26 @@ func options(name string, more ...kgo.Opt) []kgo.Opt {
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.AlwaysRetryEOF())
 }
 
+func withoutMember(name string) string {
+	return strings.Split(name, ".")[0]
+}
+
+func milliseconds(file string) time.Duration {
+	text, err := os.ReadFile(filepath.Join(directory, file))
+	check(err)
+	duration, err := time.ParseDuration(string(text) + "ms")
+	check(err)
+	return duration
+}
+
 func groupOptions(name string) []kgo.Opt {
-	return options(name, kgo.ConsumerGroup(name), kgo.ConsumeTopics(input), kgo.DisableAutoCommit(), kgo.SessionTimeout(15*time.Second))
+	reportLoss := func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+		if len(partitions[input]) > 0 {
+			say("lost", name, partitions)
+		}
+	}
+	return options(name, kgo.ConsumerGroup(withoutMember(name)), kgo.ConsumeTopics(input), kgo.DisableAutoCommit(),
+		kgo.SessionTimeout(milliseconds("session-ms")), kgo.HeartbeatInterval(milliseconds("heartbeat-ms")), kgo.OnPartitionsLost(reportLoss))
 }
 
 func connect(settings []kgo.Opt) *kgo.Client {
@@ -95,7 +114,7 @@ func poll(name string, fetch func(context.Context) kgo.Fetches) []*kgo.Record {
 	for _, failure := range fetches.Errors() {
 		var session *kgo.ErrGroupSession
 		if errors.As(failure.Err, &session) {
-			say("rebalanced", name)
+			say("rebalanced", name, failure.Err)
 		} else if !errors.Is(failure.Err, context.DeadlineExceeded) {
 			panic(failure.Err)
 		}
@@ -115,7 +134,7 @@ func transform(name string) {
 		check(session.Begin())
 		copies := make([]*kgo.Record, len(records))
 		for i, one := range records {
-			copies[i] = &kgo.Record{Topic: name, Partition: one.Partition, Value: one.Value}
+			copies[i] = &kgo.Record{Topic: withoutMember(name), Partition: one.Partition, Value: one.Value}
 		}
 		check(session.ProduceSync(ctx, copies...).FirstErr())
 		isCommitted, err := session.End(ctx, kgo.TryCommit)
@@ -149,7 +168,7 @@ func consume(role, name string) {
 		if role != "assign" && len(records) > 0 {
 			err := client.CommitRecords(ctx, records...)
 			if errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.IllegalGeneration) || errors.Is(err, kerr.RebalanceInProgress) {
-				say("rebalanced", name)
+				say("rebalanced", name, err)
 				continue
 			}
 			check(err)
@@ -167,6 +186,7 @@ func run(role string) {
 			say("error", name, failure)
 		}
 	}()
+	role = withoutMember(role)
 	switch role {
 	case "idempotent":
 		produce(name)
