@@ -1,7 +1,6 @@
-"""How long the clients pause during a switch, as they see it."""
+"""How long the clients pause during a switch, as they see it. Groups have two members and Kafka's default timers."""
 
 import contextlib
-import time
 from collections.abc import Callable
 
 from tests.end_to_end import admin, kafka, source_topics
@@ -12,11 +11,23 @@ from tests.end_to_end.switching.deployment import Deployment
 from tests.support.process import wait_until
 
 _TOPICS, _PARTITIONS, _TRANSACTIONAL_IDS = 200, 10, 500
+_SESSION_MS, _HEARTBEAT_MS = 45_000, 5000  # Kafka's defaults; the heartbeat is that of the consumer protocol
+_GROUP_ROLES = ("classic", "static", "consumer", "transform")
+_COLUMNS = {
+    "producers": applications.PRODUCERS,
+    "classic groups": ("classic", "static"),
+    "consumer groups": ("consumer",),
+    "without a group": ("assign",),
+    "transforms": ("transform",),
+}
+_CONSUMER_TARGET = 8  # seconds
 
 
 def start_pair(stack: contextlib.ExitStack) -> tuple[SwitchCluster, SwitchCluster]:
-    flags = ("-Xmx1g",)
-    pair = SwitchCluster("4.4.0", jvm_flags=flags), SwitchCluster("4.4.0", jvm_flags=flags)
+    def new_cluster() -> SwitchCluster:
+        return SwitchCluster("4.4.0", session_ms=_SESSION_MS, heartbeat_ms=_HEARTBEAT_MS, jvm_flags=("-Xmx1g",))
+
+    pair = new_cluster(), new_cluster()
     kafka.start_all(pair)
     for cluster in pair:
         stack.callback(cluster.close)
@@ -28,25 +39,30 @@ def _measure(stack: contextlib.ExitStack, load: str, fill: Callable[[SwitchClust
     fill(a)
     deployment = stack.enter_context(contextlib.closing(Deployment(a, b)))
     deployment.start()
-    running = stack.enter_context(contextlib.closing(applications.Applications(deployment)))
+    running = stack.enter_context(contextlib.closing(applications.Applications(deployment, session_ms=_SESSION_MS)))
     programs = {"java44": applications.java("4.4.0"), "librdkafka": applications.librdkafka()}
     for name, program in programs.items():
-        running.start(a, name, program, (*CLASSIC_ROLES, "consumer"))
+        running.start(a, name, program, (*CLASSIC_ROLES, "consumer", *(f"{role}.2" for role in _GROUP_ROLES)))
     running.wait_for_progress()
+    consumers = running.names(*applications.READERS, "transform")
+    headings = ("load", "writes blocked", *_COLUMNS, f"consumers under {_CONSUMER_TARGET} s", "clean groups", "rows")
+    print(f"| {' | '.join(headings)} |\n{'|---' * len(headings)}|", flush=True)
     for number, target in enumerate((b, a, b), 1):
         if number > 1:
             deployment.reverse()
         command = deployment.begin_switch(target)
-        since = time.time() * 1000
-        blocked = deployment.result(command)["writes_blocked_ms"] / 1000
+        since = applications.now()
+        report = deployment.result(command)
         running.wait_for_progress()
         pauses = running.longest_pauses(since)
-        cells = [f"{load}, switch {number}", f"{blocked:.1f} s"]
-        for roles in (applications.PRODUCERS, applications.READERS, ("transform",)):
-            for program in programs:
-                longest = max(pauses[name] for name in running.names(*roles) if name.startswith(program))
-                cells.append(f"{program} {longest:.1f} s")
-        print(f"| {' | '.join(cells)} | {deployment.state()['table_rows']:,} rows |", flush=True)
+        cells = [f"{load}, switch {number}", f"{report['writes_blocked_ms'] / 1000:.1f} s"]
+        for roles in _COLUMNS.values():
+            names = running.names(*roles)
+            longest = {one: max(pauses[name] for name in names if name.startswith(one)) for one in programs}
+            cells.append(", ".join(f"{program} {seconds:.1f} s" for program, seconds in longest.items()))
+        cells.append("yes" if max(pauses[name] for name in consumers) < _CONSUMER_TARGET else "NO")
+        cells.append(f"{report['group_handover']['clean']} of {sum(report['group_handover'].values())}")
+        print(f"| {' | '.join(cells)} | {deployment.state()['table_rows']:,} |", flush=True)
 
 
 def small(stack: contextlib.ExitStack) -> None:
