@@ -64,6 +64,7 @@ void Cluster::build(Options options) {
   tasks_.push_back(repeat(*state_, state_->options.retention_check_interval, &State::apply_retention));
   tasks_.push_back(repeat(*state_, state_->options.cleaner_interval, &State::clean_logs));
   tasks_.push_back(state_->transactions.supervise());
+  tasks_.push_back(state_->groups.supervise(*state_));
 }
 
 config::Cluster Cluster::config() const {
@@ -327,7 +328,12 @@ void Cluster::set_members(const std::string& group, std::vector<kafka::GroupMemb
   state_->create_internal_topic(offsets_topic);
   auto& changed = state_->groups.by_id[group];
   changed.type = type;
-  changed.members = std::move(members);
+  changed.scripted = std::move(members);
+}
+
+std::vector<kafka::GroupMember> Cluster::members(const std::string& group) const {
+  const auto* found = state_->groups.find(group);
+  return found == nullptr ? std::vector<kafka::GroupMember>() : found->describe().members;
 }
 
 // ---- Faults

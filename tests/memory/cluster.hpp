@@ -107,9 +107,10 @@ class Cluster : public Policies {
   // -1 if there is none.
   std::int64_t committed(const std::string& group, const Partition& partition) const;
   void delete_group(const std::string& group);
-  // While a group has members, it refuses OffsetCommit requests.
+  // Members that never rebalance or expire. While a group has them, it refuses OffsetCommit requests.
   void set_members(const std::string& group, std::vector<kafka::GroupMember> members,
                    kafka::GroupType type = kafka::GroupType::classic);
+  std::vector<kafka::GroupMember> members(const std::string& group) const;
 
   // ---- Faults
 

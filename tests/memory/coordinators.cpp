@@ -13,6 +13,23 @@ void erase_topic(kafka::GroupOffsets& offsets, const std::string& topic) {
 
 }  // namespace
 
+kafka::GroupDescription Groups::Group::describe() const {
+  if (scripted.empty()) return type == kafka::GroupType::classic ? classic.describe() : consumer.describe();
+  kafka::GroupDescription described{};
+  described.members = scripted;
+  described.is_stable = std::ranges::all_of(scripted, [](const auto& member) { return member.topics.has_value(); });
+  for (auto& member : described.members) member.is_classic = type == kafka::GroupType::classic;
+  if (described.is_stable && type == kafka::GroupType::classic)
+    described.protocol = {"consumer", "range", Subscription().serialize()};
+  return described;
+}
+
+kafka::Code Groups::Group::commit_error(const kafka::Membership& sender) const {
+  if (scripted.empty())
+    return type == kafka::GroupType::classic ? classic.commit_error(sender) : consumer.commit_error(sender);
+  return type == kafka::GroupType::share ? kafka::Code::non_empty_group : kafka::Code::unknown_member_id;
+}
+
 const Groups::Group* Groups::find(const std::string& id) const {
   const auto found = by_id.find(id);
   return found == by_id.end() ? nullptr : &found->second;
@@ -20,6 +37,34 @@ const Groups::Group* Groups::find(const std::string& id) const {
 
 void Groups::forget_topic(const std::string& topic) {
   for (auto& entry : by_id) erase_topic(entry.second.offsets, topic);
+}
+
+void Groups::unload(State& cluster, std::int32_t node) {
+  for (auto& [id, group] : by_id) {
+    const auto* coordinator = cluster.coordinator(offsets_topic, id).partition;
+    if (coordinator != nullptr && coordinator->leader != node) continue;
+    group.classic.reload(cluster.clock.now());
+    group.consumer.reload(cluster.clock.now());
+  }
+}
+
+proxy::Async<> Groups::supervise(State& cluster) {
+  constexpr std::chrono::milliseconds interval{100};
+  for (bool has_members = false;;) {
+    if (!has_members) co_await cluster.clock.wait(joined);
+    co_await cluster.clock.sleep(interval);
+    has_members = false;
+    for (auto& [id, group] : by_id) {
+      if (group.classic.is_idle() && group.consumer.is_empty()) continue;
+      has_members = true;
+      if (cluster.coordinator(offsets_topic, id).partition == nullptr) {
+        unload(cluster, -1);
+      } else {
+        group.classic.expire(cluster.clock.now());
+        group.consumer.expire(cluster.clock.now());
+      }
+    }
+  }
 }
 
 void Transactions::forget_topic(const std::string& topic) {

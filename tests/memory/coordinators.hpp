@@ -1,5 +1,6 @@
 #pragma once
-#include "tests/memory/options.hpp"
+#include "tests/memory/classic_group.hpp"
+#include "tests/memory/consumer_group.hpp"
 
 // The state of groups and transactions. It is kept beside the internal topics, whose leaders are the coordinators and
 // whose logs stay empty.
@@ -13,14 +14,26 @@ struct Groups {
   struct Group {
     kafka::GroupType type = kafka::GroupType::classic;
     kafka::GroupOffsets offsets = {};
-    std::vector<kafka::GroupMember> members = {};
+    std::vector<kafka::GroupMember> scripted = {};  // the members that a test has set. They never rebalance or expire
+    ClassicGroup classic = {};
+    ConsumerGroup consumer = {};
+
+    bool is_empty() const { return scripted.empty() && classic.is_empty() && consumer.is_empty(); }
+    kafka::GroupDescription describe() const;
+    kafka::Code commit_error(const kafka::Membership& sender) const;
   };
 
   // Null if the group does not exist.
   const Group* find(const std::string& id) const;
   void forget_topic(const std::string& topic);
+  // To be called before the broker stops.
+  void unload(State& cluster, std::int32_t node);
+  // Ends sessions and rebalances at their deadlines.
+  proxy::Async<> supervise(State& cluster);
 
   std::map<std::string, Group> by_id;
+  std::uint64_t joins = 0;
+  proxy::Signal joined;  // the supervision sleeps while no group has members
 };
 
 class Transactions {

@@ -34,7 +34,7 @@ std::vector<kafka::Group> Handler::list_groups() const {
   std::vector<kafka::Group> groups;
   for (const auto& [id, group] : cluster_.groups.by_id)
     if (coordinates(offsets_topic, id) && (sees_all || may(Permission::describe, Resource::group, id)))
-      groups.push_back({id, group.type, group.members.empty()});
+      groups.push_back({id, group.type, group.is_empty()});
   return groups;
 }
 
@@ -59,7 +59,9 @@ std::map<kafka::TopicPartition, kafka::Error> Handler::commit_offsets(const kafk
     if (!coordinates(offsets_topic, group.id)) return code::not_coordinator;
     const auto* found = cluster_.groups.find(group.id);
     if (found != nullptr && (found->type == GroupType::share) != is_share) return Code::group_id_not_found;
-    if (found != nullptr && !found->members.empty()) return is_share ? Code::non_empty_group : Code::unknown_member_id;
+    if (found == nullptr && group.committer.generation >= 0) return Code::group_id_not_found;
+    if (const auto error = found != nullptr ? found->commit_error(group.committer) : Code::none; error != Code::none)
+      return error;
     return cluster_.has_min_isr(cluster_.coordinator(offsets_topic, group.id)) ? Code::none
                                                                                : code::coordinator_not_available;
   }();
@@ -103,25 +105,70 @@ std::set<std::string> Handler::topics_with_pending_offsets(const std::string& gr
 std::vector<kafka::GroupMember> Handler::describe_classic_group(const std::string& group) const {
   const auto* found = described_group(group);
   if (found == nullptr || found->type != GroupType::classic) return {};
-  return found->members;
+  return found->describe().members;
 }
 
 kafka::Subscription Handler::describe_subscription(const kafka::Group& group) const {
   const auto* found = described_group(group.id);
   if (found == nullptr || found->type != group.type) refuse(Code::group_id_not_found);
   kafka::Subscription subscription;
-  for (const auto& member : found->members)
+  for (const auto& member : found->describe().members)
     if (member.topics) subscription.topics.insert(member.topics->begin(), member.topics->end());
   for (const auto& topic : subscription.topics) require(Permission::describe, Resource::topic, topic);
   return subscription;
 }
 
-std::vector<kafka::GroupMember> Handler::describe_members(const kafka::Group& group) const {
+kafka::GroupDescription Handler::describe_group(const kafka::Group& group) const {
   const auto* found = described_group(group.id);
   if (found == nullptr || found->type != group.type) return {};
-  auto members = found->members;
-  for (auto& member : members) member.topics.reset();
-  return members;
+  auto described = found->describe();
+  for (auto& member : described.members) member.topics.reset();
+  return described;
+}
+
+Groups::Group* Handler::joined_group(const std::string& id, std::optional<GroupType> joins_as) const {
+  require(Permission::read, Resource::group, id);
+  if (!coordinates(offsets_topic, id)) refuse(code::not_coordinator);
+  auto& groups = cluster_.groups;
+  if (!joins_as) return groups.by_id.contains(id) ? &groups.by_id.at(id) : nullptr;
+  auto& group = groups.by_id[id];
+  if (group.is_empty()) group.type = *joins_as;
+  if (group.type != joins_as || !group.scripted.empty()) refuse(Code::inconsistent_group_protocol);
+  groups.joined.notify();
+  return &group;
+}
+
+proxy::Promise<ClassicGroup::Joined> Handler::join_group(const std::string& group,
+                                                         const ClassicGroup::Join& request) const {
+  auto* found = request.member_id.empty() ? joined_group(group, GroupType::classic) : joined_group(group);
+  if (found == nullptr) refuse(Code::unknown_member_id);
+  const auto unique = cluster_.options.id + "-" + std::to_string(++cluster_.groups.joins);
+  return found->classic.join(request, unique, cluster_.clock.now());
+}
+
+proxy::Promise<std::string> Handler::sync_group(const std::string& group, const kafka::Membership& sender,
+                                                const ClassicGroup::ByMember& assignments) const {
+  auto* found = joined_group(group);
+  if (found == nullptr) refuse(Code::unknown_member_id);
+  return found->classic.sync(sender, assignments, cluster_.clock.now());
+}
+
+void Handler::heartbeat(const std::string& group, const kafka::Membership& sender) const {
+  auto* found = joined_group(group);
+  if (found == nullptr) refuse(Code::unknown_member_id);
+  if (found->scripted.empty()) found->classic.heartbeat(sender, cluster_.clock.now());
+}
+
+kafka::Nothing Handler::remove_placeholder(const std::string& group) const {
+  if (auto* found = joined_group(group))
+    found->classic.leave(std::string(kafka::placeholder_instance_id), cluster_.clock.now());
+  return {};
+}
+
+ConsumerGroup& Handler::consumer_group(const std::string& group, bool is_joining) const {
+  auto* found = is_joining ? joined_group(group, GroupType::consumer) : joined_group(group);
+  if (found == nullptr || found->type != GroupType::consumer) refuse(Code::group_id_not_found);
+  return found->consumer;
 }
 
 std::vector<std::string> Handler::list_transactions(const kafka::TransactionFilter& filter) const {

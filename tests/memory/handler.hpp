@@ -61,7 +61,14 @@ class Handler {
   std::set<std::string> topics_with_pending_offsets(const std::string& group) const;
   std::vector<kafka::GroupMember> describe_classic_group(const std::string& group) const;
   kafka::Subscription describe_subscription(const kafka::Group& group) const;
-  std::vector<kafka::GroupMember> describe_members(const kafka::Group& group) const;
+  kafka::GroupDescription describe_group(const kafka::Group& group) const;
+  proxy::Promise<ClassicGroup::Joined> join_group(const std::string& group, const ClassicGroup::Join& request) const;
+  proxy::Promise<std::string> sync_group(const std::string& group, const kafka::Membership& sender,
+                                         const ClassicGroup::ByMember& assignments) const;
+  void heartbeat(const std::string& group, const kafka::Membership& sender) const;
+  Nothing remove_placeholder(const std::string& group) const;
+  // The group for a ConsumerGroupHeartbeat.
+  ConsumerGroup& consumer_group(const std::string& group, bool is_joining) const;
   std::vector<std::string> list_transactions(const kafka::TransactionFilter& filter) const;
   kafka::Transaction describe_transaction(const std::string& id) const;
   // An empty `id` stands for an idempotent producer.
@@ -114,6 +121,8 @@ class Handler {
   bool coordinates(const std::string& internal_topic, const std::string& key) const;
   // Checks Describe and that this broker is the coordinator. Null if the group does not exist.
   const Groups::Group* described_group(const std::string& id) const;
+  // The same with Read, for a member's request. One that joins creates the group, and gives an empty one its type.
+  Groups::Group* joined_group(const std::string& id, std::optional<kafka::GroupType> joins_as = {}) const;
 
   // Checks Write on the transactional id, and that this broker is its coordinator.
   Transactions& coordinator_of(const std::string& id) const;

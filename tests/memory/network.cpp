@@ -96,6 +96,18 @@ Async<ResultOf<Serve>> exchange_guarded(Link link, SendGuard guard, Serve serve)
   });
 }
 
+// The rest of a placeholder's entry, once its JoinGroup is on the way.
+Async<kafka::Membership> sync_alone(Async<proxy::Promise<ClassicGroup::Joined>> joining, Link link, std::string group) {
+  const auto accepted = co_await joining;
+  const auto joined = co_await accepted.get(link->network().clock());
+  const kafka::Membership placeholder{joined.member_id, joined.generation};
+  if (joined.metadata.size() > 1 || !joined.leader.starts_with(kafka::placeholder_instance_id))
+    refuse(kafka::Code::non_empty_group);
+  auto syncing = memory::exchange(link, call(&Handler::sync_group, group, placeholder, ClassicGroup::ByMember()));
+  co_await syncing;
+  co_return placeholder;
+}
+
 class MemoryBroker final : public kafka::Broker {
  public:
   MemoryBroker(std::shared_ptr<const Process> process, config::HostPort address, const std::string& cluster_id)
@@ -212,8 +224,19 @@ class MemoryBroker final : public kafka::Broker {
     return read(group.type == kafka::GroupType::streams ? "StreamsGroupDescribe" : "ConsumerGroupDescribe",
                 &Handler::describe_subscription, group);
   }
-  Async<std::vector<kafka::GroupMember>> describe_members(const kafka::Group& group) override {
-    return read("DescribeGroups", &Handler::describe_members, group);
+  Async<kafka::GroupDescription> describe_group(const kafka::Group& group) override {
+    return read("DescribeGroups", &Handler::describe_group, group);
+  }
+  Async<kafka::Membership> add_placeholder(const std::string& group, kafka::GroupProtocol protocol,
+                                           std::int32_t session_timeout_ms, SendGuard guard) override {
+    const std::chrono::milliseconds timeout(session_timeout_ms);
+    const ClassicGroup::Join request{"mirrorpid",         "",      std::string(kafka::placeholder_instance_id),
+                                     std::move(protocol), timeout, timeout};
+    return sync_alone(write("JoinGroup", std::move(guard), &Handler::join_group, group, request), link("SyncGroup"),
+                      group);
+  }
+  Async<Nothing> remove_placeholder(const std::string& group) override {
+    return write("LeaveGroup", nullptr, &Handler::remove_placeholder, group);
   }
   Async<std::vector<std::string>> list_transactions(kafka::TransactionFilter filter) override {
     return read("ListTransactions", &Handler::list_transactions, std::move(filter));

@@ -192,6 +192,7 @@ void State::stop(std::int32_t node_id) {
   auto& broker = node(node_id);
   if (!std::exchange(broker.is_running, false)) return;
   ++broker.stops;
+  groups.unload(*this, node_id);
   propagate();
   for (auto& entry : topics) {
     for (auto& partition : entry.second.partitions) {

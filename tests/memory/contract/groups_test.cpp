@@ -1,4 +1,5 @@
 #include "tests/memory/contract/contract.hpp"
+#include "tests/memory/subscription.hpp"
 
 namespace contract {
 namespace {
@@ -59,6 +60,29 @@ TEST_CASE_METHOD(Contract, "a group with members refuses commits from outside") 
   site->leave(group.id);
   REQUIRE(eventually([&] { return listed(*this, admin, group.id).value().is_empty; }));
   CHECK(await(admin.commit_offsets(group, {{partition, {1}}}, nullptr)).empty());
+}
+
+TEST_CASE_METHOD(Contract, "only a placeholder commits for its group, which is empty once it is removed") {
+  const auto partition = create("reserved");
+  const kafka::Group group{"reserved"};
+  const kafka::GroupProtocol protocol{"consumer", "range", memory::Subscription{partition.topic}.serialize()};
+  add_acls({allow("alice", Permission::read, Resource::group, group.id),
+            allow("alice", Permission::read, Resource::topic, partition.topic)});
+  await(alice.add_placeholder(group.id, protocol, 5min, nullptr));
+  kafka::GroupDescription described{};
+  REQUIRE(eventually([&] { return (described = await(admin.describe_group(group))).is_stable; }));
+  REQUIRE(described.members.size() == 1);
+  CHECK(kafka::is_placeholder(described.members[0]));
+  CHECK((described.protocol.name == protocol.name && described.protocol.metadata == protocol.metadata));
+
+  CHECK(await(alice.commit_offsets(group, {{partition, {1}}}, nullptr)).empty());
+  CHECK(error_of(admin.commit_offsets(group, {{partition, {2}}}, nullptr)) == Code::unknown_member_id);
+  CHECK(await(admin.group_offsets(group))->at(partition).offset == 1);
+
+  for (int removals = 0; removals < 2; ++removals) await(admin.remove_placeholder(group.id));
+  REQUIRE(eventually([&] { return listed(*this, admin, group.id).value().is_empty; }));
+  CHECK(error_of(alice.commit_offsets(group, {{partition, {3}}}, nullptr)) == Code::unknown_member_id);
+  CHECK(await(admin.commit_offsets(group, {{partition, {4}}}, nullptr)).empty());
 }
 
 TEST_CASE_METHOD(Contract, "a share group has start offsets without metadata") {

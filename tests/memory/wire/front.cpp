@@ -2,43 +2,30 @@
 
 #include "codec/writer.hpp"
 #include "tests/memory/connection.hpp"
-#include "tests/memory/wire/messages.hpp"
+#include "tests/memory/wire/group_front.hpp"
 
 namespace memory::wire {
 namespace {
-
-constexpr std::int32_t not_throttled = 0;
-
-// The error code of a call to the handler.
-template <typename Call>
-std::int16_t code_of(Call call) {
-  try {
-    call();
-    return 0;
-  } catch (const kafka::Error& error) {
-    return static_cast<std::int16_t>(error.code());
-  }
-}
 
 // Reads one request, and writes the body of its response.
 class Responder {
  public:
   Responder(const Handler& handler, const Message& request) : handler_(handler), request_(request) {}
 
-  Bytes frame() {
+  proxy::Async<Bytes> frame() {
     out_.integer(request_.correlation_id);
     if (request_.key != ApiKey::api_versions) out_.no_tags();
     switch (request_.key) {
-      case ApiKey::api_versions: api_versions(); return out_.frame();
+      case ApiKey::api_versions: api_versions(); co_return out_.frame();
       case ApiKey::produce: produce(); break;
       case ApiKey::metadata: metadata(); break;
       case ApiKey::find_coordinator: find_coordinator(); break;
-      case ApiKey::heartbeat: out_.integer(not_throttled).integer(std::int16_t{0}); break;  // tests set the members
       case ApiKey::init_producer_id: init_producer_id(); break;
       case ApiKey::add_partitions_to_txn: add_partitions_to_txn(); break;
       case ApiKey::end_txn: end_txn(); break;
+      default: co_await respond_to_member(handler_, request_, out_);
     }
-    return out_.no_tags().frame();
+    co_return out_.no_tags().frame();
   }
 
  private:
@@ -174,7 +161,7 @@ class Responder {
 
   const Handler& handler_;
   const Message& request_;
-  codec::Writer out_{true};
+  codec::Writer out_{request_.is_flexible};
 };
 
 proxy::Async<> serve(Peer broker, std::string principal, std::unique_ptr<Socket> accepted) {
@@ -187,7 +174,10 @@ proxy::Async<> serve(Peer broker, std::string principal, std::unique_ptr<Socket>
     while (auto frame = socket->take_frame()) {
       if (!broker.is_running()) co_return;
       const auto request = Message::read_request(std::move(*frame));
-      socket->add(Responder(handler, request).frame());
+      Responder responder(handler, request);
+      const auto response = co_await responder.frame();
+      if (!broker.is_running()) co_return;
+      socket->add(response);
     }
   }
 }

@@ -7,9 +7,10 @@
 namespace memory::wire {
 namespace {
 
-// The messages that the proxy passes on unread, so that the codec has no tables for them.
+// The messages for which the codec has no tables, and those of classic groups, whose rewriting these tables check.
 namespace unread {
 using codec::Field;
+using codec::since;
 using codec::Type;
 
 constexpr Field software[] = {{"ClientSoftwareName", Type::string}, {"ClientSoftwareVersion", Type::string}};
@@ -25,7 +26,44 @@ constexpr Field member[] = {{"GroupId", Type::string},
 constexpr codec::Message heartbeat{"HeartbeatRequest", 12, {4, 4}, 4, member};
 constexpr Field result[] = {{"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16}};
 constexpr codec::Message heartbeat_result{"HeartbeatResponse", 12, {4, 4}, 4, result};
-constexpr codec::Api heartbeat_api{12, "Heartbeat", {4, 4}, &heartbeat, &heartbeat_result, codec::no_version, 4};
+
+constexpr Field protocol[] = {{"Name", Type::string}, {"Metadata", Type::bytes}};
+constexpr Field joining[] = {
+    {"GroupId", Type::string},
+    {"SessionTimeoutMs", Type::int32},
+    {"RebalanceTimeoutMs", Type::int32},
+    {"MemberId", Type::string},
+    {"GroupInstanceId", Type::string, since(5)},
+    {"ProtocolType", Type::string},
+    {"Protocols", Type::structs, {}, {}, protocol},
+    {"Reason", Type::string, since(8)},
+};
+constexpr codec::Message join{"JoinGroupRequest", 11, {3, 9}, 6, joining};
+constexpr Field peer[] = {
+    {"MemberId", Type::string}, {"GroupInstanceId", Type::string, since(5)}, {"Metadata", Type::bytes}};
+constexpr Field joined[] = {
+    {"ThrottleTimeMs", Type::int32},          {"ErrorCode", Type::int16},     {"GenerationId", Type::int32},
+    {"ProtocolType", Type::string, since(7)}, {"ProtocolName", Type::string}, {"Leader", Type::string},
+    {"SkipAssignment", Type::int8, since(9)}, {"MemberId", Type::string},     {"Members", Type::structs, {}, {}, peer},
+};
+constexpr codec::Message join_result{"JoinGroupResponse", 11, {3, 9}, 6, joined};
+
+constexpr Field assignment[] = {{"MemberId", Type::string}, {"Assignment", Type::bytes}};
+constexpr Field syncing[] = {
+    {"GroupId", Type::string},
+    {"GenerationId", Type::int32},
+    {"MemberId", Type::string},
+    {"GroupInstanceId", Type::string},
+    {"ProtocolType", Type::string},
+    {"ProtocolName", Type::string},
+    {"Assignments", Type::structs, {}, {}, assignment},
+};
+constexpr codec::Message sync{"SyncGroupRequest", 14, {5, 5}, 4, syncing};
+constexpr Field synced[] = {
+    {"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16},  {"ProtocolType", Type::string},
+    {"ProtocolName", Type::string},  {"Assignment", Type::bytes},
+};
+constexpr codec::Message sync_result{"SyncGroupResponse", 14, {5, 5}, 4, synced};
 
 constexpr Field partition[] = {{"PartitionIndex", Type::int32}, {"ErrorCode", Type::int16}};
 constexpr Field topic[] = {{"Name", Type::string}, {"PartitionResponses", Type::structs, {}, {}, partition}};
@@ -34,15 +72,30 @@ constexpr codec::Message add_partitions{"AddPartitionsToTxnResponse", 24, {3, 3}
 }  // namespace unread
 
 const codec::Api& api_of(ApiKey key) {
-  if (key == ApiKey::heartbeat) return unread::heartbeat_api;
   const auto* api = codec::switch_apis.find(static_cast<std::int16_t>(key));
   if (api == nullptr) throw std::logic_error("the codec has no table for this API");
   return *api;
 }
 
 const codec::Message& request_table(ApiKey key) {
-  if (key == ApiKey::api_versions) return unread::api_versions;
-  return key == ApiKey::find_coordinator ? unread::find_coordinator : *api_of(key).request;
+  switch (key) {
+    case ApiKey::api_versions: return unread::api_versions;
+    case ApiKey::find_coordinator: return unread::find_coordinator;
+    case ApiKey::join_group: return unread::join;
+    case ApiKey::heartbeat: return unread::heartbeat;
+    case ApiKey::sync_group: return unread::sync;
+    default: return *api_of(key).request;
+  }
+}
+
+const codec::Message& response_table(ApiKey key) {
+  switch (key) {
+    case ApiKey::add_partitions_to_txn: return unread::add_partitions;
+    case ApiKey::join_group: return unread::join_result;
+    case ApiKey::heartbeat: return unread::heartbeat_result;
+    case ApiKey::sync_group: return unread::sync_result;
+    default: return *api_of(key).response;
+  }
 }
 
 codec::Writer begin_with(const std::string& transactional_id) {
@@ -54,16 +107,16 @@ codec::Writer begin_with(const std::string& transactional_id) {
   return out;
 }
 
+}  // namespace
+
 Request request_of(ApiKey key, codec::Version version, codec::Writer& body) {
   return {key, version, std::move(body.no_tags().data())};
 }
 
-}  // namespace
-
-Bytes Request::frame(std::int32_t correlation_id) const {
+Bytes Request::frame(std::int32_t correlation_id, std::string_view client_id) const {
   codec::Writer out(true);
   out.integer(static_cast<std::int16_t>(key)).integer(version).integer(correlation_id);
-  return out.classic_string("app").no_tags().raw(body).frame();
+  return out.classic_string(client_id).no_tags().raw(body).frame();
 }
 
 Request api_versions_request() {
@@ -76,8 +129,9 @@ Request metadata_request(const std::string& topic) {
   return request_of(ApiKey::metadata, 12, out.integer(std::int8_t{0}).integer(std::int8_t{0}));
 }
 
-Request find_coordinator_request(const std::string& transactional_id) {
-  return request_of(ApiKey::find_coordinator, 3, begin_with(transactional_id).integer(std::int8_t{1}));
+Request find_coordinator_request(const std::string& key, kafka::CoordinatorType type) {
+  const std::int8_t key_type = type == kafka::CoordinatorType::group ? 0 : 1;
+  return request_of(ApiKey::find_coordinator, 3, begin_with(key).integer(key_type));
 }
 
 Request init_producer_id_request(const std::string& transactional_id, kafka::ProducerEpoch current) {
@@ -101,11 +155,6 @@ Request end_txn_request(const std::string& transactional_id, const kafka::Transa
   return request_of(ApiKey::end_txn, end.raises_epoch ? 5 : 4, out);
 }
 
-Request heartbeat_request(const std::string& group, const std::string& member_id) {
-  codec::Writer out(true);
-  return request_of(ApiKey::heartbeat, 4, out.string(group).integer(std::int32_t{1}).string(member_id).null_string());
-}
-
 Request produce_request(const ProduceRequest& request) {
   constexpr std::int16_t acks_all = -1;
   auto out = begin_with(request.transactional_id);
@@ -126,9 +175,12 @@ Message Message::read_request(Bytes frame) {
   message.key = static_cast<ApiKey>(in.integer<std::int16_t>());
   message.version = in.integer<std::int16_t>();
   message.correlation_id = in.integer<std::int32_t>();
-  in.take(in.integer<std::uint16_t>());  // the client id
-  in.unsigned_varint();                  // no tagged fields
-  message.read(request_table(message.key), in);
+  const auto client_id = in.take(in.integer<std::uint16_t>());
+  message.client_id.assign(reinterpret_cast<const char*>(client_id.data()), client_id.size());
+  const auto& table = request_table(message.key);
+  message.is_flexible = table.is_flexible(message.version);
+  if (message.is_flexible) in.unsigned_varint();  // no tagged fields
+  message.read(table, in);
   return message;
 }
 
@@ -139,8 +191,8 @@ Message Message::read_response(ApiKey key, codec::Version version, Bytes frame) 
   message.key = key;
   message.version = version;
   message.correlation_id = in.integer<std::int32_t>();
-  if (codec::response_header_version(api_of(key), version) > 0) in.unsigned_varint();
-  message.read(key == ApiKey::add_partitions_to_txn ? unread::add_partitions : *api_of(key).response, in);
+  if (key != ApiKey::api_versions) in.unsigned_varint();  // no tagged fields
+  message.read(response_table(key), in);
   return message;
 }
 
@@ -151,6 +203,7 @@ void Message::read(const codec::Message& table, codec::Cursor& in) {
 }
 
 kafka::Code Message::error() const {
+  if (key == ApiKey::offset_commit) return error_in(fields_["Topics"].elements.at(0)["Partitions"].elements.at(0));
   return error_in(fields_.declares("ErrorCode") ? fields_ : partitions().at(0));
 }
 

@@ -2,24 +2,31 @@
 #include <map>
 
 #include "codec/message_reader.hpp"
+#include "codec/writer.hpp"
 #include "proxy/clusters/client/types.hpp"
 #include "tests/memory/batch.hpp"
 #include "tests/memory/errors.hpp"
 
-// The requests of Java's producer and a consumer's heartbeat as frames, and their responses. All of these versions are
-// flexible.
+// The requests of Java's producer as frames, and the reader of all requests and responses. Clients send flexible
+// versions.
 namespace memory::wire {
 
 enum class ApiKey : std::int16_t {
   produce = 0,
   metadata = 3,
+  offset_commit = 8,
   find_coordinator = 10,
+  join_group = 11,
   heartbeat = 12,
+  sync_group = 14,
   api_versions = 18,
   init_producer_id = 22,
   add_partitions_to_txn = 24,
   end_txn = 26,
+  consumer_group_heartbeat = 68,
 };
+
+inline constexpr std::int32_t not_throttled = 0;
 
 // The last version of Produce for `transaction.version` 1, and the first with topic ids.
 inline constexpr codec::Version produce_without_adding = 11, produce_by_topic_id = 13;
@@ -29,8 +36,11 @@ struct Request {
   codec::Version version;
   Bytes body;
 
-  Bytes frame(std::int32_t correlation_id) const;
+  Bytes frame(std::int32_t correlation_id, std::string_view client_id = "app") const;
 };
+
+// Ends the body with its tagged fields.
+Request request_of(ApiKey key, codec::Version version, codec::Writer& body);
 
 struct ProduceRequest {
   codec::Version version;
@@ -43,12 +53,12 @@ struct ProduceRequest {
 // An empty transactional id is sent as null.
 Request api_versions_request();
 Request metadata_request(const std::string& topic);
-Request find_coordinator_request(const std::string& transactional_id);
+Request find_coordinator_request(const std::string& key,
+                                 kafka::CoordinatorType type = kafka::CoordinatorType::transaction);
 Request init_producer_id_request(const std::string& transactional_id, kafka::ProducerEpoch current = {});
 Request add_partitions_request(const std::string& transactional_id, kafka::ProducerEpoch producer,
                                const std::string& topic, const std::set<std::int32_t>& partitions);
 Request end_txn_request(const std::string& transactional_id, const kafka::TransactionEnd& end);
-Request heartbeat_request(const std::string& group, const std::string& member_id);
 Request produce_request(const ProduceRequest& request);
 
 // A frame and its fields, which point into it. Reading throws std::logic_error if the frame is malformed.
@@ -60,10 +70,12 @@ class Message {
   Message& operator=(Message&&) = default;
 
   const codec::MessageValue& operator[](std::string_view field) const { return fields_[field]; }
+  // Whether the last field, an array without elements, is null. Its value does not tell.
+  bool ends_with_null() const { return frame_.at(frame_.size() - 2) == std::byte{0}; }
 
   // ---- Of a response
 
-  // For Produce and AddPartitionsToTxn, that of the first partition.
+  // For Produce, AddPartitionsToTxn and OffsetCommit, that of the first partition.
   kafka::Code error() const;
   // Of Produce and AddPartitionsToTxn: those of the only topic.
   const std::vector<codec::MessageValue>& partitions() const;
@@ -73,6 +85,8 @@ class Message {
   ApiKey key = {};
   codec::Version version = -1;
   std::int32_t correlation_id = 0;
+  bool is_flexible = true;
+  std::string client_id;  // of a request
 
  private:
   explicit Message(Bytes frame) : frame_(std::move(frame)) {}
