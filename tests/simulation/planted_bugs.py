@@ -84,6 +84,12 @@ SWITCH_BUGS = [
         "commit >= 0 &&",
     ),
     Bug(
+        "a JoinGroup that is not held",
+        "proxy/filters/group_rewriter.cpp",
+        "return groups::is_rebalancing(",
+        "return false && groups::is_rebalancing(",
+    ),
+    Bug(
         "a short lease between switches",
         "proxy/switching/presence.cpp",
         "std::max(lease_end_, idle_lease_end_)",

@@ -167,7 +167,7 @@ proxy::Async<> Pace::pause() {
 
 std::vector<std::unique_ptr<Application>> start_applications(Environment& environment, const Workload& workload) {
   using Release = TransactionalProducer::Release;
-  auto all = workload.has_groups ? start_groups(environment) : std::vector<std::unique_ptr<Application>>();
+  auto all = workload.has_groups ? start_groups(environment, workload) : std::vector<std::unique_ptr<Application>>();
   if (workload.has_transactions) {
     all.push_back(std::make_unique<TransactionalApplication>(environment, workload, "pay", Release::java_3_9));
     all.push_back(std::make_unique<TransactionalApplication>(environment, workload, "ship", Release::java_4));

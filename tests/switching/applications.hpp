@@ -1,16 +1,17 @@
 #pragma once
 #include "proxy/filters/gate.hpp"
+#include "tests/switching/group_ledger.hpp"
 #include "tests/switching/listener.hpp"
-#include "tests/switching/oracle.hpp"
 
 namespace switch_simulation {
 
 struct Workload {
   std::int32_t partitions = 2;
   int idempotent_producers = 2;
-  bool has_transactions = true;  // the ids `pay` with Java 3.9 and `ship` with Java 4
-  bool has_zombies = false;      // their producers are replaced now and then, and the former ones wake up later
-  bool has_groups = false;       // see start_groups()
+  bool has_transactions = true;     // the ids `pay` with Java 3.9 and `ship` with Java 4
+  bool has_zombies = false;         // their producers are replaced now and then, and the former ones wake up later
+  bool has_groups = false;          // see start_groups()
+  bool has_pinned_members = false;  // the two members of each group connect to different replicas
 };
 
 // Applications are busy around a switch, and slow otherwise, which keeps a run cheap.
@@ -32,7 +33,6 @@ class Pace {
 // What a replica that forwards does with its clients at the moment.
 struct Service {
   memory::Cluster& cluster;
-  mapping::Term term;
   proxy::Gate gate;
 };
 
@@ -40,7 +40,11 @@ struct Environment {
   standby::World& world;
   const Dial& dial;
   Oracle& oracle;
-  std::function<std::optional<Service>()> service;
+  std::function<std::optional<Service>()> service;  // of any replica
+  std::function<Dial(std::size_t number)> dial_of_member = {};
+  bool has_consumer_protocol = false;               // at both clusters
+  std::map<std::string, GroupLedger> ledgers = {};  // by group
+  std::set<std::string> stalled = {};               // the client ids of members that send heartbeats, and do not poll
   Pace pace{world.clock};
 };
 
@@ -52,7 +56,7 @@ class Application {
   // The transactional id, while a transaction has its records and is not being ended.
   virtual std::optional<std::string> open_transaction() const { return std::nullopt; }
 
-  bool has_progressed = false;  // set whenever a write or a poll succeeds
+  bool has_progressed = false;  // set whenever a write succeeds, or a member's group is stable
 };
 
 std::vector<std::unique_ptr<Application>> start_applications(Environment& environment, const Workload& workload);

@@ -1,13 +1,15 @@
 #include "tests/switching/client.hpp"
 
 #include "codec/cluster_identity.hpp"
+#include "tests/memory/wire/group_messages.hpp"
 
 namespace switch_simulation {
 
 using namespace std::chrono_literals;
 
-NetworkClient::NetworkClient(memory::Clock& simulated, Dial dial, std::string topic)
+NetworkClient::NetworkClient(memory::Clock& simulated, Dial dial, std::string topic, std::string id)
     : clock(simulated),
+      client_id(std::move(id)),
       dial_(std::move(dial)),
       topic_(std::move(topic)),
       running_(run()),
@@ -32,9 +34,10 @@ bool NetworkClient::make_ready(std::uint16_t port) {
 
 void NetworkClient::send(std::uint16_t port, const wire::Request& request, std::function<void(Response)> on_response) {
   auto& connection = connections_.at(port);
+  const auto timeout = request.key == wire::ApiKey::join_group ? wire::rebalance_timeout + 5s : 30s;
   connection.in_flight.push_back(
-      {request.key, request.version, ++correlation_id_, clock.now() + 30s, std::move(on_response)});
-  connection.socket->add(request.frame(correlation_id_));
+      {request.key, request.version, ++correlation_id_, clock.now() + timeout, std::move(on_response)});
+  connection.socket->add(request.frame(correlation_id_, client_id));
   if (connection.in_flight.size() == 1) woken_.notify();
 }
 

@@ -13,7 +13,7 @@ class NetworkClient {
   using Response = std::optional<wire::Message>;  // nothing: the connection was lost
   static constexpr std::chrono::milliseconds retry_backoff{100};
 
-  NetworkClient(memory::Clock& clock, Dial dial, std::string topic);
+  NetworkClient(memory::Clock& clock, Dial dial, std::string topic, std::string id = "app");
   NetworkClient(const NetworkClient&) = delete;
   NetworkClient& operator=(const NetworkClient&) = delete;
 
@@ -34,6 +34,7 @@ class NetworkClient {
   bool has_transaction_version_2() const { return transaction_version_ >= 2; }
 
   memory::Clock& clock;
+  const std::string client_id;
   proxy::Signal changed;  // a response has arrived, a connection has ended, or its backoff has
 
  private:

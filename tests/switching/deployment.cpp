@@ -34,11 +34,18 @@ Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options
     constexpr auto transactional_id = kafka::Acl::Resource::transactional_id;
     a.add_acl(allow(proxied_user, write, topic_name));
     a.add_acl(allow(proxied_user, write, "*", transactional_id));
+    for (const auto resource : {kafka::Acl::Resource::topic, kafka::Acl::Resource::group})
+      if (workload.has_groups) a.add_acl(allow(proxied_user, kafka::Acl::Operation::read, "*", resource));
   }
   for (auto* cluster : sites) allow_moving_transactions(*cluster);
   start_replica(0);
   start_replica(1);
   watching_ = watch();
+  if (workload.has_groups) options.settle = switching::SwitchOptions().settle;
+  environment_.has_consumer_protocol = !a.options().is_kafka_3 && !b.options().is_kafka_3;
+  environment_.dial_of_member = [this, is_pinned = workload.has_pinned_members](std::size_t number) {
+    return is_pinned ? std::bind_front(&Deployment::connect, this, number) : dial;
+  };
   applications_ = start_applications(environment_, workload);
   run_for(20s);
 }
@@ -102,9 +109,12 @@ void Deployment::check_service() {
 }
 
 std::optional<Service> Deployment::service() {
-  for (const auto& replica : replicas)
+  const auto first = clock.random();
+  for (std::size_t i = 0; i < replicas.size(); ++i) {
+    const auto& replica = replicas.at((first + i) % replicas.size());
     if (const auto* orders = replica ? replica->forwarding() : nullptr)
-      return Service{*sites.at(orders->site), orders->view.translation->term(), orders->gate};
+      return Service{*sites.at(orders->site), orders->gate};
+  }
   return std::nullopt;
 }
 
@@ -144,10 +154,9 @@ bool Deployment::recover() {
 }
 
 // The load balancer does not notice that a replica is frozen, or has no lease.
-std::unique_ptr<wire::Socket> Deployment::connect(std::uint16_t port) {
-  const auto first = clock.random();
+std::unique_ptr<wire::Socket> Deployment::connect(std::size_t first_replica, std::uint16_t port) {
   for (std::size_t i = 0; i < replicas.size(); ++i)
-    if (const auto& replica = replicas.at((first + i) % replicas.size())) return replica->accept(port);
+    if (const auto& replica = replicas.at((first_replica + i) % replicas.size())) return replica->accept(port);
   return nullptr;
 }
 
@@ -160,7 +169,7 @@ Async<> Deployment::watch() {
       const auto* orders = replica ? replica->forwarding() : nullptr;
       if (orders == nullptr) continue;
       if (orders->gate < proxy::Gate::holding) is_served.at(orders->site) = true;
-      is_switching |= orders->gate >= proxy::Gate::settling;
+      is_switching |= orders->gate >= proxy::Gate::quiet || !orders->groups.carried_members.empty();
       if (orders->view.translation->term() > term_) begin_term(*orders);
     }
     if (is_served[0] && is_served[1]) oracle.report_unless_failed_over("both clusters are active");
@@ -176,7 +185,24 @@ void Deployment::begin_term(const switching::Orders& orders) {
       oracle.report_unless_failed_over("a transaction was open during the switch");
 }
 
+// The journal has what the command reports, and no tally if the command has not seen the groups return.
+void Deployment::check_groups() {
+  const auto state = latest();
+  const bool has_moved = std::exchange(judged_term_, state.rank.term) != state.rank.term;
+  const auto& tally = state.attempt.handover;
+  for (auto& [group, ledger] : environment_.ledgers) {
+    const bool is_clean = tally && !tally->unclean_names.contains(group);
+    if (has_moved && !is_clean) ledger.excuse();
+    if (has_moved) ++oracle.counts[is_clean ? "groups handed over cleanly" : "groups not handed over cleanly"];
+    ledger.judge();
+    for (const auto* cluster : sites)
+      if (std::ranges::any_of(cluster->members(group), kafka::is_placeholder))
+        oracle.report(fmt::format("group {} still has a placeholder at {}", group, cluster->options().name));
+  }
+}
+
 std::string Deployment::violation() {
+  check_groups();
   if (has_logged("internal error")) oracle.report("an internal error was logged");
   oracle.check_records(*sites.at(active()));
   return oracle.violations().empty() ? "" : oracle.violations().front();

@@ -38,20 +38,23 @@ class Deployment : public World {
   void expect_service(const std::function<void()>& incident);
   // The first violation of an invariant, or nothing.
   std::string violation();
+  // See Environment::stalled.
+  std::set<std::string>& stalled() { return environment_.stalled; }
 
   Cluster &a, &b;
   const Sites sites{&a, &b};
   SwitchFile file{sites};  // of the replicas and commands that start from now on
   Oracle oracle{*this};
   std::array<std::unique_ptr<SimulatedReplica>, 2> replicas;
-  const Dial dial = std::bind_front(&Deployment::connect, this);
+  const Dial dial = [this](std::uint16_t port) { return connect(clock.random(), port); };
   switching::SwitchOptions options{.settle = std::chrono::seconds(1), .timeout = std::chrono::seconds(20)};
 
  private:
-  std::unique_ptr<wire::Socket> connect(std::uint16_t port);
+  std::unique_ptr<wire::Socket> connect(std::size_t first_replica, std::uint16_t port);
   Async<> watch();
   void begin_term(const switching::Orders& orders);
   void check_service();
+  void check_groups();
   std::optional<Service> service();
 
   Environment environment_{*this, dial, oracle, std::bind_front(&Deployment::service, this)};
@@ -59,6 +62,7 @@ class Deployment : public World {
   std::optional<std::map<const SimulatedReplica*, int>> cut_connections_;       // while service is expected
   std::vector<std::unique_ptr<Application>> applications_;
   mapping::Term term_;
+  mapping::Term judged_term_;  // check_groups() has seen the switch that began it
   Async<> watching_;
 };
 

@@ -1,8 +1,6 @@
 #include "tests/switching/group_application.hpp"
 
-#include <fmt/format.h>
-
-#include "tests/switching/client.hpp"
+#include "tests/switching/consumer.hpp"
 
 namespace switch_simulation {
 namespace {
@@ -10,83 +8,60 @@ namespace {
 using namespace std::chrono_literals;
 using proxy::Gate;
 
-class GroupApplication final : public Application {
+// Writes and deletes at the cluster itself.
+class QuietTopic final : public Application {
  public:
-  GroupApplication(Environment& environment, std::string group, const std::string& topic)
-      : environment_(environment),
-        clock_(environment.world.clock),
-        group_(std::move(group)),
-        partition_{topic, 0},
-        client_(clock_, environment.dial, topic),
-        running_(run()) {}
+  QuietTopic(Environment& environment, GroupLedger& readers)
+      : environment_(environment), clock_(environment.world.clock), readers_(readers), running_(run()) {}
 
  private:
-  bool is_quiet() const { return partition_.topic == quiet_topic; }
-
   proxy::Async<> run() {
     for (;; co_await clock_.sleep(clock_.between(200ms, 2s))) {
-      auto calling = client_.call(std::nullopt, wire::heartbeat_request(group_, group_ + "-1"));
-      const auto response = co_await calling;
+      has_progressed = true;
       const auto service = environment_.service();
-      if (!response || !service || service->gate >= Gate::holding || service->term < term_) continue;
-      if (cluster_ == nullptr || service->term > term_) join(*service);
-      if (service->gate < Gate::settling) poll();
-      if (is_quiet()) change_topic(service->gate);
+      if (!service) continue;
+      if (service->gate == Gate::settling || service->gate == Gate::draining)
+        service->cluster.produce("User:admin", partition_, {{clock_.timestamp(), "key", "value"}});
+      if (service->gate == Gate::open && clock_.random() % 4 == 0) delete_what_is_read(service->cluster);
     }
   }
 
-  void join(const Service& service) {
-    if (cluster_ != nullptr) cluster_->set_members(group_, {});
-    cluster_ = &service.cluster;
-    term_ = service.term;
-    cluster_->set_members(group_, {{"app", "/10.0.0.1", std::set{partition_.topic}, group_ + "-1"}});
-    auto resumed = cluster_->committed(group_, partition_);
-    if (resumed < cluster_->log_start(partition_) || resumed > cluster_->log_end(partition_))
-      resumed = cluster_->last_stable(partition_);
-    for (const auto& record : cluster_->read(partition_))
-      if (position_ && record.offset >= *position_ && record.offset < resumed)
-        environment_.oracle.report_unless_failed_over(
-            fmt::format("group {} has skipped offset {}", group_, record.offset));
-    position_ = resumed;
-    ++environment_.oracle.counts["groups joined"];
-  }
-
-  void poll() {
-    const auto end = cluster_->last_stable(partition_);
-    if (std::exchange(position_, end) < end || !is_quiet()) cluster_->commit(group_, partition_, end);
-    for (auto other = partition_; ++other.partition < cluster_->partitions(other.topic);)
-      cluster_->commit(group_, other, cluster_->last_stable(other));
-    has_progressed = true;
-  }
-
-  void change_topic(Gate gate) {
-    if (gate == Gate::settling || gate == Gate::draining)
-      cluster_->produce("User:admin", partition_, {{clock_.timestamp(), "key", "value"}});
-    if (gate != Gate::open || cluster_->log_start(partition_) == cluster_->log_end(partition_) ||
-        cluster_->leader(partition_) < 0 || clock_.random() % 8 != 0)
-      return;
-    cluster_->append_aborted(partition_, 1);
-    position_ = cluster_->high_watermark(partition_);
-    cluster_->delete_records(partition_, *position_);
+  void delete_what_is_read(memory::Cluster& cluster) {
+    const auto end = cluster.high_watermark(partition_);
+    if (cluster.log_start(partition_) == end || cluster.leader(partition_) < 0 || readers_.position(0) != end) return;
+    if (has_records(cluster, partition_, end - 1, end))
+      cluster.append_aborted(partition_, 1);
+    else
+      cluster.delete_records(partition_, end);
   }
 
   Environment& environment_;
   memory::Clock& clock_;
-  std::string group_;
-  kafka::TopicPartition partition_;
-  NetworkClient client_;
-  memory::Cluster* cluster_ = nullptr;
-  mapping::Term term_;
-  std::optional<std::int64_t> position_;
+  GroupLedger& readers_;
+  const kafka::TopicPartition partition_{quiet_topic, 0};
   proxy::Async<> running_;
 };
 
 }  // namespace
 
-std::vector<std::unique_ptr<Application>> start_groups(Environment& environment) {
+std::vector<std::unique_ptr<Application>> start_groups(Environment& environment, const Workload& workload) {
+  const auto ledger_of = [&](const std::string& group, const std::string& topic) -> GroupLedger& {
+    const auto partitions = topic == quiet_topic ? 1 : workload.partitions;
+    return environment.ledgers.try_emplace(group, environment.world, environment.oracle, group, topic, partitions)
+        .first->second;
+  };
   std::vector<std::unique_ptr<Application>> all;
-  all.push_back(std::make_unique<GroupApplication>(environment, "billing", topic_name));
-  all.push_back(std::make_unique<GroupApplication>(environment, "audit", quiet_topic));
+  for (const std::size_t number : {1U, 2U}) {
+    all.push_back(
+        start_classic_member(environment, ledger_of("billing", topic_name), {number, number == 2}, Assignor::eager));
+    all.push_back(start_classic_member(environment, ledger_of("search", topic_name), {number}, Assignor::cooperative));
+    if (environment.has_consumer_protocol)
+      all.push_back(start_consumer_protocol_member(environment, ledger_of("alerts", topic_name), {number}));
+  }
+  auto& audit = ledger_of("audit", quiet_topic);
+  all.push_back(
+      start_classic_member(environment, audit, {.number = 1, .commits_only_after_records = true}, Assignor::eager));
+  all.push_back(std::make_unique<QuietTopic>(environment, audit));
   return all;
 }
 

@@ -5,12 +5,12 @@ namespace switch_simulation {
 
 inline constexpr const char* quiet_topic = "quiet";
 
-// Two groups of one member with auto.offset.reset=latest. `billing` reads the producers' topic and commits at every
-// poll. `audit` reads the quiet topic and commits only after a record. That topic gets its records while a switch
-// settles, and loses them afterwards, so the group's commit is missing or below the log start.
+// Three groups of two members read the producers' topic: `billing` is eager and has one static member, `search` is
+// cooperative, and `alerts` has the consumer protocol if both clusters have it. Their client ids are GROUP-1 and
+// GROUP-2.
 //
-// Their heartbeats pass through the replicas. Fetches and commits are a model that follows the gate, and only
-// partition 0 is checked.
-std::vector<std::unique_ptr<Application>> start_groups(Environment& environment);
+// The one member of `audit` reads the quiet topic and commits only after a record. That topic gets its records while a
+// switch settles, and loses them afterwards, so the group's commit is missing or below the log start.
+std::vector<std::unique_ptr<Application>> start_groups(Environment& environment, const Workload& workload);
 
 }  // namespace switch_simulation

@@ -1,5 +1,6 @@
 // What the preflight refuses, and that its remedies and overrides lead to a switch.
 #include "proxy/switching/formats.hpp"
+#include "tests/memory/wire/group_messages.hpp"
 #include "tests/standby/pair.hpp"
 #include "tests/switching/client.hpp"
 #include "tests/switching/expectations.hpp"
@@ -23,8 +24,9 @@ class ProxiedGroup {
 
  private:
   Async<> run() {
+    const auto request = wire::heartbeat_request({"readers", {"member-1", 1}});
     for (;; co_await client_.clock.sleep(3s)) {
-      auto calling = client_.call(std::nullopt, wire::heartbeat_request("readers", "member-1"));
+      auto calling = client_.call(std::nullopt, request);
       co_await calling;
     }
   }

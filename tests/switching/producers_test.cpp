@@ -147,7 +147,7 @@ TEST_CASE_METHOD(ScriptedProducer, "a loop that commits only after more records 
   REQUIRE(reach(SwitchPhase::prepare));
   const auto can_fetch = [&] {
     const auto* orders = replicas[0]->forwarding();
-    return orders != nullptr && orders->gate < proxy::Gate::settling;
+    return orders != nullptr && orders->gate < proxy::Gate::quiet;
   };
   std::int32_t transactions = 0;
   for (; !moving->outcome(); ++transactions) {

@@ -40,8 +40,9 @@ void SimulatedReplica::apply(const switching::Orders& orders) {
   const auto before = std::exchange(context_.orders, orders);
   context_.gate = orders.gate;
   context_.paused = orders.paused;
-  const bool is_renewal =
-      before && before->gate == orders.gate && before->paused == orders.paused && before->tenure == orders.tenure;
+  context_.groups = orders.groups;
+  const bool is_renewal = before && before->gate == orders.gate && before->paused == orders.paused &&
+                          before->groups == orders.groups && before->tenure == orders.tenure;
   if (is_renewal && had_lease && context_.has_lease()) return;
   for (auto& session : sessions_) session.follow_context();
   obeying_ = await_quiet();

@@ -25,6 +25,7 @@ SimulatedSession::SimulatedSession(SessionContext& context, std::unique_ptr<wire
                  .apis = codec::switch_apis,
                  .gate = context.gate,
                  .paused = &context.paused,
+                 .groups = &context.groups,
                  .clock = &clock_},
                 &view_, &context.usage),
       running_(run()) {}
@@ -110,6 +111,7 @@ void SimulatedSession::relay_requests() {
   client_->consume(turn.consumed);
   check(turn, pipeline_.requests.fault());
   pipeline_.responses.answer_local(*client_);
+  if (turn.consumed > 0 && context_.gate >= proxy::Gate::settling) woken_.notify();  // a withheld response has to leave
   if (fault == Fault::lose_response) close();
 }
 

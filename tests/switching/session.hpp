@@ -19,6 +19,7 @@ struct SessionContext {
   // Those of the orders, at addresses that the streams can keep.
   proxy::Gate gate = proxy::Gate::open;
   proxy::PausedProducers paused = {};
+  proxy::GroupOrders groups = {};
   int cut_connections = 0;  // closed because of the orders or the lease
   bool is_frozen = false;
   bool loses_last_responses = false;
