@@ -3,6 +3,7 @@
 
 #include "codec/client_messages.hpp"
 #include "codec/group_messages.hpp"
+#include "codec/membership_messages.hpp"
 #include "codec/messages.hpp"
 #include "codec/translated_messages.hpp"
 
@@ -32,14 +33,20 @@ inline constexpr std::array translated_apis = {
         {0, 1},
         &consumer_group_heartbeat::request,
         &consumer_group_heartbeat::response,
-        no_version,
+        {0, 1},
         0},
     Api{69, "ConsumerGroupDescribe", {0, 1}, nullptr, &consumer_group_describe::response, no_version, 0},
     Api{75, "DescribeTopicPartitions", {0, 0}, nullptr, &describe_topic_partitions::response, no_version, 0},
-    Api{88, "StreamsGroupHeartbeat", {0, 1}, nullptr, &streams_group_heartbeat::response, no_version, 0},
 };
 
-inline constexpr ApiTable switch_apis{apis, translated_apis};
+// What it reads only to rebalance groups.
+inline constexpr std::array membership_apis = {
+    Api{11, "JoinGroup", {0, 9}, nullptr, &join_group::response, {0, 9}, 6},
+    Api{12, "Heartbeat", {0, 4}, nullptr, &heartbeat::response, no_version, 4},
+    Api{88, "StreamsGroupHeartbeat", {0, 1}, nullptr, &streams_group_heartbeat::response, {0, 1}, 0},
+};
+
+inline constexpr ApiTable switch_apis{apis, translated_apis, membership_apis};
 
 // The APIs of share groups, whose state a switch does not carry.
 inline constexpr std::array<std::int16_t, 12> share_group_apis{76, 77, 78, 79, 83, 84, 85, 86, 87, 90, 91, 92};

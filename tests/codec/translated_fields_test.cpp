@@ -40,7 +40,7 @@ TEST_CASE("every leader epoch, topic id and producer epoch that a switch has to 
 }
 
 TEST_CASE("a listener without switch neither reads nor caps the APIs that only a switch translates") {
-  for (const std::int16_t key : std::initializer_list<std::int16_t>{2, 8, 9, 23, 68, 69, 75, 88}) {
+  for (const std::int16_t key : std::initializer_list<std::int16_t>{2, 8, 9, 11, 12, 23, 68, 69, 75, 88}) {
     CHECK(proxy_apis.find(key) == nullptr);
     CHECK(switch_apis.find(key) != nullptr);
   }

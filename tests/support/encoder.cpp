@@ -193,6 +193,9 @@ std::vector<const codec::Message*> all_messages() {
     add(api.request);
     add(api.response);
   }
+  for (const auto& api : codec::membership_apis) add(api.response);
+  add(&codec::leave_group::response);
+  add(&codec::sync_group::response);
   add(&codec::streams_group_describe::response);
   add(&codec::add_offsets_to_txn::response);
   return messages;

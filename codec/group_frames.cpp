@@ -1,0 +1,219 @@
+#include "codec/group_frames.hpp"
+
+#include <algorithm>
+
+#include "codec/frame.hpp"
+#include "codec/membership_messages.hpp"
+#include "codec/message_reader.hpp"
+#include "codec/request_peek.hpp"
+#include "codec/splice.hpp"
+#include "codec/translated_messages.hpp"
+#include "codec/writer.hpp"
+
+namespace codec {
+namespace {
+
+// Its positions are offsets in the frame.
+template <typename Head>
+Cursor behind_head(std::span<std::byte> frame) {
+  Cursor in(frame);
+  in.take(sizeof(Head));
+  return in;
+}
+
+// Of an array or of bytes; -1 for null.
+std::int64_t read_length(Cursor& in, bool is_flexible = true) {
+  return is_flexible ? std::int64_t{in.unsigned_varint()} - 1 : in.integer<std::int32_t>();
+}
+
+std::span<std::byte> take_elements(Cursor& in, std::int64_t count, std::size_t size) {
+  return in.take(static_cast<std::size_t>(std::max<std::int64_t>(count, 0)) * size);
+}
+
+// Skips an array of topics or subtopologies, each with its partitions.
+template <typename SkipName>
+Ownership read_partitions(Cursor& in, SkipName skip_name) {
+  const auto count = read_length(in);
+  auto ownership = count < 0 ? Ownership::unstated : Ownership::none;
+  for (auto left = count; left > 0 && in.good(); --left) {
+    skip_name();
+    if (!take_elements(in, read_length(in), sizeof(std::int32_t)).empty()) ownership = Ownership::some;
+    skip_tags(in, true);
+  }
+  return in.good() ? ownership : Ownership::unstated;
+}
+
+Ownership read_topic_partitions(Cursor& in) {
+  constexpr std::size_t topic_id_size = 16;
+  return read_partitions(in, [&] { in.take(topic_id_size); });
+}
+
+// Active, standby and warm-up tasks.
+Ownership read_tasks(Cursor& in) {
+  auto ownership = Ownership::unstated;
+  for (int kind = 0; kind < 3; ++kind)
+    ownership = std::max(ownership, read_partitions(in, [&] { read_string(in, true); }));
+  return ownership;
+}
+
+}  // namespace
+
+std::optional<std::vector<std::byte>> join_as_new_member(std::span<std::byte> request) {
+  const auto head = load<RequestHead>(request);
+  const Version version = head.api_version;
+  const bool is_flexible = join_group::response.is_flexible(version);
+  auto in = behind_head<RequestHead>(request);
+  const auto client_id = read_string(in, false);
+  skip_tags(in, is_flexible);
+  const auto group_id = read_string(in, is_flexible);
+  const auto timeouts = in.take(version >= 1 ? 8 : 4);
+  const auto member_id_at = in.position();
+  read_string(in, is_flexible);
+  const auto member_id_size = in.position() - member_id_at;
+  const bool is_static = version >= 5 && read_string(in, is_flexible).data() != nullptr;
+  if (!in.good()) return std::nullopt;
+  if (is_static || version <= immediate_join_version) {
+    const Splice no_id{member_id_at, member_id_size, Writer(is_flexible).string("").data()};
+    return apply_splices(request, std::span(&no_id, 1));
+  }
+
+  // The old version has 16 bits for the length of a string.
+  const auto checked = [&](std::string_view text) {
+    if (text.size() > INT16_MAX) in.fail(Cursor::Status::malformed);
+    return text;
+  };
+  Writer out(false);
+  out.integer(head.api_key.value()).integer(immediate_join_version).integer(head.correlation_id.value());
+  out.string(client_id).string(checked(group_id)).raw(timeouts).string("");
+  out.string(checked(read_string(in, is_flexible)));  // ProtocolType
+  const auto protocols = std::max<std::int64_t>(read_length(in, is_flexible), 0);
+  out.array(static_cast<std::size_t>(protocols));
+  for (auto left = protocols; left > 0 && in.good(); --left) {
+    out.string(checked(read_string(in, is_flexible)));
+    out.bytes(take_elements(in, read_length(in, is_flexible), 1));
+    skip_tags(in, is_flexible);
+  }
+  return in.good() ? std::optional(out.frame()) : std::nullopt;
+}
+
+Result<std::vector<std::byte>> convert_join_response(std::span<std::byte> response, Version to) {
+  auto in = behind_head<ResponseHead>(response);
+  const auto read = read_message(join_group::response, immediate_join_version, in);
+  if (!read) return read.error();
+  const auto& fields = *read;
+  Writer out(join_group::response.is_flexible(to));
+  out.integer(load<ResponseHead>(response).correlation_id.value()).no_tags();
+  out.integer(static_cast<std::int32_t>(fields["ThrottleTimeMs"].number));
+  out.integer(static_cast<std::int16_t>(fields["ErrorCode"].number));
+  out.integer(static_cast<std::int32_t>(fields["GenerationId"].number));
+  if (to >= 7) out.null_string();  // ProtocolType
+  out.string(fields["ProtocolName"].text()).string(fields["Leader"].text());
+  if (to >= 9) out.integer(std::int8_t{0});  // SkipAssignment
+  out.string(fields["MemberId"].text()).array(fields["Members"].elements.size());
+  for (const auto& member : fields["Members"].elements) {
+    out.string(member["MemberId"].text());
+    if (to >= 5) out.null_string();  // GroupInstanceId
+    out.bytes(member["Metadata"].bytes).no_tags();
+  }
+  return out.no_tags().frame();
+}
+
+std::optional<std::vector<std::byte>> commit_without_member(std::span<std::byte> request) {
+  constexpr std::size_t producer_size = 10;
+  constexpr std::int32_t no_generation = -1;
+  auto in = behind_head<RequestHead>(request);
+  read_string(in, false);
+  skip_tags(in, true);
+  read_string(in, true);  // TransactionalId
+  read_string(in, true);  // GroupId
+  in.take(producer_size);
+  const auto begin = in.position();
+  in.integer<std::int32_t>();
+  read_string(in, true);  // MemberId
+  read_string(in, true);  // GroupInstanceId
+  if (!in.good()) return std::nullopt;
+  const Splice nobody{begin, in.position() - begin,
+                      Writer(true).integer(no_generation).string("").null_string().data()};
+  return apply_splices(request, std::span(&nobody, 1));
+}
+
+HeartbeatRequest read_heartbeat_request(std::span<std::byte> request) {
+  const auto head = load<RequestHead>(request);
+  const bool is_streams = head.api_key == streams_group_heartbeat::response.api_key;
+  auto in = behind_head<RequestHead>(request);
+  read_sender(in, head.api_key, head.api_version);
+  HeartbeatRequest read{in.integer<std::int32_t>()};
+  if (is_streams) read.endpoint_epoch = in.integer<std::int32_t>();
+  read_string(in, true);                                 // InstanceId
+  read_string(in, true);                                 // RackId
+  read.has_all_fields = in.integer<std::int32_t>() > 0;  // RebalanceTimeoutMs
+  if (is_streams) {
+    const bool has_topology = in.integer<std::int8_t>() > 0;  // which only a joining member sends
+    read.ownership = has_topology ? Ownership::none : read_tasks(in);
+    return read;
+  }
+  for (auto topics = read_length(in); topics > 0 && in.good(); --topics) read_string(in, true);
+  if (head.api_version >= 1) read_string(in, true);  // SubscribedTopicRegex
+  read_string(in, true);                             // ServerAssignor
+  read.ownership = read_topic_partitions(in);
+  return read;
+}
+
+Result<HeartbeatResponse> HeartbeatResponse::read(std::span<std::byte> frame, std::int16_t api_key, Version version) {
+  HeartbeatResponse response;
+  response.frame_ = frame;
+  auto in = behind_head<ResponseHead>(frame);
+  skip_tags(in, true);
+  in.integer<std::int32_t>();  // ThrottleTimeMs
+  response.error_code_ = in.position();
+  in.integer<std::int16_t>();
+  read_string(in, true);  // ErrorMessage
+  read_string(in, true);  // MemberId
+  in.take(8);             // MemberEpoch, HeartbeatIntervalMs
+  if (api_key == streams_group_heartbeat::response.api_key) {
+    in.take(version >= 1 ? 12 : 8);  // the recovery lag, and the interval of task offsets
+    for (auto statuses = read_length(in); statuses > 0 && in.good(); --statuses) {
+      in.integer<std::int8_t>();
+      read_string(in, true);
+      skip_tags(in, true);
+    }
+    response.assignment_ = in.position();
+    response.has_assignment_ = read_tasks(in) != Ownership::unstated;
+    response.assignment_end_ = in.position();
+    if (version >= 1) in.integer<std::int8_t>();  // TopologyDescriptionRequired
+    response.endpoint_epoch_ = in.position();
+    in.integer<std::int32_t>();
+  } else {
+    response.assignment_ = in.position();
+    response.has_assignment_ = in.integer<std::int8_t>() >= 0;
+    if (response.has_assignment_) {
+      read_topic_partitions(in);
+      skip_tags(in, true);
+    }
+    response.assignment_end_ = in.position();
+  }
+  if (!in.good()) return make_error_code(Error::truncated);
+  return response;
+}
+
+std::int16_t HeartbeatResponse::error_code() const {
+  return load<boost::endian::big_int16_t>(frame_.subspan(error_code_));
+}
+
+void HeartbeatResponse::set_error_code(std::int16_t code) {
+  store(frame_.subspan(error_code_), boost::endian::big_int16_t(code));
+}
+
+std::vector<std::byte> HeartbeatResponse::with_empty_assignment(std::int32_t endpoint_epoch) const {
+  Writer empty(true);
+  if (endpoint_epoch_)
+    empty.array(0).array(0).array(0);
+  else
+    empty.integer(std::int8_t{1}).array(0).no_tags();
+  std::vector<Splice> splices{{assignment_, assignment_end_ - assignment_, empty.data()}};
+  if (endpoint_epoch_)
+    splices.push_back({*endpoint_epoch_, sizeof endpoint_epoch, Writer(true).integer(endpoint_epoch).data()});
+  return apply_splices(frame_, splices);
+}
+
+}  // namespace codec

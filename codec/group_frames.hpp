@@ -1,0 +1,60 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "codec/error.hpp"
+#include "codec/schema.hpp"
+
+// Reads and edits the frames of the group protocols. Each frame is whole, with its size field.
+namespace codec {
+
+// ---- The classic protocol
+
+// The last version of JoinGroup with which a new member is admitted at once, without MEMBER_ID_REQUIRED.
+inline constexpr Version immediate_join_version = 3;
+
+// The JoinGroup request of a new member with the same protocols. Unless that is a static one, the version is at most
+// immediate_join_version. Nothing if the request is malformed.
+std::optional<std::vector<std::byte>> join_as_new_member(std::span<std::byte> request);
+// From immediate_join_version to a later one.
+Result<std::vector<std::byte>> convert_join_response(std::span<std::byte> response, Version to);
+// A TxnOffsetCommit request of version 3 or later, without its generation and member. Nothing if it is malformed.
+std::optional<std::vector<std::byte>> commit_without_member(std::span<std::byte> request);
+
+// ---- The consumer and streams protocols
+
+// What a heartbeat says of the member's partitions or tasks. It leaves them out while they do not change.
+enum class Ownership : std::uint8_t { unstated, none, some };
+
+struct HeartbeatRequest {
+  std::int32_t member_epoch = 0;
+  std::int32_t endpoint_epoch = 0;  // of the streams protocol
+  Ownership ownership = Ownership::unstated;
+  bool has_all_fields = false;
+};
+
+// Of a malformed request, the fields before the fault.
+HeartbeatRequest read_heartbeat_request(std::span<std::byte> request);
+
+// A response, and where its fields are.
+class HeartbeatResponse {
+ public:
+  static Result<HeartbeatResponse> read(std::span<std::byte> frame, std::int16_t api_key, Version version);
+
+  std::int16_t error_code() const;
+  void set_error_code(std::int16_t code);
+  bool has_assignment() const { return has_assignment_; }
+  // Only the streams protocol has `endpoint_epoch`.
+  std::vector<std::byte> with_empty_assignment(std::int32_t endpoint_epoch) const;
+
+ private:
+  std::span<std::byte> frame_;
+  std::size_t error_code_ = 0, assignment_ = 0, assignment_end_ = 0;  // offsets in the frame
+  std::optional<std::size_t> endpoint_epoch_;
+  bool has_assignment_ = false;
+};
+
+}  // namespace codec
