@@ -120,6 +120,7 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
   constexpr std::array names{"done", "unchanged", "planned", "refused", "declined", "diverged", "failed", "incomplete"};
   const auto problems = texts_of(report_.findings.with(Severity::problem));
   const auto warnings = texts_of(report_.findings.with(Severity::warning));
+  const auto& handover = report_.group_handover;
   if (format_ == Format::json) {
     print(boost::json::serialize(boost::json::object{
         {"command", command_},
@@ -132,6 +133,8 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
         {"topics", to_json(report_.topics)},
         {"active_groups", to_json(report_.active_groups)},
         {"writes_blocked_ms", value_if(report_.writes_blocked_ms.has_value(), report_.writes_blocked_ms.value_or(0))},
+        {"group_handover",
+         handover ? boost::json::value{{"clean", handover->clean}, {"unclean", handover->unclean}} : nullptr},
         {"diverged_file", value_if(!report_.diverged_file.empty(), report_.diverged_file)},
         {"advice", report_.advice}}));
   } else {
@@ -142,6 +145,9 @@ int CutoverOutput::finish(Outcome outcome, std::string error) {
     if (report_.writes_blocked_ms)
       lines.push_back(
           fmt::format("Writes were blocked for {:.1f} s.", static_cast<double>(*report_.writes_blocked_ms) / 1000));
+    if (handover && handover->clean + handover->unclean > 0)
+      lines.push_back(
+          fmt::format("Groups handed over cleanly: {} of {}.", handover->clean, handover->clean + handover->unclean));
     if (!report_.diverged_file.empty()) lines.push_back("The diverged records are in " + report_.diverged_file);
     if (outcome == Outcome::unchanged) lines.emplace_back("There is nothing to do.");
     if (outcome == Outcome::planned || outcome == Outcome::refused) lines.emplace_back("Nothing was changed.");

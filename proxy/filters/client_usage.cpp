@@ -50,6 +50,16 @@ ClientReport ClientUsage::report() const {
   return report;
 }
 
+std::set<std::uint64_t> ClientUsage::held_members() const {
+  const std::lock_guard lock(mutex_);
+  std::set<std::uint64_t> held;
+  for (const auto* connection : connections_)
+    if (const auto member = connection->held_member_.load(std::memory_order_relaxed);
+        member != ConnectionUsage::nobody && held.size() < held_max)
+      held.insert(member);
+  return held;
+}
+
 ConnectionUsage::ConnectionUsage(ClientUsage& usage) : usage_(usage) {
   lowest_versions_.fill(unused);
   const std::lock_guard lock(usage_.mutex_);

@@ -23,6 +23,9 @@ class ClientUsage {
   // request.
   static constexpr std::chrono::minutes period{5};
 
+  // So many hashes fit into one record of the journal.
+  static constexpr std::size_t held_max = 30'000;
+
   // One that the broker has accepted, so there are few.
   void note_mechanism(const std::string& mechanism);
   std::set<std::string> mechanisms() const;
@@ -32,6 +35,8 @@ class ClientUsage {
 
   void age();
   ClientReport report() const;
+  // Those that wait for a rebalance to end, by member_hash(). At most `held_max`.
+  std::set<std::uint64_t> held_members() const;
 
  private:
   friend class ConnectionUsage;
@@ -57,6 +62,8 @@ class ConnectionUsage {
   // The first bytes of a frame, at least its head.
   void note_request(std::span<std::byte> bytes);
   void note_producer(mapping::ProducerId broker_id);
+  static constexpr std::uint64_t nobody = 0;
+  void note_held(std::uint64_t member) { held_member_.store(member, std::memory_order_relaxed); }
 
  private:
   friend class ClientUsage;
@@ -67,6 +74,7 @@ class ConnectionUsage {
   // Other threads read these two under the lock.
   std::array<std::int8_t, 96> lowest_versions_;  // by API key
   std::string client_id_;
+  std::atomic<std::uint64_t> held_member_ = nobody;
   std::pair<mapping::ProducerId, std::int64_t> last_producer_{mapping::no_producer_id, -1};  // and the period
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "mapping/producer_id.hpp"
@@ -10,7 +11,8 @@ namespace proxy {
 enum class Gate : std::uint8_t {
   open,
   alert,      // groups of the newer protocols send heartbeats more often, so they notice the switch sooner
-  settling,   // Fetch responses are empty, so consumers commit what they have
+  quiet,      // Fetch responses are empty, so consumers get no records that they could not commit
+  settling,   // groups are told to rebalance, and their members are held once they have committed
   draining,   // EndTxn responses are withheld, so producers stop between two transactions
   holding,    // no request is forwarded
   releasing,  // but the EndTxn responses leave, because some clients never retry that request
@@ -18,5 +20,15 @@ enum class Gate : std::uint8_t {
 
 // The producers, by their ids at the broker, whose EndTxn responses are withheld before Gate::draining.
 using PausedProducers = std::vector<mapping::ProducerId>;
+
+// The groups and members that a switch treats apart, by the member_hash() of their ids.
+struct GroupOrders {
+  // Streams cannot end a transaction during a rebalance, so these groups rebalance only at the new cluster.
+  std::set<std::uint64_t> deferred_groups = {};
+  // These members keep their partitions at the new cluster, where no generation forms without them.
+  std::set<std::uint64_t> carried_members = {};
+
+  bool operator==(const GroupOrders&) const = default;
+};
 
 }  // namespace proxy

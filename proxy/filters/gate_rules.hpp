@@ -8,7 +8,7 @@
 // What the gate of a switch does with each frame.
 namespace proxy::gate {
 
-inline constexpr std::int16_t fetch = 1, join_group = 11, sync_group = 14, sasl_handshake = 17, api_versions = 18,
+inline constexpr std::int16_t fetch = 1, sync_group = 14, sasl_handshake = 17, api_versions = 18,
                               add_offsets_to_txn = 25, end_txn = 26, sasl_authenticate = 36;
 
 // When a lease lapses, connections wait this long for the next one, and are then closed.
@@ -19,22 +19,26 @@ constexpr bool is_handshake(std::int16_t api_key) {
   return api_key == api_versions || api_key == sasl_handshake || api_key == sasl_authenticate;
 }
 
-inline bool withholds_response(const StreamSetup& setup, const PendingResponse& pending) {
+inline bool withholds_end_txn(const StreamSetup& setup, const PendingResponse& pending) {
   if (pending.api_key != end_txn || setup.gate == Gate::releasing) return false;
   return setup.gate >= Gate::draining ||
          (setup.paused != nullptr && std::ranges::count(*setup.paused, pending.producer_id) > 0);
+}
+
+inline bool withholds_response(const StreamSetup& setup, const PendingResponse& pending) {
+  return withholds_end_txn(setup, pending) || groups::withholds_heartbeat(setup.gate, pending.api_key, pending.group);
 }
 
 // A request behind a withheld EndTxn waits too. Its response could not leave, so the hold would have to close the
 // connection, and the client would never learn that it has committed.
 inline bool holds_request(const StreamSetup& setup, std::int16_t api_key) {
   if (setup.gate == Gate::open || is_handshake(api_key)) return false;
-  return setup.gate >= Gate::holding || (!setup.in_flight.empty() && withholds_response(setup, setup.in_flight.back()));
+  return setup.gate >= Gate::holding || (!setup.in_flight.empty() && withholds_end_txn(setup, setup.in_flight.back()));
 }
 
 // The proxy responds itself, because a Fetch that is held would block the commits behind it.
 constexpr bool empties_fetch(Gate gate, std::int16_t api_key) {
-  return gate >= Gate::settling && api_key == fetch;
+  return gate >= Gate::quiet && api_key == fetch;
 }
 
 // Whether a held connection still has a request in flight that could change the cluster.
@@ -49,9 +53,10 @@ inline Traffic traffic_of(const InFlight& in_flight) {
   bool is_behind_a_wait = false;
   for (const auto& pending : in_flight) {
     const auto key = pending.api_key;
-    if (key == join_group || key == sync_group)
+    if (key == groups::join_group || key == sync_group)
       is_behind_a_wait = true;
-    else if (key != fetch && key != end_txn && !is_handshake(key) && !pending.is_token)
+    else if (key != fetch && key != end_txn && key != groups::consumer_heartbeat && !is_handshake(key) &&
+             !pending.is_token)
       traffic = is_behind_a_wait ? Traffic::blocked : Traffic::ending;
   }
   return traffic;

@@ -10,6 +10,7 @@
 #include "mapping/state/state.hpp"
 #include "proxy/base/loop_time.hpp"
 #include "proxy/base/memory.hpp"
+#include "proxy/filters/group_rules.hpp"
 #include "proxy/filters/partition_key.hpp"
 #include "proxy/filters/sasl_tokens.hpp"
 
@@ -48,6 +49,7 @@ struct PendingResponse {
   std::uint32_t size = 0;            // bytes of the request
   Moment sent_at = {};               // to its last byte; at first unknown
   mapping::ProducerId producer_id = mapping::no_producer_id;  // of EndTxn with `switch`: the broker's
+  groups::Request group = {};
   std::vector<DeferredPartition> deferred = {};
   std::vector<MappedMarker> markers = {};
   std::vector<CarriedPartition> carried = {};
@@ -92,6 +94,7 @@ class InFlight {
     charge_.set(charge_.bytes() + sizeof(id.value));
   }
   void add(mapping::ProducerId producer_id) { queue_.back().producer_id = producer_id; }
+  void add(const groups::Request& request) { queue_.back().group = request; }
   std::list<PendingResponse>::const_iterator begin() const { return queue_.begin(); }
   std::list<PendingResponse>::const_iterator end() const { return queue_.end(); }
   const PendingResponse& back() const { return queue_.back(); }

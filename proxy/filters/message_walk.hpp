@@ -46,7 +46,7 @@ class Visitors {
   const Visitor* end() const { return all_.data() + count_; }
 
  private:
-  std::array<Visitor, 3> all_{};
+  std::array<Visitor, 4> all_{};
   std::size_t count_ = 0;
   codec::Roles roles_;
 };

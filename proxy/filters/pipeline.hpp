@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "proxy/filters/address_rewriter.hpp"
+#include "proxy/filters/group_rewriter.hpp"
 #include "proxy/filters/producer_id_rewriters.hpp"
 #include "proxy/filters/request_stream.hpp"
 #include "proxy/filters/response_stream.hpp"
@@ -13,10 +14,15 @@ namespace proxy {
 class Pipeline {
   struct Translators {
     Translators(const StreamSetup& setup, const ClientView& view, ClientUsage& usage)
-        : requests(setup, view, usage), responses(setup, view, usage, requests) {}
+        : connection(usage),
+          requests(setup, view, usage, connection),
+          responses(view, usage, requests),
+          groups(setup, view.translation->term() != mapping::Term{}, connection) {}
 
+    ConnectionUsage connection;
     RequestTranslator requests;
     ResponseTranslator responses;
+    GroupRewriter groups;
   };
 
   const StreamSetup setup_;
@@ -25,13 +31,16 @@ class Pipeline {
   ProducerIdResponses id_responses_{setup_};
   std::unique_ptr<Translators> translators_;
 
+  GroupRewriter* group_rewriter() const { return translators_ ? &translators_->groups : nullptr; }
+
  public:
   // With `view` and `usage`, which outlive it, `setup.apis` must be codec::switch_apis.
   explicit Pipeline(const StreamSetup& setup, const ClientView* view = nullptr, ClientUsage* usage = nullptr)
       : setup_(setup),
         translators_(view != nullptr ? std::make_unique<Translators>(setup_, *view, *usage) : nullptr),
-        requests(setup_, {translators_ ? &translators_->requests : nullptr, &id_requests_}),
-        responses(setup_, {&addresses_, &id_responses_, translators_ ? &translators_->responses : nullptr}) {}
+        requests(setup_, {translators_ ? &translators_->requests : nullptr, &id_requests_}, group_rewriter()),
+        responses(setup_,
+                  {&addresses_, &id_responses_, translators_ ? &translators_->responses : nullptr, group_rewriter()}) {}
 
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "codec/listener_query.hpp"
 #include "proxy/filters/gate_rules.hpp"
@@ -64,9 +65,10 @@ RequestStream::Turn RequestStream::take(Bytes window, Sink& out) {
       case Part::head: status = read_head(rest); break;
       case Part::walk: status = walk(rest); break;
       case Part::pass: status = pass(rest); break;
+      case Part::whole:
       case Part::drop:
         hand_on();
-        status = pass(rest);
+        status = part_ == Part::whole ? read_whole(rest, out) : pass(rest);
         decided = consumed_;
         break;
     }
@@ -132,27 +134,64 @@ RequestStream::Status RequestStream::read_head(Bytes rest) {
   if (rest.size() < sizeof(RequestHead)) return Status::more;
   if (setup_.in_flight.full()) return Status::full;
   head_ = codec::load<RequestHead>(rest);
+  const auto frame_size = static_cast<std::size_t>(head_.size) + codec::frame_prefix_size;
+  if (groups_ != nullptr && head_.api_key == groups::join_group) {
+    if (rest.size() < std::min(frame_size, GroupRewriter::join_prefix_size)) return Status::more;
+    groups_->note_join(rest);
+  }
   obstacle_ = find_obstacle();
   if (obstacle_ != Obstacle::none) return Status::full;
-  const auto frame_size = static_cast<std::size_t>(head_.size) + codec::frame_prefix_size;
   if (is_id_query(head_) && rest.size() < frame_size) return Status::more;
   frame_left_ = frame_size;
-  if (route() == Status::fault) return Status::fault;
+  if (groups_ != nullptr && groups_->edits_request(head_.api_key)) {
+    request_ = {};
+    part_ = Part::whole;
+  } else if (route() == Status::fault) {
+    return Status::fault;
+  }
   if (is_id_query(head_))
     for (const auto& producer : codec::id_query::producers_in(rest.first(frame_size).subspan(sizeof(RequestHead))))
       setup_.in_flight.add_stored_id(stored_id(setup_, producer));
   if (rewriters_.front() != nullptr) rewriters_.front()->peek(rest);
   setup_.observer.on_request(head_.api_key);
-  if (part_ != Part::drop) consume(sizeof(RequestHead));
+  if (part_ == Part::walk || part_ == Part::pass) consume(sizeof(RequestHead));
   return Status::none;
 }
 
+// The edited request is routed and walked like one that has come in a single window.
+RequestStream::Status RequestStream::read_whole(Bytes rest, Sink& out) {
+  const auto piece = rest.first(std::min<std::uint64_t>(frame_left_, rest.size()));
+  frame_.insert(frame_.end(), piece.begin(), piece.end());
+  charge_.set(frame_.capacity());
+  consume(piece.size());
+  if (frame_left_ > 0) return Status::more;
+
+  auto frame = std::exchange(frame_, {});
+  charge_.set(0);
+  const auto request = groups_->edit_request(frame);
+  head_ = codec::load<RequestHead>(frame);
+  frame_left_ = frame.size();
+  if (route() == Status::fault) return Status::fault;
+  setup_.in_flight.add(request);
+  if (part_ == Part::walk && walk_->take(Bytes(frame).subspan(sizeof(RequestHead))).status != Status::none)
+    return fail(walk_->problem());
+  out.add_copy(frame);
+  frame_left_ = 0;
+  part_ = Part::head;
+  return Status::none;
+}
+
+bool RequestStream::is_gated() const {
+  return gate::holds_request(setup_, head_.api_key) ||
+         (groups_ != nullptr && head_.api_key == groups::join_group && groups_->holds_join());
+}
+
 bool RequestStream::is_held() const {
-  return obstacle_ == Obstacle::gate && gate::holds_request(setup_, head_.api_key);
+  return obstacle_ == Obstacle::gate && is_gated();
 }
 
 RequestStream::Obstacle RequestStream::find_obstacle() {
-  if (gate::holds_request(setup_, head_.api_key)) return Obstacle::gate;
+  if (is_gated()) return Obstacle::gate;
   // By its id the state topic can only be told from others once that is known, which takes one request a session.
   auto* collisions = setup_.collisions;
   if (collisions == nullptr || !has_topic_ids(head_) || collisions->knows_state_topic()) return Obstacle::none;

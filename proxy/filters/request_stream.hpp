@@ -4,9 +4,11 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "codec/frame.hpp"
 #include "proxy/filters/fault.hpp"
+#include "proxy/filters/group_rewriter.hpp"
 #include "proxy/filters/message_walk.hpp"
 #include "proxy/filters/stream_setup.hpp"
 #include "proxy/net/sink.hpp"
@@ -15,14 +17,16 @@ namespace proxy {
 
 // The frames from a client to its broker, without I/O. Bytes come in windows that are cut anywhere, and what may go on
 // is handed to a sink. It tells requests from SASL tokens, obeys the gate, keeps the queue of requests in flight, and
-// walks the requests that a rewriter asks for. What it cannot decide upon yet stays with the caller.
+// walks the requests that a rewriter asks for. Only some of a group's requests are buffered. What it cannot decide upon
+// yet stays with the caller.
 class RequestStream final : private RequestRewriter {
  public:
   using Status = StreamStatus;
   using Turn = StreamTurn;
   using Rewriters = std::array<RequestRewriter*, 2>;  // in their order; null: none
 
-  RequestStream(const StreamSetup& setup, Rewriters rewriters) : setup_(setup), rewriters_(rewriters) {}
+  RequestStream(const StreamSetup& setup, Rewriters rewriters, GroupRewriter* groups)
+      : setup_(setup), rewriters_(rewriters), groups_(groups) {}
 
   Turn take(std::span<std::byte> window, Sink& out);
 
@@ -46,19 +50,23 @@ class RequestStream final : private RequestRewriter {
   bool is_held() const;
   // The last request in flight has not been read to its end.
   bool is_last_incomplete() const { return part_ != Part::head && request_.expects_response; }
+  // Bytes for a request that is being buffered.
+  std::size_t held() const { return charge_.bytes(); }
   const Fault& fault() const { return fault_; }
 
  private:
-  enum class Part : std::uint8_t { head, walk, pass, drop };
+  enum class Part : std::uint8_t { head, whole, walk, pass, drop };
   enum class Obstacle : std::uint8_t { none, state_topic, gate };
   using Bytes = std::span<std::byte>;
 
   Status read_head(Bytes rest);
   Status read_token(Bytes rest);
+  Status read_whole(Bytes rest, Sink& out);
   Status walk(Bytes rest);
   Status pass(Bytes rest);
 
   bool is_sane(std::span<const std::byte> bytes);
+  bool is_gated() const;
   Obstacle find_obstacle();
   Status route();
   void consume(std::size_t size);
@@ -71,6 +79,7 @@ class RequestStream final : private RequestRewriter {
 
   const StreamSetup& setup_;
   Rewriters rewriters_;
+  GroupRewriter* groups_;  // null without `switch`
 
   Part part_ = Part::head;
   Obstacle obstacle_ = Obstacle::none;
@@ -79,7 +88,9 @@ class RequestStream final : private RequestRewriter {
   bool has_sent_unanswered_ = false;
   codec::RequestHead head_{};
   CurrentRequest request_;
-  std::uint64_t frame_left_ = 0;       // bytes of the frame not consumed yet
+  std::uint64_t frame_left_ = 0;  // bytes of the frame not consumed yet
+  MemoryCharge charge_;
+  std::vector<std::byte> frame_;       // a request that `groups_` edits
   std::unique_ptr<MessageWalk> walk_;  // only within a turn or a frame, because most connections are idle
   std::size_t consumed_ = 0;           // in this turn
   Fault fault_;

@@ -28,7 +28,7 @@ class ResponseStream {
 
   using Status = StreamStatus;
   using Turn = StreamTurn;
-  using Rewriters = std::array<ResponseRewriter*, 3>;  // in their order, that of the addresses first; null: none
+  using Rewriters = std::array<ResponseRewriter*, 4>;  // in their order, that of the addresses first; null: none
   // An empty Fetch response that left at once would make its consumer spin.
   enum class EmptyFetches { delayed, due };
 

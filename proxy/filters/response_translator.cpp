@@ -11,15 +11,7 @@ namespace proxy {
 namespace {
 
 namespace error {
-constexpr std::int16_t unknown_member_id = 25, group_id_not_found = 69, fenced_leader_epoch = 74,
-                       unknown_leader_epoch = 75, invalid_record = 87;
-}
-
-constexpr std::int32_t alert_heartbeat_interval_ms = 500;
-
-bool is_group_heartbeat(std::int16_t api_key) {
-  return api_key == codec::consumer_group_heartbeat::response.api_key ||
-         api_key == codec::streams_group_heartbeat::response.api_key;
+constexpr std::int16_t fenced_leader_epoch = 74, unknown_leader_epoch = 75, invalid_record = 87;
 }
 
 }  // namespace
@@ -28,9 +20,7 @@ codec::Roles ResponseTranslator::begin(const codec::Api& api, const PendingRespo
   pending_ = &pending;
   error_code_ = 0;
   if (api.response == &codec::sasl_handshake::response) return {codec::Role::error_code};
-  const auto roles = term_ == mapping::Term{} ? codec::Roles() : roles_after_a_switch(api);
-  const bool is_hurried = is_group_heartbeat(api.key) && setup_.gate >= Gate::alert;
-  return is_hurried ? roles | codec::Roles{codec::Role::heartbeat_interval} : roles;
+  return term_ == mapping::Term{} ? codec::Roles() : roles_after_a_switch(api);
 }
 
 codec::Roles ResponseTranslator::roles_after_a_switch(const codec::Api& api) const {
@@ -38,8 +28,6 @@ codec::Roles ResponseTranslator::roles_after_a_switch(const codec::Api& api) con
   const codec::Roles usual{topic_id, leader_epoch, nested};
   if (!pending_->carried.empty()) return usual | codec::Roles{topic_name, partition, error_code, end_offset};
   if (api.tells_ids) return {error_code, producer_id};
-  if (is_group_heartbeat(api.key)) return {error_code, topic_id};
-  if (api.response == &codec::offset_commit::response) return {error_code, topic_id};
   if (api.response == &codec::fetch::response)
     return usual |
            (view_.translation->has_failed_over_since({}) ? codec::Roles{records, error_code} : codec::Roles{records});
@@ -61,11 +49,6 @@ std::int16_t ResponseTranslator::translate_error(std::int16_t code, const BatchP
     return find_carried(place)->error_code;
   // Only this error makes a consumer request metadata.
   if (key == codec::fetch::response.api_key && code == error::unknown_leader_epoch) return error::fenced_leader_epoch;
-  if (key == codec::offset_commit::response.api_key && code == error::group_id_not_found)
-    return error::unknown_member_id;
-  // A member of a former cluster's group would give up. If the error comes again after it has rejoined, it is real.
-  if (is_group_heartbeat(key) && code == error::group_id_not_found && !std::exchange(has_asked_to_rejoin_, true))
-    return error::unknown_member_id;
   return code;
 }
 
@@ -98,11 +81,6 @@ bool ResponseTranslator::on_field(const codec::Walker::Step& step, const BatchPl
       if (const mapping::ProducerId id{codec::load<big_int64_t>(step.value)}; mapping::mark::is_on(id))
         codec::store(step.value, big_int64_t(mapping::term::client_id(mapping::mark::cleared(id), term_).value));
       break;
-    case codec::Role::heartbeat_interval: {
-      const std::int32_t interval = codec::load<big_int32_t>(step.value);
-      codec::store(step.value, big_int32_t(std::min(interval, alert_heartbeat_interval_ms)));
-      break;
-    }
     default: break;
   }
   return true;

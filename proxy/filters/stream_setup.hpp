@@ -30,6 +30,7 @@ struct StreamSetup {
   const codec::ApiTable& apis = codec::proxy_apis;
   const Gate& gate = no_gate;
   const PausedProducers* paused = nullptr;
+  const GroupOrders* groups = nullptr;
   const Scheduler* clock = nullptr;  // by which the rows of a switch's tables expire; null: the system's
 };
 

@@ -14,8 +14,8 @@ namespace proxy {
 
 class RequestTranslator final : public RequestRewriter {
  public:
-  RequestTranslator(const StreamSetup& setup, const ClientView& view, ClientUsage& usage)
-      : setup_(setup), view_(view), translation_(*view.translation), usage_(usage), connection_(usage) {}
+  RequestTranslator(const StreamSetup& setup, const ClientView& view, ClientUsage& usage, ConnectionUsage& connection)
+      : setup_(setup), view_(view), translation_(*view.translation), usage_(usage), connection_(connection) {}
 
   codec::Roles begin(const CurrentRequest& request) override;
   void peek(std::span<std::byte> bytes) override { connection_.note_request(bytes); }
@@ -47,7 +47,7 @@ class RequestTranslator final : public RequestRewriter {
   const ClientView& view_;
   const mapping::Translation& translation_;
   ClientUsage& usage_;
-  ConnectionUsage connection_;
+  ConnectionUsage& connection_;
   const CurrentRequest* request_ = nullptr;
   Producer producer_;
   std::optional<std::optional<std::uint32_t>> topic_;  // the current topic's row, once it has been looked up
@@ -57,9 +57,8 @@ class RequestTranslator final : public RequestRewriter {
 
 class ResponseTranslator final : public ResponseRewriter {
  public:
-  ResponseTranslator(const StreamSetup& setup, const ClientView& view, ClientUsage& usage,
-                     const RequestTranslator& requests)
-      : setup_(setup), view_(view), term_(view.translation->term()), usage_(usage), requests_(requests) {}
+  ResponseTranslator(const ClientView& view, ClientUsage& usage, const RequestTranslator& requests)
+      : view_(view), term_(view.translation->term()), usage_(usage), requests_(requests) {}
 
   codec::Roles begin(const codec::Api& api, const PendingResponse& pending) override;
   bool on_field(const codec::Walker::Step& step, const BatchPlace& place) override;
@@ -71,14 +70,12 @@ class ResponseTranslator final : public ResponseRewriter {
   std::int16_t translate_error(std::int16_t code, const BatchPlace& place);
   const CarriedPartition* find_carried(const BatchPlace& place) const;
 
-  const StreamSetup& setup_;
   const ClientView& view_;
   const mapping::Term term_;
   ClientUsage& usage_;
   const RequestTranslator& requests_;
   const PendingResponse* pending_ = nullptr;
   std::int16_t error_code_ = 0;  // the last one
-  bool has_asked_to_rejoin_ = false;
 };
 
 }  // namespace proxy

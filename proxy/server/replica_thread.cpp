@@ -67,11 +67,14 @@ class ReplicaThread::Runner final : private switching::Host {
 
   void apply(const switching::Orders& orders) override {
     const bool is_same_tenure = orders_.route && orders_.route->tenure == orders.tenure;
-    if (!is_same_tenure || orders_.gate != orders.gate || orders_.paused != orders.paused) ++orders_.serial;
+    if (!is_same_tenure || orders_.gate != orders.gate || orders_.paused != orders.paused ||
+        orders_.groups != orders.groups)
+      ++orders_.serial;
     if (!is_same_tenure || orders_.route->view != orders.view)
       orders_.route = std::make_shared<const Route>(Route{thread_.upstreams_[orders.site], orders.view, orders.tenure});
     orders_.gate = orders.gate;
     orders_.paused = orders.paused;
+    orders_.groups = orders.groups;
     thread_.site_ = orders.site;
     tell_workers(orders.lease_end);
   }

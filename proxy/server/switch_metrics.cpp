@@ -16,6 +16,24 @@ double busy_seconds(const switching::ReplicaStatus& status) {
   return std::chrono::duration<double>(status.busy_for).count();
 }
 
+void add_sample(prometheus::MetricFamily& family, const char* label, std::string text, double value) {
+  auto& metric = family.metric.emplace_back();
+  metric.label = {{label, std::move(text)}};
+  metric.gauge.value = value;
+}
+
+// Until the groups have rejoined, it is only a forecast.
+std::optional<switching::GroupTally> final_tally(const switching::State& state) {
+  return state.attempt.groups ? std::nullopt : state.attempt.handover;
+}
+
+boost::json::value groups_value(const std::optional<switching::GroupTally>& tally) {
+  if (!tally) return nullptr;
+  return {{"clean", tally->clean},
+          {"unclean", tally->unclean},
+          {"unclean_names", boost::json::array(tally->unclean_names.begin(), tally->unclean_names.end())}};
+}
+
 }  // namespace
 
 void add_switch(std::vector<prometheus::MetricFamily>& families, const switching::ReplicaStatus& status) {
@@ -34,11 +52,15 @@ void add_switch(std::vector<prometheus::MetricFamily>& families, const switching
   add("replicas", "Replicas that send heartbeats.", static_cast<double>(replica_names(status).size()));
   add("table_rows", "Rows of the translation tables.", static_cast<double>(status.table_rows));
   auto& phases = add_gauge("phase", "1 for the current phase.");
-  for (const auto name : switching::phase_names) {
-    auto& metric = phases.metric.emplace_back();
-    metric.label = {{"phase", std::string(name)}};
-    metric.gauge.value = name == to_string(state.phase) ? 1 : 0;
-  }
+  for (const auto name : switching::phase_names)
+    add_sample(phases, "phase", std::string(name), name == to_string(state.phase) ? 1 : 0);
+
+  const auto tally = final_tally(state).value_or(switching::GroupTally());
+  auto& groups = add_gauge("groups", "Groups with members in the last switch, by how they were handed over.");
+  add_sample(groups, "handover", "clean", tally.clean);
+  add_sample(groups, "handover", "unclean", tally.unclean);
+  auto& unclean = add_gauge("unclean_group", "1 for each of the first 100 groups that were not handed over cleanly.");
+  for (const auto& name : tally.unclean_names) add_sample(unclean, "group", name, 1);
 }
 
 boost::json::object switch_object(const switching::ReplicaStatus& status) {
@@ -48,7 +70,7 @@ boost::json::object switch_object(const switching::ReplicaStatus& status) {
           {"term", state.rank.term.value},   {"active_cluster", state.active},
           {"phase", to_string(state.phase)}, {"busy_seconds", busy_seconds(status)},
           {"activity", status.activity},     {"replicas", boost::json::array(names.begin(), names.end())},
-          {"table_rows", status.table_rows}};
+          {"table_rows", status.table_rows}, {"groups", groups_value(final_tally(state))}};
 }
 
 }  // namespace proxy

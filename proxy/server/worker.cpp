@@ -83,6 +83,7 @@ void Worker::follow(Orders orders) {
     context_.route = orders.route;
     context_.gate = orders.gate;
     context_.paused = orders.paused;
+    context_.groups = orders.groups;
     context_.lease_end = orders.lease_end;
     if (std::exchange(ordered_, orders.serial) == orders.serial && had_lease) return;
     context_.sessions.for_each([](Session& session) { session.follow_orders(); });

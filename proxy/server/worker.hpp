@@ -43,8 +43,9 @@ class Worker {
     std::shared_ptr<const Route> route;
     Gate gate;
     PausedProducers paused;
+    GroupOrders groups;
     std::chrono::nanoseconds lease_end;
-    std::uint64_t serial;  // rises when the tenure, the gate or the paused producers change
+    std::uint64_t serial;  // rises when anything but the lease changes
   };
   // On any thread.
   void follow(Orders orders);

@@ -116,6 +116,7 @@ struct ThreadContext {
   std::shared_ptr<const Route> route;  // of new sessions
   Gate gate = Gate::open;
   PausedProducers paused;
+  GroupOrders groups;
   std::chrono::nanoseconds lease_end = std::chrono::nanoseconds::max();  // in uptime
   // All sessions read into it, each in its turn. Aligned, also where they do: the kernel copies a tenth faster then.
   std::vector<std::byte, boost::alignment::aligned_allocator<std::byte, 4096>> buffer;

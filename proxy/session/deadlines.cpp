@@ -36,8 +36,8 @@ bool Session::is_idle(Clock::time_point now) const {
 }
 
 std::size_t Session::held() const {
-  return to_client_.size() + (to_broker_ ? to_broker_->size() : 0) + responses_.held() + in_flight_.held() +
-         (collisions_ ? collisions_->held() : 0) + from_client_.held() + from_broker_.held();
+  return to_client_.size() + (to_broker_ ? to_broker_->size() : 0) + requests_.held() + responses_.held() +
+         in_flight_.held() + (collisions_ ? collisions_->held() : 0) + from_client_.held() + from_broker_.held();
 }
 
 bool Session::is_holding_since(Clock::time_point then) const {

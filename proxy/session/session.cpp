@@ -56,7 +56,7 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       pipeline_({listener.source.mapper, listener.source.advertise, in_flight_, *this,
                  thread.server.config.limits.frame_size_max, pointer_to(collisions_), listener.source.denied_apis,
                  listener.source.hidden_apis, listener.source.config.cluster_id,
-                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate, &thread.paused},
+                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate, &thread.paused, &thread.groups},
                 route_->view ? &*route_->view : nullptr, &thread.server.usage),
       to_client_(client_),
       room_(client_.socket().get_executor(), asio::steady_timer::time_point::max()) {
@@ -115,6 +115,7 @@ Task Session::pump_requests() {
     responses_.answer_local(to_client_);
     to_client_.end_turn();
     if (turn.consumed > 0) note_turn();
+    if (turn.consumed > 0 && thread_.gate >= Gate::settling) room_.cancel();  // a withheld heartbeat has to leave
     from_client_.keep(window, turn.consumed);
     if (turn.status == RequestStream::Status::ended) co_return;
     if (turn.status == RequestStream::Status::fault) {

@@ -15,8 +15,8 @@ namespace {
 using namespace std::chrono_literals;
 
 Async<ActiveGroup> describe_group(kafka::Client& client, kafka::Group group) {
-  auto members = co_await client.all_members(group);
-  co_return ActiveGroup{std::move(group), std::move(members)};
+  auto description = co_await client.describe_group(group);
+  co_return ActiveGroup{std::move(group), std::move(description)};
 }
 
 void merge_into(ClientReport& all, ClientReport one) {
@@ -49,6 +49,10 @@ Async<std::vector<kafka::ProducerState>> describe_producers(kafka::Client& clien
   co_return co_await client.describe_producers(partition, leader);
 }
 
+std::string name_of(const kafka::GroupMember& member, const kafka::Group& group) {
+  return fmt::format("{} at {} in group {}", member.client_id, member.host, group.id);
+}
+
 bool ClientFacts::is_seen_whole() const {
   return !replicas.empty() && silent.empty() && seen.is_complete &&
          std::ranges::none_of(replicas, &Member::is_outdated);
@@ -56,10 +60,9 @@ bool ClientFacts::is_seen_whole() const {
 
 std::map<std::string, std::string> ClientFacts::unseen_members() const {
   std::map<std::string, std::string> unseen;
-  for (const auto& [group, members] : groups)
-    for (const auto& member : members)
-      if (is_seen_whole() && !seen.members.contains(member_hash(member.id)))
-        unseen[member.id] = fmt::format("{} at {} in group {}", member.client_id, member.host, group.id);
+  for (const auto& [group, description] : groups)
+    for (const auto& member : description.members)
+      if (is_seen_whole() && !seen.members.contains(member_hash(member.id))) unseen[member.id] = name_of(member, group);
   return unseen;
 }
 

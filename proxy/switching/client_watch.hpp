@@ -14,8 +14,11 @@ namespace proxy::switching {
 
 struct ActiveGroup {
   kafka::Group group;
-  std::vector<kafka::GroupMember> members;
+  kafka::GroupDescription description;
 };
+
+// For messages.
+std::string name_of(const kafka::GroupMember& member, const kafka::Group& group);
 
 struct ClientFacts {
   std::vector<Member> replicas = {};

@@ -6,8 +6,10 @@
 #include "proxy/mirror/cutover/own_settings.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/confirmation.hpp"
 #include "proxy/switching/finding_types.hpp"
 #include "proxy/switching/formats.hpp"
+#include "proxy/switching/handover.hpp"
 #include "proxy/switching/left_fences.hpp"
 
 namespace proxy::switching {
@@ -77,9 +79,14 @@ Async<> Conclusion::step(State state, std::string reason) {
     co_await lift_fence(state);
   } else if (state.phase == Phase::cleanup) {
     co_await return_topics(state);
+    co_await release_groups(state);
+  } else if (state.phase == Phase::open && state.attempt.groups) {
+    co_await journals_.scheduler().sleep(member_heartbeat_time);  // then all have rejoined, or know that they have to
+    next = rejoined(state, std::nullopt);
   } else if (state.phase == Phase::open) {
     auto dropping = drop_copied_defaults(state);
-    co_await journals_.scheduler().sleep(member_heartbeat_time);  // then all know that they have to rejoin
+    co_await release_groups(state);
+    if (state.attempt.is_failover) co_await journals_.scheduler().sleep(member_heartbeat_time);
     co_await dropping;
   } else if (state.phase == Phase::commit) {
     auto& to = journals_.of(state.attempt.to);
@@ -88,6 +95,16 @@ Async<> Conclusion::step(State state, std::string reason) {
     next = opened(state);
   }
   co_await journals_.advance(next);
+}
+
+// A placeholder leaves after the replicas have stopped carrying members, so a late one keeps no partition that is
+// another's by then. One that cannot be removed expires.
+Async<> Conclusion::release_groups(State state) {
+  auto* to = journals_.find(state.attempt.to);
+  if (to == nullptr) co_return;
+  if (state.attempt.to == state.active) co_await failure_of(*to, lease, await_replicas(*to, state));
+  const auto failure = co_await failure_of(*to, rejoin_max, remove_placeholders(to->site().client));
+  if (!failure.empty()) log::warn("some groups may keep a placeholder until its session expires: " + failure);
 }
 
 // It needs only the source, whose journal has the topics' own settings.

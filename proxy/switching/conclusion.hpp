@@ -39,13 +39,13 @@ class Conclusion {
   // Throws while one is left.
   Async<> finish_promotions(State state);
 
+ private:
+  Async<> release_groups(State state);
+  Async<> lift_fence(State state);
+  Async<> return_topics(State state);
   // A copy has the source's defaults as settings of its own. This removes those that change nothing, and only logs a
   // failure, because clients wait for the phase to end.
   Async<> drop_copied_defaults(State state);
-
- private:
-  Async<> lift_fence(State state);
-  Async<> return_topics(State state);
   Async<> drop_settings(State state, std::optional<std::set<std::string>> topics);
 
   Journals& journals_;

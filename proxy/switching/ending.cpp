@@ -20,6 +20,7 @@ Ending::Ending(SwitchContext& context, Presence& presence, const Lead& lead, std
       target_(context.target),
       presence_(presence),
       lead_(lead),
+      handover_(context.handover),
       release_(std::move(release)) {}
 
 Async<> Ending::conclude(std::string failure) {
@@ -32,8 +33,8 @@ Async<> Ending::conclude(std::string failure) {
     try {
       if (state_.phase == Phase::commit && failure.empty())
         co_await open();
-      else if (state_.phase == Phase::open)
-        co_await reopen(conclusion);
+      else if (state_.phase == Phase::open && state_.attempt.groups)
+        co_await await_groups();
       else
         co_await conclusion.step(state_, failure);
       continue;
@@ -50,28 +51,18 @@ Async<> Ending::open() {
   co_await journals_.advance(opened(state_));
 }
 
-// A member that fetched before it has rejoined could not commit, and its records would be read again.
-Async<> Ending::reopen(Conclusion& conclusion) {
+Async<> Ending::await_groups() {
   log::info("waiting for the groups to rejoin", {{"step", "open"}});
-  const auto deadline = scheduler_.now() + rejoin_max;
-  const auto failure = co_await failure_of(target_, lease, await_replicas(target_, state_));
-  if (!failure.empty()) report_.warn(found::replica_late, {}, "a replica has not followed yet: " + failure);
-  report_.writes_blocked_ms = (scheduler_.now() - lead_.held_since().value_or(scheduler_.now())) / 1ms;
-  auto rejoining =
-      cutover::for_each(lead_.groups(), [&](const ActiveGroup& group) { return await_members(group, deadline); });
-  auto dropping = conclusion.drop_copied_defaults(state_);
-  co_await rejoining;
-  co_await dropping;
-  co_await journals_.advance(concluded(state_));
-}
-
-Async<> Ending::await_members(const ActiveGroup& before, Scheduler::Time deadline) {
-  while (scheduler_.now() < deadline) {
-    const auto members = co_await target_.site().client.all_members(before.group);
-    if (members.size() >= before.members.size()) co_return;
-    co_await scheduler_.sleep_until(scheduler_.next_tick(100ms));
+  const bool is_first = !opened_at_;
+  if (is_first) opened_at_ = scheduler_.now();
+  auto returning = handover_.await_return(*opened_at_);
+  if (is_first) {
+    const auto failure = co_await failure_of(target_, lease, await_replicas(target_, state_));
+    if (!failure.empty()) report_.warn(found::replica_late, {}, "a replica has not followed yet: " + failure);
+    report_.writes_blocked_ms = (scheduler_.now() - lead_.held_since().value_or(scheduler_.now())) / 1ms;
   }
-  report_.warn(found::not_rejoined, {before.group.id}, "have rejoined yet");
+  co_await returning;
+  co_await journals_.advance(rejoined(state_, tally_of(handover_.groups())));
 }
 
 void Ending::report_outcome(const std::string& failure, bool is_concluded) {
@@ -80,6 +71,7 @@ void Ending::report_outcome(const std::string& failure, bool is_concluded) {
   if (!is_mine(state)) throw FatalError(failure.empty() ? "another command has changed the journal" : failure);
   if (state.active == target_.cluster_id()) {
     if (!failure.empty()) report_.warn(found::step_failed, {}, failure);
+    if (state.attempt.handover && !state.attempt.groups) report_groups(handover_.groups(), report_);
     report_.advice = fmt::format("The clients now use {}. `mirrorpid reverse` makes {} the standby.{}",
                                  target_.address(), source_.address(), rest);
     return;

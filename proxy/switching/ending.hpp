@@ -21,8 +21,7 @@ class Ending {
  private:
   bool is_mine(const State& state) const { return state.attempt.id == run_.id; }
   Async<> open();
-  Async<> reopen(Conclusion& conclusion);
-  Async<> await_members(const ActiveGroup& before, Scheduler::Time deadline);
+  Async<> await_groups();
 
   cutover::Run& run_;
   cutover::Report& report_;
@@ -31,8 +30,10 @@ class Ending {
   Journal &source_, &target_;
   Presence& presence_;
   const Lead& lead_;
+  Handover& handover_;
   std::function<void()> release_;
   State state_;
+  std::optional<Scheduler::Time> opened_at_;
 };
 
 }  // namespace proxy::switching

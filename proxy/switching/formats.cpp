@@ -60,6 +60,24 @@ std::optional<Blob> blob_in(const json::value& object, std::string_view key) {
               field<std::uint32_t>(value, "crc32c")};
 }
 
+// The keys of a planned switch's groups are absent without one.
+void add_groups(json::object& object, const Attempt& attempt) {
+  if (const auto& groups = attempt.groups)
+    object["groups"] = {{"deferred", json::value_from(groups->deferred_groups)},
+                        {"carried", json::value_from(groups->carried_members)}};
+  if (const auto& tally = attempt.handover)
+    object["handover"] = {
+        {"clean", tally->clean}, {"unclean", tally->unclean}, {"names", json::value_from(tally->unclean_names)}};
+}
+
+void read_groups(const json::object& object, Attempt& attempt) {
+  if (const auto* groups = object.if_contains("groups"))
+    attempt.groups = {set_in<std::uint64_t>(*groups, "deferred"), set_in<std::uint64_t>(*groups, "carried")};
+  if (const auto* tally = object.if_contains("handover"))
+    attempt.handover = {field<std::int32_t>(*tally, "clean"), field<std::int32_t>(*tally, "unclean"),
+                        set_in<std::string>(*tally, "names")};
+}
+
 Attempt read_attempt(const json::value& value) {
   PausedProducers paused;
   if (value.as_object().contains("paused"))
@@ -89,6 +107,7 @@ State read_state(const json::value& value) {
               .attempt = read_attempt(value.at("attempt")),
               .former = field<std::string>(value, "former"),
               .is_former_fenced = field<bool>(value, "former_fenced")};
+  read_groups(value.at("attempt").as_object(), state.attempt);
   if (value.as_object().contains("deployment")) state.deployment = field<std::string>(value, "deployment");
   if (!value.at("transaction_version").is_null())
     state.transaction_version = field<std::int16_t>(value, "transaction_version");
@@ -115,6 +134,7 @@ Member read_member(const json::value& value) {
   member.lease = std::chrono::milliseconds(field<std::int32_t>(value, "lease_ms"));
   member.inquiry = field<std::string>(value, "inquiry");
   member.report = blob_in(value, "report");
+  if (value.as_object().contains("held")) member.held = set_in<std::uint64_t>(value, "held");
   return member;
 }
 
@@ -170,7 +190,7 @@ std::string serialize(const State& state) {
   const auto& attempt = state.attempt;
   json::array paused;
   for (const auto id : attempt.paused) paused.emplace_back(id.value);
-  return json::serialize(json::object{
+  json::object object{
       {"version", format_version},
       {"term", state.rank.term.value},
       {"step", state.rank.version},
@@ -193,7 +213,9 @@ std::string serialize(const State& state) {
                                {"cancelled", attempt.cancelled},
                                {"paused", std::move(paused)},
                                {"earlier_fence", to_json(attempt.earlier_fence)},
-                               {"unmoved", json::value_from(attempt.unmoved)}}}});
+                               {"unmoved", json::value_from(attempt.unmoved)}}}};
+  add_groups(object["attempt"].as_object(), attempt);
+  return json::serialize(object);
 }
 
 std::optional<State> parse_switch_state(std::string_view text) {
@@ -220,7 +242,8 @@ std::string serialize(const Member& member) {
                                       {"selection", member.selection},
                                       {"lease_ms", member.lease.count()},
                                       {"inquiry", member.inquiry},
-                                      {"report", to_json(member.report)}});
+                                      {"report", to_json(member.report)},
+                                      {"held", json::value_from(member.held)}});
 }
 
 std::optional<Member> parse_member(std::string_view text) {

@@ -51,7 +51,7 @@ Async<> Lead::decide() {
   for (;;) {
     co_await enter(Phase::settle);
     settled_at_ = scheduler_.now() + options_.settle;
-    co_await step("settle", "waiting for the consumers to commit", &Lead::settle);
+    co_await step("settle", "waiting for the groups to commit and rebalance", &Lead::settle);
     const bool is_held = co_await hold_producers();
     if (is_held) break;
     // A loop that commits after a number of records needs more of them. It stops at its next commit, and the others
@@ -63,6 +63,8 @@ Async<> Lead::decide() {
   co_await step("tables", "moving the transactions and writing the tables", &Lead::write_tables);
   next_ = in_phase(state_, Phase::commit);
   next_.attempt.tables = tables_;
+  next_.attempt.groups = orders_for(shared_.handover.groups());
+  next_.attempt.handover = tally_of(shared_.handover.groups());
   co_await step("commit", "recording the decision", &Lead::advance);
 }
 
@@ -99,6 +101,7 @@ Async<> Lead::enter(Phase phase) {
   next_ = in_phase(state_, phase);
   next_.attempt.fence = fence_;
   next_.attempt.paused = paused_;
+  next_.attempt.groups = GroupOrders{orders_for(shared_.handover.groups()).deferred_groups};
   const auto description = fmt::format("waiting for the replicas to {}", to_string(phase));
   auto entering = run_.step(std::string(to_string(phase)), description, [this] { return advance_and_confirm(); });
   co_await entering;
@@ -125,6 +128,19 @@ Async<> Lead::prepare() {
   mover_.emplace(target_.site().client, state_.transaction_version >= 2, [this] { return may_write(); });
   co_await step("rehearse", "preparing the transactional ids at the destination", &Lead::rehearse);
   co_await promotion_.synchronise();
+  co_await step("groups", "describing the groups", &Lead::find_groups);
+  while (shared_.handover.lacks_placeholders())
+    co_await step("groups", "preparing the groups at the destination", &Lead::add_placeholders);
+  if (shared_.handover.needs_alert()) co_await scheduler_.sleep_until(alerted_at_ + member_heartbeat_time);
+}
+
+Async<> Lead::find_groups() {
+  return shared_.handover.find_groups();
+}
+
+// A placeholder sends no heartbeats, so its session has to outlast the switch.
+Async<> Lead::add_placeholders() {
+  return shared_.handover.add_placeholders(options_.settle + options_.timeout + 2min, [this] { return may_write(); });
 }
 
 // A replica cancels a switch unless its command has a heartbeat in the journal.
@@ -147,6 +163,7 @@ Async<> Lead::rehearse() {
 Async<> Lead::check_clients() {
   co_await await_replicas(source_, state_);
   co_await await_replicas(target_, state_);
+  alerted_at_ = scheduler_.now();
   const auto clients = co_await shared_.clients.look(promotion_.topics());
   cutover::Report judged;
   judge_clients(clients, context_.config, target_.cluster_id(), options_, judged);
@@ -163,16 +180,13 @@ Async<std::vector<mapping::Handover::Transaction>> Lead::move(std::vector<kafka:
 }
 
 Async<> Lead::settle() {
-  groups_ = co_await find_application_groups(context_.source);
-  std::vector<kafka::Group> groups;
-  groups.reserve(groups_.size());
-  for (const auto& one : groups_) groups.push_back(one.group);
+  auto holding = shared_.handover.await_held(settled_at_);
+  const auto groups = co_await list_application_groups(context_.source);
   co_await shared_.positions.look(groups, promotion_.topics());
   // This notes the producer ids shortly before the drain, in case an epoch overflows there.
-  co_await scheduler_.sleep_until(settled_at_ - 500ms);
   const auto transactions = co_await list_transactions(context_.source);
   co_await move(transactions);
-  co_await scheduler_.sleep_until(settled_at_);
+  co_await holding;
 }
 
 Async<> Lead::drain() {
@@ -219,6 +233,7 @@ Async<> Lead::write_tables() {
   auto describing = describe_writers(context_.source, promotion_.topics());
   auto listing = context_.source.refresh_metadata();
   auto securing = secure_positions();
+  auto closing = shared_.handover.close();
   const auto transactions = co_await list_all_transactions(context_.source, mover_->ids());
   if (const auto ids = unfinished_ids(transactions); !ids.empty())
     throw FatalError("transactional id " + list_of(ids) + " does not connect through the proxy");
@@ -230,6 +245,7 @@ Async<> Lead::write_tables() {
     throw FatalError("topic " + list_of(added) + " was created meanwhile: repeat the switch");
   handover.topics = co_await describing;
   co_await securing;
+  co_await closing;
 
   const auto tables = mapping::next_tables(*journals_.translation(), handover);
   if (tables.rows() > mapping::Translation::rows_max)

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "proxy/switching/commands.hpp"
+#include "proxy/switching/handover.hpp"
 #include "proxy/switching/presence.hpp"
 #include "proxy/switching/transaction_listing.hpp"
 #include "proxy/switching/transaction_mover.hpp"
@@ -20,6 +21,7 @@ struct SwitchContext {
   ClientWatch clients{source, target.site().client};
   PositionWatch positions{source.site().client};
   std::vector<kafka::Transaction> unmoved = {};  // see used_at_target()
+  Handover handover{source, target.site().client};
 };
 
 // Takes a switch through its phases, from `prepare` to `commit`, and then promotes the topics.
@@ -35,8 +37,6 @@ class Lead {
 
   // Whether a request that changes the clusters for this switch may still be sent.
   bool may_write() const { return is_leading_ && presence_.is_current(state_); }
-  // The groups that had members in `settle`.
-  const std::vector<ActiveGroup>& groups() const { return groups_; }
   // Empty before `drain`.
   std::optional<Scheduler::Time> held_since() const { return held_since_; }
 
@@ -52,6 +52,8 @@ class Lead {
   Async<> announce();
   Async<> rehearse();
   Async<> check_clients();
+  Async<> find_groups();
+  Async<> add_placeholders();
   Async<> settle();
   Async<bool> hold_producers();
   Async<> drain();
@@ -75,11 +77,10 @@ class Lead {
 
   State state_, next_;  // the last that has won, and the one that is being proposed
   bool is_leading_ = false, is_quiet_ = false;
-  std::vector<ActiveGroup> groups_;
   std::optional<Blob> fence_, tables_;
   PausedProducers paused_;
   std::set<std::string> starved_;  // transactional ids
-  Scheduler::Time settled_at_;
+  Scheduler::Time alerted_at_, settled_at_;
   std::optional<Scheduler::Time> deadline_;  // of all that clients notice
   std::optional<Scheduler::Time> held_since_;
 };

@@ -124,11 +124,13 @@ class PlannedSwitch final : public cutover::Operation {
 
     std::set<std::string> names;
     for (const auto& replica : clients.replicas) names.insert(replica.name);
+    std::size_t members = 0;
+    for (const auto& one : clients.groups) members += one.description.members.size();
     using cutover::count_of;
     report_.plan = {
-        fmt::format("let {} send empty Fetch responses for {:g} s, so that consumers commit: {}",
-                    count_of(names.size(), "replica"), std::chrono::duration<double>(options_.settle).count(),
-                    list_of(names)),
+        fmt::format("rebalance {}: wait at most {:g} s until their {} have committed and are held by {}: {}",
+                    count_of(clients.groups.size(), "group"), std::chrono::duration<double>(options_.settle).count(),
+                    count_of(members, "member"), count_of(names.size(), "replica"), list_of(names)),
         fmt::format("hold the clients between two transactions, for at most {:g} s",
                     std::chrono::duration<double>(options_.timeout).count()),
         fmt::format("fence {} at the source, copy the last records, and move {} and {}",

@@ -146,10 +146,23 @@ void Replica::follow() {
                       view_of(*state, *serving),
                       has_waited ? Gate::open : gate_of(*state),
                       state->attempt.paused,
+                      has_waited ? GroupOrders() : group_orders_of(*state),
                       (orders_ ? orders_->tenure : 0) + (ends_tenure ? 1 : 0),
                       lease_end};
   ordered_ = state->rank;
   if (orders != orders_) host_.apply(orders_.emplace(orders));
+  report_held();
+}
+
+// The command ends `settle` by these reports, so a change does not wait for the next heartbeat.
+void Replica::report_held() {
+  if (phase_ != Phase::settle) return member_.held.clear();
+  if (scheduler_.now() < held_reported_at_ + 50ms) return;
+  held_reported_at_ = scheduler_.now();
+  if (auto held = usage_.held_members(); held != member_.held) {
+    member_.held = std::move(held);
+    presence_.announce();
+  }
 }
 
 Async<> Replica::confirm() {

@@ -18,6 +18,7 @@ struct Orders {
   ClientView view = {};
   Gate gate = Gate::open;
   PausedProducers paused = {};
+  GroupOrders groups = {};
   // Connections end when this changes: with the cluster, and if a fence may have come and gone during a lapse.
   std::uint64_t tenure = 0;
   Scheduler::Duration lease_end = {};  // in uptime
@@ -56,6 +57,7 @@ class Replica {
  private:
   Member describe();
   void follow();
+  void report_held();
   ClientView view_of(const State& state, const Journal& active);
   Journal* active();
   Journal* standby();
@@ -75,7 +77,7 @@ class Replica {
   std::optional<Orders> orders_;
   Rank ordered_;               // the state of `orders_`
   Phase phase_ = Phase::idle;  // of that state
-  Scheduler::Time idle_at_, phase_began_at_;
+  Scheduler::Time idle_at_, phase_began_at_, held_reported_at_;
   std::string damage_, standby_problem_;
   bool has_withdrawn_ = false;
   std::optional<std::size_t> moved_site_;  // its address leads elsewhere, although its brokers respond

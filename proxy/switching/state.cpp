@@ -15,6 +15,11 @@ State next_term(State state, mapping::Term term) {
   return state;
 }
 
+// Whether some members still believe that they have partitions, and could not commit what they read of them.
+bool has_strays(const Attempt& attempt) {
+  return attempt.is_failover || (attempt.groups && attempt.handover && attempt.handover->unclean > 0);
+}
+
 }  // namespace
 
 // Release 0.3 drops the id when it copies a state to a new peer. Such a copy cannot be ahead.
@@ -52,6 +57,7 @@ State in_phase(const State& state, Phase phase) {
 State cancelled(const State& state, std::string reason) {
   auto next = in_phase(state, state.attempt.may_be_fenced ? Phase::cancel : Phase::cleanup);
   next.attempt.cancelled = std::move(reason);
+  next.attempt.groups.reset();
   next.attempt.paused.clear();
   return next;
 }
@@ -59,6 +65,13 @@ State cancelled(const State& state, std::string reason) {
 State opened(const State& state) {
   auto next = next_term(state, {state.rank.term.value + 1});
   next.is_former_fenced = true;
+  return next;
+}
+
+State rejoined(const State& state, std::optional<GroupTally> handover) {
+  auto next = successor(state);
+  next.attempt.groups.reset();
+  next.attempt.handover = std::move(handover);
   return next;
 }
 
@@ -94,14 +107,20 @@ State failed_over(const State& state, Attempt attempt) {
 Gate gate_of(const State& state) {
   switch (state.phase) {
     case Phase::prepare: return Gate::alert;
-    case Phase::settle:
-    case Phase::open: return Gate::settling;
+    case Phase::settle: return Gate::settling;
+    case Phase::open: return has_strays(state.attempt) ? Gate::quiet : Gate::alert;
     case Phase::drain: return Gate::draining;
     case Phase::hold: return Gate::holding;
     case Phase::commit:
     case Phase::cancel: return Gate::releasing;
     default: return Gate::open;
   }
+}
+
+GroupOrders group_orders_of(const State& state) {
+  const auto& groups = state.attempt.groups;
+  if (!groups) return {};
+  return state.phase == Phase::open ? *groups : GroupOrders{groups->deferred_groups};
 }
 
 // The command waits only for the replicas that it hears in the active cluster's journal.

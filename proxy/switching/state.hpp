@@ -29,7 +29,7 @@ inline constexpr std::chrono::milliseconds running_silence{2500};
 inline constexpr std::chrono::seconds member_heartbeat_time{6};
 // After this silence a member's changes have arrived or are lost, and another member takes its work over.
 inline constexpr std::chrono::seconds takeover_silence{5};
-// After the clients have moved, Fetch responses stay empty for at most this long.
+// After the clients have moved, their groups have this long to rejoin.
 inline constexpr std::chrono::seconds rejoin_max{15};
 
 enum class Phase {
@@ -61,6 +61,14 @@ struct Blob {
   bool operator==(const Blob&) const = default;
 };
 
+// How the groups with members have fared in a planned switch.
+struct GroupTally {
+  std::int32_t clean = 0, unclean = 0;
+  std::set<std::string> unclean_names = {};  // of the first ones
+
+  bool operator==(const GroupTally&) const = default;
+};
+
 // The current or the last run of `switch`.
 struct Attempt {
   std::string id = {};             // also the member id of its command
@@ -68,12 +76,14 @@ struct Attempt {
   std::int64_t began_at = 0;       // milliseconds since 1970
   bool is_failover = false;
   bool may_be_fenced = false;
-  std::optional<Blob> fence = {};          // what lifting it has to restore; in the journal of `from`
-  std::optional<Blob> tables = {};         // from `commit` on; in the journal of `to`
-  std::string cancelled = {};              // why
-  PausedProducers paused = {};             // they could not end their transactions while Fetch responses were empty
-  std::optional<Blob> earlier_fence = {};  // the `fence` of `to`, if a failover has taken the clients back there
-  std::set<std::uint32_t> unmoved = {};    // the CRC32C of the transactional ids that a producer uses at `to`
+  std::optional<Blob> fence = {};           // what lifting it has to restore; in the journal of `from`
+  std::optional<Blob> tables = {};          // from `commit` on; in the journal of `to`
+  std::string cancelled = {};               // why
+  PausedProducers paused = {};              // they could not end their transactions while Fetch responses were empty
+  std::optional<Blob> earlier_fence = {};   // the `fence` of `to`, if a failover has taken the clients back there
+  std::set<std::uint32_t> unmoved = {};     // the CRC32C of the transactional ids that a producer uses at `to`
+  std::optional<GroupOrders> groups = {};   // from `settle` until they have rejoined
+  std::optional<GroupTally> handover = {};  // from `commit` on
 
   bool operator==(const Attempt&) const = default;
 };
@@ -121,6 +131,7 @@ struct Member {
   std::chrono::milliseconds lease = switching::lease;  // the longest that it takes from this heartbeat
   std::string inquiry = {};                            // the last one that it has answered
   std::optional<Blob> report = {};                     // that answer: what it has seen of the clients
+  std::set<std::uint64_t> held = {};                   // in `settle`: see ClientUsage::held_members()
 
   bool is_outdated() const { return selection.empty(); }
   bool operator==(const Member&) const = default;
@@ -144,6 +155,9 @@ State in_phase(const State& state, Phase phase);
 State cancelled(const State& state, std::string reason);
 // From `commit`.
 State opened(const State& state);
+// Within `open`: members that come later have lost their partitions. Without a tally, nobody has seen the groups
+// return.
+State rejoined(const State& state, std::optional<GroupTally> handover);
 // The step after open, cancel or cleanup.
 State concluded(const State& state);
 
@@ -156,6 +170,7 @@ State failed_over(const State& state, Attempt attempt);
 // ---- What follows from a state
 
 Gate gate_of(const State& state);
+GroupOrders group_orders_of(const State& state);
 // Whether a heartbeat in this cluster's journal renews a replica's lease.
 bool renews_lease(const State& state, const std::string& cluster_id);
 // The cluster whose journal says who is alive to do the next step.

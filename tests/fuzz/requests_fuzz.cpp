@@ -6,14 +6,17 @@
 namespace fuzz {
 namespace {
 
-Passed<proxy::RequestStream> send(Input bytes, std::size_t piece, const proxy::ClientView* view) {
+Passed<proxy::RequestStream> send(Input bytes, std::size_t piece, const proxy::ClientView* view,
+                                  const proxy::GroupOrders* groups = nullptr) {
   const mapping::PidMapper mapper({42});
   proxy::InFlight in_flight(64);
   proxy::TrafficObserver nobody;
   const codec::Advertise nowhere;
   proxy::ClientUsage usage;
   const auto& apis = view != nullptr ? codec::switch_apis : codec::proxy_apis;
-  proxy::Pipeline pipeline({mapper, nowhere, in_flight, nobody, 1 << 20, nullptr, {}, {}, {}, apis}, view, &usage);
+  proxy::Pipeline pipeline(
+      {mapper, nowhere, in_flight, nobody, 1 << 20, nullptr, {}, {}, {}, apis, proxy::no_gate, nullptr, groups}, view,
+      &usage);
   return pass(pipeline.requests, bytes, piece);
 }
 
@@ -28,6 +31,10 @@ void requests(Input input) {
     require(whole.is_like(send(input, piece, view)), "cutting changes nothing");
     require(whole.bytes.size() <= input.size(), "nothing is added");
   }
+  const proxy::GroupOrders carrying{{}, {proxy::member_hash(""), proxy::member_hash("m")}};
+  require(
+      send(input, input.size(), &switched_view(), &carrying).is_like(send(input, piece, &switched_view(), &carrying)),
+      "cutting changes no edit of a group's request");
 }
 
 }  // namespace fuzz

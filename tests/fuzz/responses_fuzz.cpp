@@ -15,19 +15,22 @@ Passed<proxy::ResponseStream> receive(Input bytes, const codec::Api& api, codec:
   const mapping::PidMapper mapper({42});
   proxy::ClientUsage usage;
   const auto& apis = view != nullptr ? codec::switch_apis : codec::proxy_apis;
-  proxy::Pipeline pipeline({mapper, advertise, in_flight, nobody, 1 << 20, nullptr, {}, {}, {}, apis}, view, &usage);
+  const auto gate = version % 2 == 0 ? proxy::Gate::open : proxy::Gate::settling;
+  proxy::Pipeline pipeline({mapper, advertise, in_flight, nobody, 1 << 20, nullptr, {}, {}, {}, apis, gate}, view,
+                           &usage);
   return pass(pipeline.responses, bytes, piece);
 }
 
 }  // namespace
 
 // What a broker answers is rewritten alike in whatever pieces it comes.
-// Input: which API (from 64 on: with `switch`; from 128 on: of those that a switch translates), its version, the size
-// of the pieces less one, then the responses, all with correlation id 0.
+// Input: which API (from 64 on: with `switch`; from 128 on: of those that a switch translates; from 240 on: of groups),
+// its version, the size of the pieces less one, then the responses, all with correlation id 0.
 void responses(Input input) {
   const std::size_t choice = take_byte(input);
-  const auto& api = choice < 128 ? codec::apis[choice % codec::apis.size()]
-                                 : codec::translated_apis[choice % codec::translated_apis.size()];
+  const auto& api = choice < 128   ? codec::apis[choice % codec::apis.size()]
+                    : choice < 240 ? codec::translated_apis[choice % codec::translated_apis.size()]
+                                   : codec::membership_apis[choice % codec::membership_apis.size()];
   const auto versions = api.served.last - api.served.first + 1;
   const auto version = static_cast<codec::Version>(api.served.first + take_byte(input) % versions);
   const auto piece = std::size_t{1} + take_byte(input);

@@ -74,7 +74,8 @@ Connection::Connection(const Options& options)
                 .frame_size_max = options.frame_size_max,
                 .collisions = options.collisions,
                 .apis = options.view != nullptr ? codec::switch_apis : codec::proxy_apis,
-                .gate = gate},
+                .gate = gate,
+                .groups = &groups},
                options.view, &usage) {}
 
 Outcome Connection::send(std::span<const std::byte> bytes, std::size_t piece) {

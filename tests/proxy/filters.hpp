@@ -91,6 +91,7 @@ class Connection {
   mapping::PidMapper mapper;
   codec::Advertise advertise;
   proxy::Gate gate = proxy::Gate::open;
+  proxy::GroupOrders groups;
   proxy::ClientUsage usage;
   proxy::Pipeline pipeline;
   proxy::RequestStream& requests = pipeline.requests;

@@ -178,20 +178,6 @@ TEST_CASE("clients cannot write to the journal") {
   CHECK(codec::load<codec::RecordBatchHeader>(std::span(sent).last(batch_of(0, 0, 0).size())).base_offset != 0);
 }
 
-TEST_CASE("a member of a former cluster's group is told to rejoin, once") {
-  const auto view = view_with();
-  const auto heartbeat = [](std::int16_t error_code) {
-    Writer out(true);
-    out.integer(0).integer(error_code).null_string().null_string().integer(0).integer(0).integer<std::int8_t>(-1);
-    return framed_response(68, 1, out.no_tags().data());
-  };
-  Connection connection({.view = &view});
-  for (const int expected : {25, 69}) {
-    connection.expect(7, 68, 1);
-    CHECK(connection.receive(heartbeat(69)).bytes == heartbeat(static_cast<std::int16_t>(expected)));
-  }
-}
-
 TEST_CASE("a commit to a group that the new cluster does not know makes the member rejoin") {
   const auto view = view_with();
   const auto committed = [](std::int16_t error_code) {

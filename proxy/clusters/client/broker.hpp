@@ -83,8 +83,13 @@ class Broker {
   virtual Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) = 0;
   // Of the consumer or the streams protocol. Its topics include those that a regular expression has matched.
   virtual Async<Subscription> describe_subscription(const Group& group) = 0;
-  // Of any protocol, and without their topics. None if the group does not exist.
-  virtual Async<std::vector<GroupMember>> describe_members(const Group& group) = 0;
+  // Of any protocol. Empty if the group does not exist.
+  virtual Async<GroupDescription> describe_group(const Group& group) = 0;
+  // JoinGroup and SyncGroup, which take the initial rebalance delay. Code::non_empty_group: it is not the only member.
+  virtual Async<Membership> add_placeholder(const std::string& group, GroupProtocol protocol,
+                                            std::int32_t session_timeout_ms, SendGuard guard) = 0;
+  // Succeeds if there is none.
+  virtual Async<Nothing> remove_placeholder(const std::string& group) = 0;
   // Omits the transactional ids that the principal may not describe.
   virtual Async<std::vector<std::string>> list_transactions(TransactionFilter filter) = 0;
   virtual Async<Transaction> describe_transaction(const std::string& id) = 0;

@@ -121,8 +121,11 @@ class Client {
   // The members of a classic consumer group.
   Async<std::vector<GroupMember>> members(const std::string& group);
   Async<Subscription> subscription(Group group);
-  // The members of a group of any protocol, without their topics.
-  Async<std::vector<GroupMember>> all_members(const Group& group);
+  // Broker describes these. While this client has a placeholder in a group, it commits as that member.
+  Async<GroupDescription> describe_group(const Group& group);
+  Async<> add_placeholder(std::string group, GroupProtocol protocol, std::chrono::milliseconds session_timeout,
+                          SendGuard guard);
+  Async<Nothing> remove_placeholder(const std::string& group);
   // One attempt at each broker. They omit the ids that the principal may not describe, and list none before Kafka 3.0.
   Async<std::vector<Transaction>> transactions(TransactionFilter filter);
   // Broker describes these.
@@ -164,6 +167,7 @@ class Client {
   Scheduler& scheduler_;
   Cluster cluster_;
   std::map<CoordinatorKey, config::HostPort> coordinators_;
+  std::map<std::string, Membership> placeholders_;  // by group
 };
 
 // One configuration from those of a topic's leaders. Where numbers differ, the highest counts, and -1 is the highest:

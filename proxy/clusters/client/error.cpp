@@ -24,7 +24,9 @@ bool Error::is_retriable() const {
     case Code::offset_metadata_too_large:
     case Code::invalid_topic:
     case Code::record_list_too_large:
+    case Code::inconsistent_group_protocol:
     case Code::unknown_member_id:
+    case Code::invalid_session_timeout:
     case Code::invalid_timestamp:
     case Code::unsupported_version:
     case Code::invalid_config:

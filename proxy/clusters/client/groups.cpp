@@ -71,6 +71,7 @@ Async<std::shared_ptr<const GroupOffsets>> Client::group_offsets(const Group& gr
 Async<std::map<TopicPartition, Error>> Client::commit_offsets(Group group, GroupOffsets offsets, SendGuard guard) {
   std::map<TopicPartition, Error> errors;
   if (offsets.empty()) co_return errors;
+  if (const auto found = placeholders_.find(group.id); found != placeholders_.end()) group.committer = found->second;
   const auto* api = group.type == GroupType::share ? "AlterShareGroupOffsets" : "OffsetCommit";
   auto pending = to_coordinator<decltype(errors)>(group.id, api,
                                                   [&](Broker& to) { return to.commit_offsets(group, offsets, guard); });
@@ -105,9 +106,23 @@ Async<std::vector<GroupMember>> Client::members(const std::string& group) {
                                                   [group](Broker& to) { return to.describe_classic_group(group); });
 }
 
-Async<std::vector<GroupMember>> Client::all_members(const Group& group) {
-  return to_coordinator<std::vector<GroupMember>>(CoordinatorType::group, {"DescribeGroups", "Describe", group.id},
-                                                  [group](Broker& to) { return to.describe_members(group); });
+Async<GroupDescription> Client::describe_group(const Group& group) {
+  return to_coordinator<GroupDescription>(CoordinatorType::group, {"DescribeGroups", "Describe", group.id},
+                                          [group](Broker& to) { return to.describe_group(group); });
+}
+
+Async<> Client::add_placeholder(std::string group, GroupProtocol protocol, std::chrono::milliseconds session_timeout,
+                                SendGuard guard) {
+  auto joining = to_coordinator<Membership>(group, "JoinGroup", [&](Broker& to) {
+    return to.add_placeholder(group, protocol, static_cast<std::int32_t>(session_timeout.count()), guard);
+  });
+  auto membership = co_await joining;
+  placeholders_[group] = std::move(membership);
+}
+
+Async<Nothing> Client::remove_placeholder(const std::string& group) {
+  placeholders_.erase(group);
+  return to_coordinator<Nothing>(group, "LeaveGroup", [group](Broker& to) { return to.remove_placeholder(group); });
 }
 
 Async<std::set<std::string>> Client::topics_with_pending_offsets(const Group& group) {

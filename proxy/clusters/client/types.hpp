@@ -196,10 +196,16 @@ enum class AdminMode { apply, validate_only };
 
 enum class GroupType { classic, consumer, streams, share };
 
+struct Membership {
+  std::string member_id = {};
+  std::int32_t generation = -1;
+};
+
 struct Group {
   std::string id;
   GroupType type = GroupType::classic;
-  bool is_empty = false;  // known to have no members
+  bool is_empty = false;      // known to have no members
+  Membership committer = {};  // as whom offsets are committed
 };
 
 struct CommittedOffset {
@@ -217,7 +223,28 @@ struct GroupMember {
   std::string host;
   std::optional<std::set<std::string>> topics;  // unknown during a rebalance
   std::string id = {};
+  bool has_assignment = true;  // false: known to have no partitions or tasks
+  bool is_classic = true;      // a group of the consumer protocol can have such members too
 };
+
+// What the members of a classic group have agreed on, with the metadata of one of them.
+struct GroupProtocol {
+  std::string type = {}, name = {}, metadata = {};
+};
+
+struct GroupDescription {
+  std::vector<GroupMember> members = {};  // without their topics
+  bool is_stable = false;
+  GroupProtocol protocol = {};  // of a stable classic group
+};
+
+// A static member that reads nothing. While a group has it, new members meet no initial rebalance delay, and get no
+// assignment. Its member id begins with its instance id.
+inline constexpr std::string_view placeholder_instance_id = "mirrorpid-switch";
+
+inline bool is_placeholder(const GroupMember& member) {
+  return member.id.starts_with(placeholder_instance_id);
+}
 
 struct Subscription {
   std::set<std::string> topics = {};

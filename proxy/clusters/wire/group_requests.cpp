@@ -152,6 +152,7 @@ struct DescribeShareGroupOffsets : OffsetsApi {
 struct Commit {
   GroupOffsets offsets;
   SendGuard guard;
+  Membership committer;
 };
 
 struct CommitApi : GroupApi<Commit, std::map<TopicPartition, Error>> {
@@ -178,8 +179,9 @@ struct OffsetCommit : CommitApi {
   static constexpr Call call{"OffsetCommit", {7, 9}, &codec::offset_commit::response};
 
   static void write(Writer& body, Version, const Items& items) {
-    constexpr std::int32_t no_generation = -1, no_leader_epoch = -1;
-    body.string(items.begin()->first).integer(no_generation).string("").null_string();
+    constexpr std::int32_t no_leader_epoch = -1;
+    const auto& committer = items.begin()->second.committer;
+    body.string(items.begin()->first).integer(committer.generation).string(committer.member_id).null_string();
     write_topics(body, items.begin()->second.offsets, [&](const CommittedOffset& committed) {
       body.integer(committed.offset).integer(no_leader_epoch).string(committed.metadata).no_tags();
     });
@@ -247,7 +249,7 @@ struct DescribeGroups : DescribeApi<std::vector<GroupMember>> {
 };
 
 struct ConsumerGroupDescribe : DescribeApi<Subscription> {
-  static constexpr Call call{"ConsumerGroupDescribe", {0, 0}, &codec::consumer_group_describe::response};
+  static constexpr Call call{"ConsumerGroupDescribe", {0, 1}, &codec::consumer_group_describe::response};
 
   static Results read(const MessageValue& response, const Items&) {
     Results results;
@@ -287,20 +289,38 @@ struct StreamsGroupDescribe : DescribeApi<Subscription> {
   }
 };
 
-// The three protocols' descriptions name their members alike.
+// A member's "Assignment": lists of topics or tasks, each with its partitions.
+bool has_partitions(const MessageValue& assignment) {
+  const auto has_some = [](const MessageValue& entry) { return !entry["Partitions"].elements.empty(); };
+  return std::ranges::any_of(assignment.elements,
+                             [&](const MessageValue& list) { return std::ranges::any_of(list.elements, has_some); });
+}
+
+// The three protocols' descriptions are much alike.
 template <const Call& describing>
-struct DescribeMembers : DescribeApi<std::vector<GroupMember>> {
+struct DescribeGroup : DescribeApi<GroupDescription> {
   static constexpr Call call = describing;
 
+  static GroupMember read_member(const MessageValue& fields) {
+    GroupMember member{string_of(fields["ClientId"]), string_of(fields["ClientHost"]), std::nullopt,
+                       string_of(fields["MemberId"])};
+    if (!fields.declares("Assignment")) return member;
+    member.has_assignment = has_partitions(fields["Assignment"]);
+    member.is_classic =
+        fields.declares("MemberType") && !fields["MemberType"].name.empty() && fields["MemberType"].number == 0;
+    return member;
+  }
   static Results read(const MessageValue& response, const Items&) {
     Results results;
     for (const auto& group : response["Groups"].elements) {
-      Value members;
-      for (const auto& member : group["Members"].elements)
-        members.push_back({string_of(member["ClientId"]), string_of(member["ClientHost"]), std::nullopt,
-                           string_of(member["MemberId"])});
+      const auto& members = group["Members"].elements;
+      Value described{.is_stable = group["GroupState"].text() == "Stable"};
+      std::ranges::transform(members, std::back_inserter(described.members), read_member);
+      if (described.is_stable && group.declares("ProtocolData") && !members.empty())
+        described.protocol = {string_of(group["ProtocolType"]), string_of(group["ProtocolData"]),
+                              string_of(members.front()["MemberMetadata"])};
       results.emplace(string_of(group["GroupId"]),
-                      code_of(group) == Code::group_id_not_found ? members : result(group, members));
+                      code_of(group) == Code::group_id_not_found ? described : result(group, described));
     }
     return results;
   }
@@ -327,7 +347,7 @@ Async<std::shared_ptr<const GroupOffsets>> WireBroker::group_offsets(const Group
 
 Async<std::map<TopicPartition, Error>> WireBroker::commit_offsets(const Group& group, GroupOffsets offsets,
                                                                   SendGuard guard) {
-  Commit commit{std::move(offsets), std::move(guard)};
+  Commit commit{std::move(offsets), std::move(guard), group.committer};
   if (group.type == GroupType::share) return submit<AlterShareGroupOffsets>(group.id, std::move(commit));
   return submit<OffsetCommit>(group.id, std::move(commit));
 }
@@ -340,10 +360,10 @@ Async<std::vector<GroupMember>> WireBroker::describe_classic_group(const std::st
   return submit<DescribeGroups>(group, {});
 }
 
-Async<std::vector<GroupMember>> WireBroker::describe_members(const Group& group) {
-  if (group.type == GroupType::streams) return submit<DescribeMembers<StreamsGroupDescribe::call>>(group.id, {});
-  if (group.type == GroupType::consumer) return submit<DescribeMembers<ConsumerGroupDescribe::call>>(group.id, {});
-  return submit<DescribeMembers<DescribeGroups::call>>(group.id, {});
+Async<GroupDescription> WireBroker::describe_group(const Group& group) {
+  if (group.type == GroupType::streams) return submit<DescribeGroup<StreamsGroupDescribe::call>>(group.id, {});
+  if (group.type == GroupType::consumer) return submit<DescribeGroup<ConsumerGroupDescribe::call>>(group.id, {});
+  return submit<DescribeGroup<DescribeGroups::call>>(group.id, {});
 }
 
 Async<Subscription> WireBroker::describe_subscription(const Group& group) {

@@ -57,7 +57,10 @@ class WireBroker final : public Broker {
   Async<std::set<std::string>> topics_with_pending_offsets(const std::string& group) override;
   Async<std::vector<GroupMember>> describe_classic_group(const std::string& group) override;
   Async<Subscription> describe_subscription(const Group& group) override;
-  Async<std::vector<GroupMember>> describe_members(const Group& group) override;
+  Async<GroupDescription> describe_group(const Group& group) override;
+  Async<Membership> add_placeholder(const std::string& group, GroupProtocol protocol, std::int32_t session_timeout_ms,
+                                    SendGuard guard) override;
+  Async<Nothing> remove_placeholder(const std::string& group) override;
   Async<std::vector<std::string>> list_transactions(TransactionFilter filter) override;
   Async<Transaction> describe_transaction(const std::string& id) override;
   Async<ProducerEpoch> init_producer_id(const std::string& id, std::int32_t timeout_ms, SendGuard guard) override;

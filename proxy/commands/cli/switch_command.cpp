@@ -127,7 +127,7 @@ Command switch_command() {
                   dry_run,
                   yes,
                   {"--replicas", "N", "Refuse unless exactly this many replicas report"},
-                  {"--settle", "DURATION", "Time for consumers to commit; above their commit interval (default: 6s)"},
+                  {"--settle", "DURATION", "Longest wait for group members to commit and rebalance (default: 6s)"},
                   {"--timeout", "DURATION", "Cancel if clients are held for longer, after --settle (default: 30s)"},
                   {"--client-config", "FILE,...", "Client properties of applications, to test their logins at --to"},
                   {"--accept", "CODE,...", "Proceed despite the refusals with these codes"},

@@ -23,6 +23,11 @@ struct TopicReport {
   std::vector<PartitionReport> partitions = {};
 };
 
+// The groups with members, in a planned switch.
+struct GroupHandover {
+  std::int32_t clean = 0, unclean = 0;
+};
+
 // What a command has found and done.
 struct Report {
   std::vector<std::string> plan;              // empty: there is nothing to do
@@ -30,6 +35,7 @@ struct Report {
   std::map<std::string, TopicReport> topics;  // by the name at the destination
   std::vector<std::string> active_groups;     // at the source
   std::optional<std::int64_t> writes_blocked_ms;
+  std::optional<GroupHandover> group_handover;
   std::string diverged_file;  // empty: none was written
   std::string advice;         // what to do next
 

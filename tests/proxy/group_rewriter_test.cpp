@@ -1,0 +1,225 @@
+// What a listener with `switch` makes of the requests and responses of group members.
+#include "codec/message_reader.hpp"
+#include "codec/switch_apis.hpp"
+#include "codec/writer.hpp"
+#include "proxy/filters/gate_rules.hpp"
+#include "tests/proxy/filters.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/encoder.hpp"
+
+namespace proxy::group_rewriter_test {
+namespace {
+
+using codec::Ownership;
+using codec::Version;
+using codec::Writer;
+using support::Bytes;
+using support::to_hex;
+namespace code = groups::error;
+
+const std::set<std::uint64_t> only_m{member_hash("m")};
+
+// A connection after one switch.
+struct Member : ClientView, support::Connection {
+  Member()
+      : ClientView{std::make_shared<const mapping::Translation>(mapping::Term{1}, mapping::Translation::Tables()),
+                   "first"},
+        Connection({.view = this}) {}
+
+  Bytes exchange(const Bytes& request, const Bytes& response) {
+    REQUIRE(send(request, 1).undecided == 0);
+    return receive(response, 1).bytes;
+  }
+};
+
+Writer request_head(std::int16_t key, Version version) {
+  Writer out(version >= codec::switch_apis.find(key)->flexible_since);
+  out.integer(key).integer(version).integer(7).classic_string("app").no_tags();
+  return out;
+}
+
+Bytes join(Version version, std::string_view member, bool is_static = false) {
+  auto out = request_head(11, version).string("billing").integer(45'000);
+  if (version >= 1) out.integer(300'000);
+  out.string(member);
+  if (version >= 5) is_static ? out.string("pod-1") : out.null_string();
+  out.string("consumer").array(2);
+  for (const std::string_view name : {"range", "sticky"})
+    out.string(name).bytes(std::as_bytes(std::span(name))).no_tags();
+  if (version >= 8) out.string("a reason");
+  return out.no_tags().frame();
+}
+
+Bytes heartbeat(std::string_view group = "billing") {
+  return request_head(12, 4).string(group).integer(3).string("m").null_string().no_tags().frame();
+}
+
+Bytes heartbeat_response(std::int16_t error) {
+  return Writer(true).integer(7).no_tags().integer(0).integer(error).no_tags().frame();
+}
+
+Bytes consumer_heartbeat(Ownership ownership, bool has_all_fields = false, std::int32_t epoch = 4) {
+  auto out = request_head(68, 1).string("billing").string("m").integer(epoch).null_string().null_string();
+  has_all_fields ? out.integer(300'000).array(1).string("orders") : out.integer(-1).null_array();
+  out.null_string().null_string();
+  if (ownership == Ownership::some)
+    out.array(1).raw(mapping::TopicId().bytes).array(1).integer(0).no_tags();
+  else
+    ownership == Ownership::none ? out.array(0) : out.null_array();
+  return out.no_tags().frame();
+}
+
+Bytes consumer_response(Ownership assignment, std::int16_t error = 0) {
+  auto out = Writer(true).integer(7).no_tags().integer(0).integer(error).null_string().string("m").integer(4);
+  out.integer(500).integer<std::int8_t>(assignment == Ownership::unstated ? -1 : 1);
+  if (assignment == Ownership::some) out.array(1).raw(mapping::TopicId().bytes).array(1).integer(0).no_tags().no_tags();
+  if (assignment == Ownership::none) out.array(0).no_tags();
+  return out.no_tags().frame();
+}
+
+Bytes streams_heartbeat(Version version, Ownership ownership, std::int32_t endpoint_epoch) {
+  auto out = request_head(88, version).string("billing").string("m").integer(4).integer(endpoint_epoch);
+  out.null_string().null_string().integer(-1).integer<std::int8_t>(-1);
+  if (ownership == Ownership::unstated) out.null_array().null_array().null_array();
+  if (ownership == Ownership::none) out.array(0).array(0).array(0);
+  if (ownership == Ownership::some) out.array(0).array(1).string("0").array(1).integer(0).no_tags().array(0);
+  return out.frame();  // the proxy reads no further
+}
+
+// A successful one with random fields, by Kafka's definition.
+Bytes random_response(const codec::Message& message, Version version, std::uint64_t seed) {
+  const auto decide = [](const codec::Field& field, Bytes& value) {
+    if (field.role == codec::Role::error_code) std::ranges::fill(value, std::byte{});
+  };
+  const auto body = support::encode_random(message, version, seed, {decide, nullptr}).bytes;
+  return Writer(message.is_flexible(version)).integer(7).no_tags().raw(body).frame();
+}
+
+codec::MessageValue fields_of(Bytes& frame, const codec::Message& message, Version version) {
+  codec::Cursor in(std::span(frame).subspan(message.is_flexible(version) ? 9 : 8));
+  auto fields = codec::read_message(message, version, in);
+  REQUIRE((fields && in.remaining() == 0));
+  return *fields;
+}
+
+}  // namespace
+
+TEST_CASE("from settle on, a classic member is told to rebalance, and its JoinGroup is held") {
+  Member member;
+  member.gate = Gate::quiet;
+  CHECK(member.exchange(heartbeat(), heartbeat_response(0)) == heartbeat_response(0));
+  member.gate = Gate::settling;
+  CHECK(member.exchange(heartbeat(), heartbeat_response(0)) == heartbeat_response(code::rebalance_in_progress));
+  CHECK(member.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(25));
+  CHECK(member.usage.held_members().empty());
+
+  CHECK(member.send(join(9, "m"), 1).bytes.empty());
+  CHECK(member.requests.is_held());
+  CHECK(member.usage.held_members() == only_m);
+  member.gate = Gate::open;
+  CHECK(member.send(join(9, "m")).bytes == join(9, "m"));
+  member.receive(random_response(codec::join_group::response, 9, 1));
+  CHECK(member.usage.held_members().empty());
+}
+
+TEST_CASE("a deferred group rebalances only at the new cluster") {
+  Member member;
+  member.gate = Gate::draining;
+  member.groups.deferred_groups = {member_hash("billing")};
+  CHECK(member.exchange(heartbeat(), heartbeat_response(0)) == heartbeat_response(0));
+  CHECK(member.exchange(heartbeat("audit"), heartbeat_response(0)) == heartbeat_response(code::rebalance_in_progress));
+  CHECK(member.send(join(9, "m")).bytes == join(9, "m"));
+
+  Member carried;
+  carried.groups.carried_members = only_m;
+  CHECK(carried.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(code::rebalance_in_progress));
+  const auto commit = [](std::int32_t generation, std::string_view id) {
+    auto out = request_head(28, 4).string("billing-1").string("billing").integer(std::int64_t{-1});
+    return out.integer<std::int16_t>(0).integer(generation).string(id).null_string().array(0).no_tags().frame();
+  };
+  CHECK(carried.send(commit(3, "m"), 1).bytes == commit(-1, ""));
+  CHECK(carried.send(commit(3, "zombie"), 1).bytes == commit(3, "zombie"));
+}
+
+TEST_CASE("a carried member joins the new cluster with one request, in every version") {
+  const auto& message = codec::join_group::response;
+  const auto version = GENERATE(range<Version>(0, 10));
+  CAPTURE(version);
+  Member member;
+  member.groups.carried_members = only_m;
+  const auto forwarded = std::min(version, codec::immediate_join_version);
+  CHECK(to_hex(member.send(join(version, "m"), 1).bytes) == to_hex(join(forwarded, "")));
+  auto sent = random_response(message, forwarded, 3);
+  auto received = member.receive(sent, 1).bytes;
+  const auto before = fields_of(sent, message, forwarded), after = fields_of(received, message, version);
+  for (const auto* name : {"ErrorCode", "GenerationId", "ProtocolName", "Leader", "MemberId"})
+    CHECK((before[name].number == after[name].number && before[name].text() == after[name].text()));
+  const auto metadata = [](const codec::MessageValue& one) { return one["Metadata"].text(); };
+  CHECK(std::ranges::equal(before["Members"].elements, after["Members"].elements, {}, metadata, metadata));
+
+  CHECK(member.send(join(version, "late")).bytes == join(version, "late"));
+  if (version >= 5) CHECK(member.send(join(version, "m", true)).bytes == join(version, "", true));
+}
+
+TEST_CASE("a member of the consumer protocol gives up its partitions, and gets them back after a cancellation") {
+  using enum Ownership;
+  Member member;
+  member.gate = Gate::settling;
+  CHECK(member.exchange(consumer_heartbeat(unstated), consumer_response(unstated)) == consumer_response(none));
+  CHECK(member.exchange(consumer_heartbeat(unstated), consumer_response(some)) == consumer_response(some));
+  CHECK(member.exchange(consumer_heartbeat(some, true), consumer_response(some)) == consumer_response(none));
+  CHECK(member.usage.held_members().empty());
+
+  member.send(consumer_heartbeat(none));
+  CHECK(member.receive(consumer_response(unstated)).bytes.empty());
+  CHECK(member.usage.held_members() == only_m);
+  CHECK(gate::traffic_of(member.in_flight) == gate::Traffic::quiet);
+  SECTION("a request behind the withheld response is not blocked") {
+    CHECK(member.send(heartbeat()).bytes == heartbeat());
+    CHECK(member.receive(consumer_response(unstated)).bytes == consumer_response(unstated, code::coordinator_loading));
+    CHECK(member.usage.held_members() == only_m);
+  }
+  SECTION("cancelled") {
+    member.gate = Gate::open;
+    CHECK(member.receive(consumer_response(unstated)).bytes == consumer_response(unstated, code::not_coordinator));
+    CHECK(member.exchange(consumer_heartbeat(none, true), consumer_response(some)) == consumer_response(some));
+    CHECK(member.usage.held_members().empty());
+  }
+}
+
+TEST_CASE("a member of a former cluster's group is told to rejoin, unless it is joining") {
+  using enum Ownership;
+  Member member;
+  const auto not_found = consumer_response(unstated, code::group_id_not_found);
+  CHECK(member.exchange(consumer_heartbeat(none), not_found) == consumer_response(unstated, code::unknown_member_id));
+  CHECK(member.exchange(consumer_heartbeat(none, true, 0), not_found) == not_found);
+}
+
+TEST_CASE("a streams member gives up its tasks, and after a cancellation rejoins once it has none") {
+  using enum Ownership;
+  const auto& message = codec::streams_group_heartbeat::response;
+  const auto version = GENERATE(as<Version>(), 0, 1);
+  const auto response = random_response(message, version, GENERATE(range<std::uint64_t>(0, 8)));
+  Member member;
+  member.gate = Gate::settling;
+  auto emptied = member.exchange(streams_heartbeat(version, some, 2), response);
+  const auto fields = fields_of(emptied, message, version);
+  for (const auto* name : {"ActiveTasks", "StandbyTasks", "WarmupTasks"}) CHECK(fields[name].elements.empty());
+  const auto mark = static_cast<std::int32_t>(fields["EndpointInformationEpoch"].number);
+  for (const auto ownership : {none, unstated}) {
+    member.exchange(streams_heartbeat(version, ownership, mark), response);
+    CHECK(member.usage.held_members() == only_m);
+  }
+
+  member.gate = Gate::open;
+  const auto error_after = [&](Ownership ownership, std::int32_t endpoint_epoch) {
+    auto received = member.exchange(streams_heartbeat(version, ownership, endpoint_epoch), response);
+    return fields_of(received, message, version)["ErrorCode"].number;
+  };
+  CHECK(error_after(unstated, mark) == code::coordinator_loading);
+  CHECK(error_after(some, mark) == code::coordinator_loading);
+  CHECK(error_after(none, mark) == code::fenced_member_epoch);
+  CHECK(error_after(none, 2) == code::none);
+}
+
+}  // namespace proxy::group_rewriter_test
