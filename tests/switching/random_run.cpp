@@ -57,7 +57,6 @@ class RandomSwitches {
       expect(record.offset < end, "the lost cluster was served after the failover");
     ++counts_["failovers"];
     world_.run_for(90s);
-    lost.delete_group("audit");  // its commit there may be ahead, which cancels a switch even below the log start
     make_standby(lost);
     world_.oracle.end_failover();
   }

@@ -155,6 +155,8 @@ Async<> Drain::sync_final_groups(Applications applications) {
   for (const auto& difference : compared.differences) {
     const auto& id = difference.group;
     if (difference.destination > difference.source) {
+      const auto start = co_await clusters_.destination.offset(difference.partition, kafka::OffsetSpec::log_start);
+      if (difference.destination <= start) continue;  // no record is skipped
       if (applications == Applications::held)
         throw FatalError("group " + id + " has committed further at the destination, so its consumers would skip " +
                          "records of " + to_string(difference.partition) + ": delete the group there");
