@@ -15,7 +15,7 @@ from tests.end_to_end.switching.deployment import findings
 from tests.end_to_end.versions import long_only
 
 SHORT_SESSION_MS, DEFAULT_SESSION_MS, DEFAULT_HEARTBEAT_MS = 20_000, 45_000, 5000
-NO_LIMIT = ("--settle", "10m")  # far longer than the tests wait for a command
+NO_LIMIT = ("--settle", "1m")  # the longest
 
 
 @long_only
@@ -45,7 +45,7 @@ class Handover(SwitchCase):
     def assert_spared(self, names):
         for name in names:
             with self.subTest(name):
-                harm = self.groups.harm(name)
+                harm = groups.avoidable(name, self.groups.harm(name))
                 self.assertTrue(harm == groups.UNHARMED, harm)
 
     def move(self, *libraries):
@@ -77,7 +77,7 @@ class Handover(SwitchCase):
         late = "java44-eager-auto-idle"
         self.start_groups([*groups.names(loads=["lagging"]), late], DEFAULT_SESSION_MS)
         names = [f"java44-{protocol}-{one}" for protocol in ("classic", "streams") for one in ("defaults", "eos")]
-        counters = self.enterContext(contextlib.closing(Counters(self.deployment, self.a, "4.4.0", 1000, names)))
+        counters = self.enterContext(contextlib.closing(Counters(self.deployment, self.a, "4.4.0", 2000, names)))
         counters.wait_until_started()
         self.a.create_topic("batch-job")
 

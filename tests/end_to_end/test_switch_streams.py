@@ -40,7 +40,7 @@ class Streams(SwitchCase):
 
     def test_the_streams_protocol_counts_exactly(self):
         """Its coordinator does not know which instance had a task, so the stores may be restored."""
-        print(self.there_and_back("4.4.0", 100_000, "java44-streams-defaults", "java44-streams-eos"))
+        self.there_and_back("4.4.0", 100_000, "java44-streams-defaults", "java44-streams-eos")
 
 
 if __name__ == "__main__":

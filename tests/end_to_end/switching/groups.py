@@ -8,6 +8,7 @@ GROUP MEMBER and more. Manual commits are synchronous, and follow each poll.
 import collections
 import contextlib
 import itertools
+import re
 
 from tests.end_to_end import admin, client_programs
 from tests.end_to_end.switching import client
@@ -22,6 +23,7 @@ LIBRARIES = {
 PROTOCOLS = ("eager", "cooperative", "static", "consumer")
 COMMITS = ("auto", "manual")
 LOADS = ("lagging", "idle")
+_REBALANCE_IN_PROGRESS = re.compile("RebalanceInProgressException|REBALANCE_IN_PROGRESS")
 _PARTITIONS = 2  # one for each member
 _BACKLOG = 20_000  # records in a partition, for ten minutes
 
@@ -32,6 +34,15 @@ UNHARMED = Harm(0, 0, [], [])
 
 def names(libraries=LIBRARIES, protocols=PROTOCOLS, commits=COMMITS, loads=LOADS):
     return ["-".join(words) for words in itertools.product(libraries, protocols, commits, loads)]
+
+
+def avoidable(group, harm):
+    """Without what the library suffers in any rebalance, which docs/switch.md lists."""
+    if group.startswith("java39-consumer-auto"):
+        return harm._replace(repeated=0)
+    if "cooperative-manual" in group and not group.startswith("franz"):
+        return harm._replace(threw=[one for one in harm.threw if not _REBALANCE_IN_PROGRESS.search(one)])
+    return harm
 
 
 class Groups(contextlib.ExitStack):
