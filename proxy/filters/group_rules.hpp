@@ -15,7 +15,7 @@ inline constexpr std::int16_t offset_commit = 8, join_group = 11, heartbeat = 12
 namespace error {
 inline constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinator = 16, illegal_generation = 22,
                               unknown_member_id = 25, rebalance_in_progress = 27, group_id_not_found = 69,
-                              fenced_member_epoch = 110;
+                              fenced_instance_id = 82, fenced_member_epoch = 110;
 }
 
 // A streams member repeats its last EndpointInformationEpoch. This one says that the proxy has taken its tasks.
@@ -37,17 +37,21 @@ constexpr bool is_rebalancing(Gate gate, Standing standing) {
   return gate >= Gate::settling && standing != Standing::deferred;
 }
 
+// What a coordinator says to a carried member's former id. A static member is fenced by its own JoinGroup.
+constexpr bool is_stale(std::int16_t code) {
+  return code == error::unknown_member_id || code == error::illegal_generation || code == error::fenced_instance_id;
+}
+
 constexpr std::int16_t heartbeat_error(Gate gate, Standing standing, std::int16_t code) {
   if (code == error::none && is_rebalancing(gate, standing)) return error::rebalance_in_progress;
-  return code == error::unknown_member_id && standing == Standing::carried ? error::rebalance_in_progress : code;
+  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
 }
 
 // After a switch. A carried member must not conclude that it has lost its partitions. Any other one has to rejoin, and
 // would give up at GROUP_ID_NOT_FOUND.
 constexpr std::int16_t commit_error(Standing standing, std::int16_t code) {
   if (code == error::group_id_not_found) code = error::unknown_member_id;
-  const bool is_stale = code == error::unknown_member_id || code == error::illegal_generation;
-  return is_stale && standing == Standing::carried ? error::rebalance_in_progress : code;
+  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
 }
 
 // ---- The consumer and streams protocols

@@ -96,13 +96,21 @@ Bytes random_response(const codec::Message& message, Version version, std::uint6
 }
 
 codec::MessageValue fields_of(Bytes& frame, const codec::Message& message, Version version) {
-  codec::Cursor in(std::span(frame).subspan(message.is_flexible(version) ? 9 : 8));
+  const auto body = std::span(frame).subspan(message.is_flexible(version) ? 9 : 8);
+  codec::Cursor in(body);
   auto fields = codec::read_message(message, version, in);
   REQUIRE((fields && in.remaining() == 0));
   return *fields;
 }
 
 }  // namespace
+
+TEST_CASE("a carried static member is not fenced by its own JoinGroup") {
+  using groups::error::fenced_instance_id, groups::error::rebalance_in_progress, groups::Standing;
+  CHECK(groups::commit_error(Standing::carried, fenced_instance_id) == rebalance_in_progress);
+  CHECK(groups::heartbeat_error(Gate::alert, Standing::carried, fenced_instance_id) == rebalance_in_progress);
+  CHECK(groups::commit_error(Standing::ordinary, fenced_instance_id) == fenced_instance_id);
+}
 
 TEST_CASE("from settle on, a classic member is told to rebalance, and its JoinGroup is held") {
   Member member;
