@@ -43,7 +43,7 @@ std::set<std::string> GroupPositions::at_risk() const {
 Async<> PositionWatch::learn_topics(kafka::Group group) {
   auto subscription = co_await source_.subscription(group);
   auto& reader = readers_.try_emplace(group.id, Reader{group}).first->second;
-  if (subscription.is_complete) reader.topics.clear();
+  if (subscription.is_complete && !subscription.topics.empty()) reader.topics.clear();
   reader.topics.merge(subscription.topics);
   reader.is_known = reader.is_known || subscription.is_complete;
 }
@@ -56,7 +56,10 @@ Async<> PositionWatch::measure(TopicPartition partition, Range& range) {
 
 // The offsets are read before the logs, so a commit is never ahead of the measured end because of a later record.
 Async<GroupPositions> PositionWatch::look(std::vector<kafka::Group> groups, cutover::Topics topics) {
-  std::erase_if(groups, [](const kafka::Group& one) { return one.is_empty || one.type == kafka::GroupType::share; });
+  // The sessions of held members can expire, so a group that had members stays a reader.
+  std::erase_if(groups, [this](const kafka::Group& one) {
+    return (one.is_empty && !readers_.contains(one.id)) || one.type == kafka::GroupType::share;
+  });
   auto learning = cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
   co_await learning;
 
