@@ -74,7 +74,7 @@ inline constexpr FindingType login_untested{"login_untested", "user {}: "};
 inline constexpr FindingType replica_late{"replica_late"};
 inline constexpr FindingType member_late{"member_late", "client {}: "};
 inline constexpr FindingType not_handed_over{"not_handed_over", "group {}: "};
-inline constexpr FindingType not_rejoined{"not_rejoined", "not all members of group {} "};
+inline constexpr FindingType not_rejoined{"not_rejoined", "group {}: "};
 inline constexpr FindingType clients_held{"clients_held"};
 inline constexpr FindingType left_fenced{"left_fenced", "topic {}: "};
 inline constexpr FindingType setting_lost{"setting_lost", "topic {}: "};

@@ -74,6 +74,7 @@ Async<> Handover::await_held(Scheduler::Time deadline) {
     group.group = one.group;
     group.old = one.description;
   }
+  std::set<std::uint64_t> held;
   for (auto next_look = scheduler.now() + 1s;; co_await scheduler.sleep(20ms)) {
     if (scheduler.now() >= next_look) {
       std::vector<Async<>> looking;
@@ -82,7 +83,7 @@ Async<> Handover::await_held(Scheduler::Time deadline) {
       for (auto& one : looking) co_await one;
       next_look = scheduler.now() + 1s;
     }
-    std::set<std::uint64_t> held;
+    held = still_held(groups_, held);
     for (auto& replica : journal_.members(running_silence)) held.merge(replica.held);
     bool are_all_held = true;
     for (auto& entry : groups_) {
@@ -129,14 +130,16 @@ Async<> Handover::await_return(Scheduler::Time opened_at) {
 Async<> Handover::await_return(MovingGroup& group, Scheduler::Time deadline) {
   auto& scheduler = target_.scheduler();
   for (;; co_await scheduler.sleep_until(scheduler.next_tick(50ms))) {
-    const auto there = co_await target_.describe_group(group.group);
-    const bool is_blocked = std::ranges::any_of(there.members, kafka::is_placeholder);
-    if (is_blocked && have_carried_members_joined(group, there)) {
-      co_await target_.remove_placeholder(group.group.id);
-    } else if (has_rebalanced(group, there) || scheduler.now() >= deadline) {
-      group.has_returned = !is_blocked && there.members.size() >= group.old.members.size();
-      co_return;
+    group.has_returned = false;
+    try {
+      const auto there = co_await target_.describe_group(group.group);
+      group.has_returned = has_rebalanced(group, there);
+      if (std::ranges::any_of(there.members, kafka::is_placeholder) && have_carried_members_joined(group, there))
+        co_await target_.remove_placeholder(group.group.id);
+    } catch (const kafka::Error& error) {
+      if (scheduler.now() >= deadline) log::warn(error.what());
     }
+    if (group.has_returned || scheduler.now() >= deadline) co_return;
   }
 }
 

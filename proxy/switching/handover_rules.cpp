@@ -30,6 +30,14 @@ std::set<std::string> late_members(const MovingGroup& group, const std::set<std:
   return late;
 }
 
+std::set<std::uint64_t> still_held(const MovingGroups& groups, const std::set<std::uint64_t>& held) {
+  std::set<std::uint64_t> kept;
+  for (const auto& [id, group] : groups)
+    for (const auto& member : group.old.members)
+      if (const auto hash = member_hash(member.id); !member.is_classic && held.contains(hash)) kept.insert(hash);
+  return kept;
+}
+
 bool have_carried_members_joined(const MovingGroup& group, const kafka::GroupDescription& there) {
   std::multiset<std::string> carried, joined;
   for (const auto& member : group.old.members)
@@ -85,12 +93,14 @@ void report_groups(const MovingGroups& groups, cutover::Report& report) {
       if (group.late.contains(member.id))
         report.warn(found::member_late, {name_of(member, group.group)},
                     "has not rebalanced within --settle, so it loses its partitions, and what it has not committed is "
-                    "read again");
+                    "read again",
+                    "Give the next switch a longer --settle");
     if (group.has_classic_members() && !group.carries_members())
       report.warn(found::not_handed_over, {id},
                   "members that keep their partitions during a rebalance lose them, because " +
                       (group.group.type == kafka::GroupType::classic ? group.obstacle : "it mixes two protocols"));
-    if (!group.has_returned) report.warn(found::not_rejoined, {id}, "have rejoined yet");
+    if (!group.has_returned && group.late.empty())
+      report.warn(found::not_rejoined, {id}, "not all members have rejoined yet");
   }
 }
 

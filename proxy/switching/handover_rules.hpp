@@ -17,9 +17,9 @@ struct MovingGroup {
   bool is_deferred = false;          // see GroupOrders
   bool has_placeholder = false;
   // Why it has no placeholder, or its members are not carried for another reason.
-  std::string obstacle = "it was in a rebalance when the switch began";
+  std::string obstacle = "it had no stable members when the switch began";
   std::set<std::string> late = {};  // the ids of the members that are not held
-  bool has_returned = true;         // false: the new cluster was asked, and lacks members
+  bool has_returned = true;         // false: its rebalance at the new cluster has not ended
 
   // A member of the other protocols owns nothing when it moves.
   bool has_classic_members() const;
@@ -33,6 +33,10 @@ bool is_exactly_once_streams(const ActiveGroup& group, const std::set<std::strin
 
 // `held`: what the replicas report.
 std::set<std::string> late_members(const MovingGroup& group, const std::set<std::uint64_t>& held);
+
+// Those that stay held without another report. A member of the newer protocols gets nothing back during `settle`, and
+// may be between two connections, because its heartbeats time out.
+std::set<std::uint64_t> still_held(const MovingGroups& groups, const std::set<std::uint64_t>& held);
 
 // Whether the placeholder may leave. The members have new ids, so they are counted by their client ids.
 bool have_carried_members_joined(const MovingGroup& group, const kafka::GroupDescription& there);

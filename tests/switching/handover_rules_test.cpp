@@ -1,10 +1,9 @@
 // What the command decides about groups, and how the journal keeps it.
 #include "proxy/switching/handover_rules.hpp"
 
-#include <catch2/catch_test_macros.hpp>
-
 #include "proxy/filters/client_usage.hpp"
 #include "proxy/switching/formats.hpp"
+#include "tests/support/catch.hpp"
 
 namespace proxy::switching {
 namespace {
@@ -40,6 +39,13 @@ TEST_CASE("a member is late unless it is held, deferred, or has nothing to give 
   CHECK(late_members(group, held).empty());
   group.is_deferred = true;
   CHECK(late_members(group, {}).empty());
+}
+
+TEST_CASE("a member of the consumer protocol stays held while it has no connection") {
+  MovingGroups groups{{"g", with_placeholder("g")}};
+  groups["g"].old.members[1].is_classic = false;
+  CHECK(still_held(groups, {member_hash("g-1"), member_hash("g-2")}) == std::set{member_hash("g-2")});
+  CHECK(still_held(groups, {}).empty());
 }
 
 TEST_CASE("the placeholder waits for each carried member, also of the same client id") {
