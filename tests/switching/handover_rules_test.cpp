@@ -72,7 +72,8 @@ TEST_CASE("late members and groups beyond the limit are not carried, and count a
 }
 
 TEST_CASE("the journal keeps the groups of a switch and the members that a replica holds") {
-  State state{.first_cluster = "a", .active = "a"};
+  State state;
+  state.first_cluster = state.active = "a";
   CHECK(parse_switch_state(serialize(state)) == state);
   state.attempt.groups = GroupOrders{{1}, {2, UINT64_MAX}};
   state.attempt.handover = GroupTally{3, 1, {"a \"group\""}};
