@@ -139,8 +139,10 @@ Async<> Handover::await_return(MovingGroup& group, Scheduler::Time deadline) {
     } catch (const kafka::Error& error) {
       if (scheduler.now() >= deadline) log::warn(error.what());
     }
-    if (group.has_returned || scheduler.now() >= deadline) co_return;
+    if (group.has_returned || scheduler.now() >= deadline) break;
   }
+  // librdkafka has commits with the former member id waiting behind its JoinGroup and SyncGroup, so it stays carried.
+  if (group.has_returned && group.carries_members()) co_await scheduler.sleep(2s);
 }
 
 Async<> remove_placeholders(kafka::Client& cluster) {

@@ -30,7 +30,7 @@ TEST_CASE_METHOD(GroupDeployment, "members at both replicas are handed over, and
   const auto outcome = finish(*moving);
   INFO(outcome.text());
   REQUIRE(outcome.exit_code == 0);
-  CHECK(clock.now() - began_at < 8s);
+  CHECK(clock.now() - began_at < 10s);
   REQUIRE(outcome.report.group_handover);
   CHECK((outcome.report.group_handover->clean == 4 && outcome.report.group_handover->unclean == 0));
   expect_undisturbed_at(1);
