@@ -1,5 +1,6 @@
 """Switches that fail, and the failover, under librdkafka's clients. Their output is held to the released JSON."""
 
+import math
 import re
 import signal
 import unittest
@@ -20,8 +21,8 @@ class SwitchFailures(SwitchCase):
         self.running.start(self.a, "librdkafka", applications.librdkafka(), roles)
         self.running.wait_for_progress()
 
-    def begin_until(self, step):
-        command = self.deployment.begin_switch(self.b, *SETTLE)
+    def begin_until(self, step, *options):
+        command = self.deployment.begin_switch(self.b, *SETTLE, *options)
         self.deployment.wait(lambda: f'"step":"{step}"' in command.log(), f"the step {step}")
         return command
 
@@ -46,8 +47,9 @@ class SwitchFailures(SwitchCase):
         wrong = self.deployment.run("check", "--connect", file="wrong.yaml", exit_codes=(3,))
         self.assertEqual([problem["code"] for problem in wrong["problems"]], ["same_cluster"])
 
-        command = self.begin_until("replicas")
-        cancellation = self.deployment.run("switch", "cancel", "--yes")
+        with admin.transaction(self.a, "batch-job"):  # so that the switch cannot be quicker than the test
+            command = self.begin_until("replicas", "--accept", "open_transaction")
+            cancellation = self.deployment.run("switch", "cancel", "--yes")
         self.assertEqual(cancellation["result"], "done")
         assert_keeps(self, "switch cancel", cancellation)
         cancelled = self.deployment.result(command, 1)
@@ -61,8 +63,9 @@ class SwitchFailures(SwitchCase):
             self.assertIn(transaction["transactional_id"], self.deployment.result(command, 1)["error"])
         self.expect_clients_at(self.a)
 
-        command = self.begin_until("settle")
-        command.send_signal(signal.SIGSTOP)
+        with admin.transaction(self.a, "batch-job"):
+            command = self.begin_until("settle", "--accept", "open_transaction")
+            command.send_signal(signal.SIGSTOP)
         self.expect_clients_at(self.a)
         command.send_signal(signal.SIGCONT)
         self.assertIn("its command has stopped", self.deployment.result(command, 1)["error"])
@@ -71,7 +74,7 @@ class SwitchFailures(SwitchCase):
         self.deployment.wait_for_phase("idle")
         self.deployment.switch(self.b, *SETTLE)
         self.expect_clients_at(self.b)
-        self.running.finish_and_check(self, self.b)
+        self.running.finish_and_check(self, self.b, spared_since=math.inf)  # the holds can outlast a session
         self.assert_released_journal_keys(self.b)
 
         source_topics.produce(self.b, "__mirrorpid_switch", [(b"state/9/0", b'{"version": 2}')])

@@ -222,7 +222,7 @@ TEST_CASE("a streams member gives up its tasks, and after a cancellation rejoins
   member.gate = Gate::open;
   const auto error_after = [&](Ownership ownership, std::int32_t endpoint_epoch) {
     auto received = member.exchange(streams_heartbeat(version, ownership, endpoint_epoch), response);
-    return fields_of(received, message, version)["ErrorCode"].number;
+    return fields_of(received, codec::streams_group_heartbeat::response, version)["ErrorCode"].number;
   };
   CHECK(error_after(unstated, mark) == code::coordinator_loading);
   CHECK(error_after(some, mark) == code::coordinator_loading);

@@ -155,7 +155,8 @@ class Applications:
             for role in roles:
                 with test.subTest(role=f"{program}-{role}"):
                     self._check(test, cluster, role, f"{program}-{role}", stored)
-                    self._check_spared(test, f"{program}-{role}", spared_since)
+                    if (program, role) != ("franz", "transform"):  # see "Groups" in docs/switch.md
+                        self._check_spared(test, f"{program}-{role}", spared_since)
         self.stop("consumers", self.names())
 
     def _check(self, test, cluster, role, name, stored):

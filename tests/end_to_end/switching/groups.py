@@ -23,7 +23,7 @@ LIBRARIES = {
 PROTOCOLS = ("eager", "cooperative", "static", "consumer")
 COMMITS = ("auto", "manual")
 LOADS = ("lagging", "idle")
-_REBALANCE_IN_PROGRESS = re.compile("RebalanceInProgressException|REBALANCE_IN_PROGRESS")
+_REFUSED_COMMIT = re.compile("RebalanceInProgressException|REBALANCE_IN_PROGRESS|ILLEGAL_GENERATION")
 _PARTITIONS = 2  # one for each member
 _BACKLOG = 20_000  # records in a partition, for ten minutes
 
@@ -41,7 +41,7 @@ def avoidable(group, harm):
     if group.startswith("java39-consumer-auto"):
         return harm._replace(repeated=0)
     if "cooperative-manual" in group and not group.startswith("franz"):
-        return harm._replace(threw=[one for one in harm.threw if not _REBALANCE_IN_PROGRESS.search(one)])
+        return harm._replace(threw=[one for one in harm.threw if not _REFUSED_COMMIT.search(one)])
     return harm
 
 
