@@ -89,6 +89,7 @@ class SwitchFailures(SwitchCase):
         refused = self.deployment.run(*to_b, "--dry-run", "--replicas", "3", exit_codes=(3,))
         self.assertEqual(refused["result"], "refused")
         assert_keeps(self, "switch --dry-run, refused", refused)
+        self.deployment.wait(lambda: all(len(copied) >= 10 for copied in self.values(self.b)), "ten copied records")
         self.a.kill(1)
         assert_keeps(self, "switch --failover", self.deployment.run(*to_b, "--failover", "--accept-data-loss", "--yes"))
         status = self.deployment.begin("switch", "status")
