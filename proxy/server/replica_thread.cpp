@@ -52,15 +52,17 @@ class ReplicaThread::Runner final : private switching::Host {
 
   Async<> follow() {
     switching::Replica replica(sites_, *this, thread_.server_.usage, process_name());
+    replica_ = &replica;
     while (!thread_.is_stopping_) {
-      publish(replica.status());
+      publish();
       co_await loop_.sleep(std::chrono::milliseconds(100));
     }
     replica.withdraw();
     co_await replica.leave();
   }
 
-  void publish(switching::ReplicaStatus status) {
+  void publish() {
+    auto status = replica_->status();
     const std::lock_guard lock(thread_.mutex_);
     thread_.status_ = std::move(status);
   }
@@ -76,6 +78,7 @@ class ReplicaThread::Runner final : private switching::Host {
     orders_.paused = orders.paused;
     orders_.groups = orders.groups;
     thread_.site_ = orders.site;
+    publish();  // the lease makes /readyz pass, and the status must not be older than that
     tell_workers(orders.lease_end);
   }
 
@@ -105,6 +108,7 @@ class ReplicaThread::Runner final : private switching::Host {
   std::array<int, 2> changes_{};             // of the cluster id, by site
   std::vector<switching::Site> sites_;       // as at the start
   Worker::Orders orders_{};
+  switching::Replica* replica_ = nullptr;  // while follow() runs
 };
 
 ReplicaThread::ReplicaThread(const ServerContext& server, std::deque<Upstream>& upstreams,
