@@ -21,6 +21,8 @@ import unittest
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
+PARTS = " || "  # between the reasons of a test's failed subtests; summary.py splits there
+
 
 class Recorder(unittest.TextTestResult):
     """Remembers one (status, reason) for each test id; a failure is never overwritten by what follows it."""
@@ -61,16 +63,19 @@ class Recorder(unittest.TextTestResult):
 
     def addFailure(self, test, err):
         super().addFailure(test, err)
-        self.record(test, "failed", last_line(err))
+        self.record(test, "failed", message_of(err))
 
     def addError(self, test, err):
         super().addError(test, err)
-        self.record(test, "failed", last_line(err))
+        self.record(test, "failed", message_of(err))
 
     def addSubTest(self, test, subtest, err):
         super().addSubTest(test, subtest, err)
         if err is not None:
-            self.record(test, "failed", f"{subtest}: {last_line(err)}")
+            # Only its parameters: the test's name is known, and would leave the summary no room for the message.
+            reason = f"{subtest.id().removeprefix(test.id()).strip()}: {message_of(err)}"
+            status, earlier = self.outcomes.get(test.id(), ("passed", ""))
+            self.outcomes[test.id()] = ("failed", f"{earlier}{PARTS}{reason}" if status == "failed" else reason)
 
     def addExpectedFailure(self, test, err):
         super().addExpectedFailure(test, err)
@@ -81,8 +86,9 @@ class Recorder(unittest.TextTestResult):
         self.record(test, "failed", "was expected to fail and passed")
 
 
-def last_line(err):
-    return traceback.format_exception_only(err[0], err[1])[-1].strip()
+def message_of(err):
+    """The exception with its message and its notes."""
+    return "".join(traceback.format_exception_only(err[0], err[1])).strip()
 
 
 def test_ids(suite):

@@ -10,7 +10,6 @@ A step that failed without a failed test in its results counts as one failed: no
 
 import re
 import sys
-import textwrap
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
@@ -64,9 +63,19 @@ def read_step(logs, name, kind, status):
     return step
 
 
-def brief(reason):
+def brief(reason, width=200):
     """A reason can quote whole logs, which would push the other tests' names out of the end of the output."""
-    return textwrap.shorten(reason[:1000], 200, placeholder=" ...")
+    text = " ".join(reason.split())
+    return text if len(text) <= width else text[: width - 3] + "..."
+
+
+def failure_lines(step, test, reason):
+    """A line for each of the first failed subtests, whose reasons run_python_tests.py has joined."""
+    parts = reason.split(" || ")
+    lines = [f"failed in {step}: {test}" + (f": {brief(part, 600)}" if part else "") for part in parts[:3]]
+    if len(parts) > len(lines):
+        lines[-1] += f" (and {len(parts) - len(lines)} more subtests)"
+    return lines
 
 
 def main():
@@ -85,7 +94,7 @@ def main():
         print(f"skipped in {step}: {which}: {brief(reason)}")
     for step in steps:
         for test, reason in step.failed:
-            print(f"failed in {step.name}: {test}" + (f": {brief(reason)}" if reason else ""))
+            print(*failure_lines(step.name, test, reason), sep="\n")
 
     passed = sum(step.passed for step in steps)
     failed = sum(len(step.failed) for step in steps)

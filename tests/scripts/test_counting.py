@@ -80,8 +80,16 @@ class Summary(unittest.TestCase):
         case = '<testcase name="{}"><failure message="{}"/></testcase>'
         results = "<testsuite>" + case.format("a", "log&#10;" * 5000) + case.format("b", "wrong") + "</testsuite>"
         _, lines = self.summary("kafka tests 1\n", kafka=results)
-        self.assertRegex(lines[0], r"^failed in kafka: a: (log ){10,50}\.\.\.$")
+        self.assertRegex(lines[0], r"^failed in kafka: a: (log ){100,150}\w*\.\.\.$")
         self.assertEqual(lines[1:], ["failed in kafka: b: wrong", "0 passed, 2 failed, 0 skipped"])
+
+    def test_the_first_failed_subtests_have_a_line_each_and_count_once(self):
+        reason = " || ".join(f"(part={part}): wrong" for part in range(5))
+        results = f'<testsuite><testcase name="a"><failure message="{reason}"/></testcase></testsuite>'
+        _, lines = self.summary("kafka tests 1\n", kafka=results)
+        self.assertEqual(lines, [
+            "failed in kafka: a: (part=0): wrong", "failed in kafka: a: (part=1): wrong",
+            "failed in kafka: a: (part=2): wrong (and 2 more subtests)", "0 passed, 1 failed, 0 skipped"])
 
     def test_the_folders_of_several_runs_are_summed(self):
         with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
@@ -141,6 +149,8 @@ class PythonTests(unittest.TestCase):
         })
         self.assertEqual(became["T.test_skips"], ("skipped", "no reason"))
         self.assertEqual(became["T.test_raises"], ("failure", "OSError: no such thing"))
+        parts = "(part=1): AssertionError: 1 != 3 || (part=2): AssertionError: 2 != 3"
+        self.assertEqual(became["T.test_two_bad_parts"], ("failure", parts))
 
     def test_a_class_or_module_that_skips_itself_skips_each_of_its_tests(self):
         for where in ("def setUpModule", "class T(unittest.TestCase):\n    @classmethod\n    def setUpClass"):
