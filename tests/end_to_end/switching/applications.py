@@ -177,7 +177,8 @@ class Applications:
                 disturbances.append(event)
             elif event.kind == "read":
                 read.add(event.details)
-        test.assertEqual([one for one in disturbances if one.time >= since], [])
+        if counted := [one for one in disturbances if one.time >= since]:  # assertEqual would abbreviate them
+            test.fail(f"{len(counted)} disturbances (`read`: a second time), first {counted[:4]}")
 
     def _check_producer(self, test, name, stored):
         """Every acknowledged record is there once and in order, and no other."""
@@ -200,7 +201,7 @@ class Applications:
             if kind == "committed":
                 committed[partition] = offset
             else:
-                test.assertGreaterEqual(offset, committed[partition])
+                test.assertGreaterEqual(offset, committed[partition], f"read below its commit in {partition}")
                 read.add((partition, offset))
         test.assertEqual(read, {(partition, one.offset) for partition, records in stored.items() for one in records})
 

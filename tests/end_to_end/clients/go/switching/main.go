@@ -54,6 +54,8 @@ func milliseconds(file string) time.Duration {
 	return duration
 }
 
+// By default, franz-go retries a JoinGroup only for a session's time after it first sent it. The tests' sessions are
+// shorter than a switch may hold that request.
 func groupOptions(name string) []kgo.Opt {
 	reportLoss := func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 		if len(partitions[input]) > 0 {
@@ -61,7 +63,8 @@ func groupOptions(name string) []kgo.Opt {
 		}
 	}
 	return options(name, kgo.ConsumerGroup(withoutMember(name)), kgo.ConsumeTopics(input), kgo.DisableAutoCommit(),
-		kgo.SessionTimeout(milliseconds("session-ms")), kgo.HeartbeatInterval(milliseconds("heartbeat-ms")), kgo.OnPartitionsLost(reportLoss))
+		kgo.SessionTimeout(milliseconds("session-ms")), kgo.HeartbeatInterval(milliseconds("heartbeat-ms")), kgo.OnPartitionsLost(reportLoss),
+		kgo.RetryTimeout(2*time.Minute))
 }
 
 func connect(settings []kgo.Opt) *kgo.Client {
