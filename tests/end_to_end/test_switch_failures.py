@@ -58,7 +58,8 @@ class SwitchFailures(SwitchCase):
         self.expect_clients_at(self.a)
 
         with admin.transaction(self.a, "batch-job") as transaction:
-            limits = ("--settle", "4s", "--timeout", "8s", "--accept", "open_transaction")
+            # --timeout also limits each step of `prepare`, which must not be what cancels this switch.
+            limits = ("--settle", "4s", "--timeout", "20s", "--accept", "open_transaction")
             command = self.deployment.begin_switch(self.b, *limits)
             self.assertIn(transaction["transactional_id"], self.deployment.result(command, 1)["error"])
         self.expect_clients_at(self.a)

@@ -178,15 +178,18 @@ class Deployment:
             raise TimeoutError(f"{problems}: {error}") from None
 
     def begin_switch(self, cluster, *options):
-        self.wait_until_switchable(cluster, *options)
-        return self.begin(*self.aimed_at(cluster), "--yes", *options)
+        """Repeats a refused command: on a busy machine, the lag can grow right after a dry run."""
+        for _ in range(5):
+            self.wait_until_switchable(cluster, *options)
+            command = self.begin(*self.aimed_at(cluster), "--yes", *options)
+            self.wait(lambda one=command: one.exit_code is not None or '"prepare"' in one.log(), "the switch to begin")
+            if command.exit_code != 3 or '"prepare"' in command.log():
+                break
+        return command
 
     def switch(self, cluster, *options, victims=None):
         """`victims`: clients with this in their id lose their Produce responses from `settle` on."""
         command = self.begin_switch(cluster, *options)
-        self.wait(lambda: '"prepare"' in command.log() or command.exit_code is not None, "the switch to begin")
-        if command.exit_code == 3:  # on a busy machine, the lag can grow right after a dry run
-            return self.switch(cluster, *options, victims=victims)
         if victims:
             self.wait(lambda: '"settle"' in command.log() or command.exit_code is not None, "the switch to settle")
             self.balancer.lose_responses(victims)
