@@ -24,7 +24,7 @@ serviceAccount:
 service:
   name: ""  # empty: the Deployment's
   type: ClusterIP  # or LoadBalancer, whose name each source then needs in `nodes.advertise`
-  loadBalancerSourceRanges: []
+  loadBalancerSourceRanges: []  # empty: every address, which networkPolicy then admits too
   annotations: {}
 
 # The memory limit must exceed limits.memory_max (512 MiB) of a proxy, and memory_max (64 MiB) of each mirror or merge.
@@ -45,6 +45,12 @@ networkPolicy:
   # The ports of the bootstrap servers in `config` are open. Add those of brokers that use others, 443 for AWS STS or an
   # OAuth endpoint, and 80 for EKS Pod Identity.
   egressPorts: []
+
+# OpenShift assigns the user and group ids itself: set `fsGroup: null` there.
+podSecurityContext:
+  runAsNonRoot: true
+  fsGroup: 10001  # lets the image's user read secrets and the token of an IAM role
+  seccompProfile: {type: RuntimeDefault}
 
 env: {}  # such as AWS_REGION
 podAnnotations: {}

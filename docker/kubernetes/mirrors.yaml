@@ -17,6 +17,9 @@ spec:
     - ports:
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+        # OpenShift's DNS pods listen on 5353, and a policy sees the pod's port.
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
         - {port: 9092}
 ---
 apiVersion: policy/v1
@@ -37,32 +40,6 @@ metadata:
   name: mirrorpid-mirrors
   labels: {app.kubernetes.io/name: mirrorpid, app.kubernetes.io/component: "mirrors"}
   annotations: {}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: mirrorpid-mirrors
-  labels: {app.kubernetes.io/name: mirrorpid, app.kubernetes.io/component: "mirrors"}
-data:
-  mirrorpid.yaml: |
-    admin:
-      listen: 0.0.0.0:9464
-    destination:
-      bootstrap_servers:
-      - kafka.dest.example:9092
-    log:
-      format: json
-    mirrors:
-    - groups:
-      - .*
-      name: asia
-      source:
-        bootstrap_servers:
-        - kafka.asia.example:9092
-      topics:
-      - orders
-      - payments\..*
-    version: 1
 ---
 # For Prometheus, which must also find the pods that are not ready.
 apiVersion: v1
@@ -91,17 +68,37 @@ spec:
   template:
     metadata:
       labels: {"app.kubernetes.io/component":"mirrors","app.kubernetes.io/name":"mirrorpid"}
-      # A new ConfigMap reaches running pods too. Replacing them one by one stops at a file that they would refuse.
       annotations:
-        checksum/config: 20262caa23d3ed46c347c6c1914c52707f2bfdc08af6644d1e8771b29dae3641
+        # The file is part of the pod, so the old pods keep theirs if the new ones refuse a change. An upgrade would
+        # overwrite or delete a ConfigMap that they still need.
+        mirrorpid.yaml: |
+          admin:
+            listen: 0.0.0.0:9464
+          destination:
+            bootstrap_servers:
+            - kafka.dest.example:9092
+          log:
+            format: json
+          mirrors:
+          - groups:
+            - .*
+            name: asia
+            source:
+              bootstrap_servers:
+              - kafka.asia.example:9092
+            topics:
+            - orders
+            - payments\..*
+          version: 1
     spec:
       serviceAccountName: mirrorpid-mirrors
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
+        fsGroup: 10001
         runAsNonRoot: true
-        fsGroup: 10001  # lets the image's user read secrets and the token of an IAM role
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       terminationGracePeriodSeconds: 45
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -141,4 +138,7 @@ spec:
             - {name: config, mountPath: /etc/mirrorpid, readOnly: true}
       volumes:
         - name: config
-          configMap: {name: mirrorpid-mirrors}
+          downwardAPI:
+            items:
+              - path: mirrorpid.yaml
+                fieldRef: {fieldPath: "metadata.annotations['mirrorpid.yaml']"}

@@ -9,9 +9,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: mirrorpid, app.kubernetes.io/component: "proxy"}
   policyTypes: [Ingress, Egress]
   ingress:
-    - from:
-        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: "mirror-tools"}}
-      ports:
+    - ports:
         - {port: 19092}
         - {port: 19100}
         - {port: 19101}
@@ -26,6 +24,8 @@ spec:
         - {port: 19203}
         - {port: 19204}
         - {port: 19205}
+      from:
+        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: "mirror-tools"}}
     - from:
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: "monitoring"}}
       ports:
@@ -34,6 +34,9 @@ spec:
     - ports:
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+        # OpenShift's DNS pods listen on 5353, and a policy sees the pod's port.
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
         - {port: 9092}
 ---
 apiVersion: policy/v1
@@ -54,37 +57,6 @@ metadata:
   name: mirrorpid-proxy
   labels: {app.kubernetes.io/name: mirrorpid, app.kubernetes.io/component: "proxy"}
   annotations: {}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: mirrorpid-proxy
-  labels: {app.kubernetes.io/name: mirrorpid, app.kubernetes.io/component: "proxy"}
-data:
-  mirrorpid.yaml: |
-    admin:
-      listen: 0.0.0.0:9464
-    destination:
-      bootstrap_servers:
-      - kafka.dest.example:9092
-    log:
-      format: json
-    sources:
-    - cluster_id: MkU3OEVBNTcwNTJENDM2Qg
-      listen: 0.0.0.0:19092
-      name: eu-west
-      nodes:
-        advertise: mirrorpid.mirrorpid.svc
-        count: 6
-        first_port: 19100
-    - cluster_id: 5L6g3nShT-eMCtK--X86sw
-      listen: 0.0.0.0:19093
-      name: us-east
-      nodes:
-        advertise: mirrorpid.mirrorpid.svc
-        count: 6
-        first_port: 19200
-    version: 1
 ---
 # For Prometheus, which must also find the pods that are not ready.
 apiVersion: v1
@@ -138,17 +110,42 @@ spec:
   template:
     metadata:
       labels: {"app.kubernetes.io/component":"proxy","app.kubernetes.io/name":"mirrorpid"}
-      # A new ConfigMap reaches running pods too. Replacing them one by one stops at a file that they would refuse.
       annotations:
-        checksum/config: dcfaa2af6ac2e491fb4a01cce12753b722583bbfcf4a935f8f441fa173d2f03a
+        # The file is part of the pod, so the old pods keep theirs if the new ones refuse a change. An upgrade would
+        # overwrite or delete a ConfigMap that they still need.
+        mirrorpid.yaml: |
+          admin:
+            listen: 0.0.0.0:9464
+          destination:
+            bootstrap_servers:
+            - kafka.dest.example:9092
+          log:
+            format: json
+          sources:
+          - cluster_id: MkU3OEVBNTcwNTJENDM2Qg
+            listen: 0.0.0.0:19092
+            name: eu-west
+            nodes:
+              advertise: mirrorpid.mirrorpid.svc
+              count: 6
+              first_port: 19100
+          - cluster_id: 5L6g3nShT-eMCtK--X86sw
+            listen: 0.0.0.0:19093
+            name: us-east
+            nodes:
+              advertise: mirrorpid.mirrorpid.svc
+              count: 6
+              first_port: 19200
+          version: 1
     spec:
       serviceAccountName: mirrorpid-proxy
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
+        fsGroup: 10001
         runAsNonRoot: true
-        fsGroup: 10001  # lets the image's user read secrets and the token of an IAM role
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       terminationGracePeriodSeconds: 45
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -192,4 +189,7 @@ spec:
             - {name: config, mountPath: /etc/mirrorpid, readOnly: true}
       volumes:
         - name: config
-          configMap: {name: mirrorpid-proxy}
+          downwardAPI:
+            items:
+              - path: mirrorpid.yaml
+                fieldRef: {fieldPath: "metadata.annotations['mirrorpid.yaml']"}

@@ -22,6 +22,8 @@ EVERYTHING = {
     "image": {"pullSecrets": ["registry"]},
     "service": {"type": "LoadBalancer", "loadBalancerSourceRanges": ["10.0.0.0/8"]},
     "env": {"AWS_REGION": "eu-west-1"},
+    "podAnnotations": {"team": "platform"},
+    "podSecurityContext": {"fsGroup": None, "runAsUser": 1000680000},
     "podLabels": {"team": "platform"},
     "affinity": {"nodeAffinity": {}},
     "podDisruptionBudget": {"maxUnavailable": "34%"},
@@ -97,6 +99,39 @@ class Chart(unittest.TestCase):
     def test_the_network_policy_lets_the_pods_reach_their_bootstrap_servers(self):
         egress = documents(self.render(*all_values()[-1]))["NetworkPolicy"].partition("egress:")[2]
         self.assertEqual(re.findall(r"port: (\d+)}", egress), ["9092", "9098", "443"])
+
+    def test_the_network_policy_admits_the_clients_of_a_load_balancer(self):
+        def render(service_type, ranges, namespaces):
+            values = EVERYTHING | {
+                "service": {"type": service_type, "loadBalancerSourceRanges": ranges},
+                "networkPolicy": {"enabled": True, "clientNamespaces": namespaces, "monitoringNamespaces": []},
+            }
+            resources = documents(self.render("-f", EXAMPLES[-1], "-f", values_file(values)))
+            ingress = resources["NetworkPolicy"].partition("ingress:")[2].partition("egress:")[0]
+            self.assertEqual(re.findall(r"port: (\d+)}", ingress), ["19092", "19101", "19102"])
+            peers = re.findall(r'"(.*?)"', ingress) if "from:" in ingress else "everybody"
+            return peers, "externalTrafficPolicy: Local" in resources["Service"]
+
+        self.assertEqual(render("LoadBalancer", ["10.0.0.0/8"], ["apps"]), (["apps", "10.0.0.0/8"], True))
+        self.assertEqual(render("LoadBalancer", ["10.0.0.0/8"], []), (["10.0.0.0/8"], True))
+        self.assertEqual(render("LoadBalancer", [], []), ("everybody", False))
+        self.assertEqual(render("ClusterIP", ["10.0.0.0/8"], ["apps"]), (["apps"], False))
+
+    def test_a_pod_s_file_depends_on_nothing_that_an_upgrade_changes(self):
+        path = self.render(*all_values()[-1])
+        self.assertNotRegex(path.read_text(), "kind: ConfigMap|configMap:")
+        self.assertIn("metadata.annotations['mirrorpid.yaml']", documents(path)["Deployment"])
+        self.assertIn("b-1.example:9098", configuration(path).read_text())
+
+    def test_openshift_can_assign_the_ids_and_resolve_names(self):
+        def ids(*options):
+            return re.findall(r"(?:fsGroup|runAsUser|runAsGroup): \S+", self.render("-f", MERGES, *options).read_text())
+
+        self.assertEqual(ids(), ["fsGroup: 10001"])
+        self.assertEqual(ids("--set", "podSecurityContext.fsGroup=null"), [])
+        chosen = values_file({"podSecurityContext": {"fsGroup": 1000680000, "runAsUser": 1000680001}})
+        self.assertEqual(ids("-f", chosen), ["fsGroup: 1000680000", "runAsUser: 1000680001"])
+        self.assertIn("{port: 5353, protocol: UDP}", documents(self.render("-f", MERGES))["NetworkPolicy"])
 
     def test_merges_need_no_service_and_no_clients(self):
         path = self.render("-f", MERGES)

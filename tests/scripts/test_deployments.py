@@ -19,9 +19,10 @@ def documents(path):
 
 
 def configuration(manifests):
-    """The file in their ConfigMap."""
+    """The file in their pods' annotation."""
     path = temporary_directory("mirrorpid-manifests-") / "mirrorpid.yaml"
-    path.write_text(textwrap.dedent(documents(manifests)["ConfigMap"].partition("mirrorpid.yaml: |\n")[2]) + "\n")
+    block = re.search(r"^ {8}mirrorpid.yaml: \|\n((?: {10}.*\n)+)", documents(manifests)["Deployment"], re.MULTILINE)
+    path.write_text(textwrap.dedent(block[1]))
     return path
 
 
@@ -84,7 +85,7 @@ class Kubernetes(unittest.TestCase):
         self.assertEqual(sorted(ports), sorted(source_ports(self.config)))
 
     def test_the_network_policy_lets_in_to_each_port_of_the_sources_and_to_no_other(self):
-        ports = [int(port) for port in re.findall(r"\{port: (\d+)\}", self.proxy["NetworkPolicy"].split("- from:")[1])]
+        ports = [int(port) for port in re.findall(r"\{port: (\d+)\}", self.proxy["NetworkPolicy"].partition("from:")[0])]
         self.assertEqual(sorted(ports), sorted(source_ports(self.config)))
 
     def test_clients_are_told_the_name_of_the_service(self):

@@ -12,9 +12,14 @@ spec:
   template:
     metadata:
       labels: {{ merge (include "mirrorpid.labels" . | fromYaml) .Values.podLabels | toJson }}
-      # A new ConfigMap reaches running pods too. Replacing them one by one stops at a file that they would refuse.
       annotations:
-        {{- merge (dict "checksum/config" (include "mirrorpid.config" . | sha256sum)) .Values.podAnnotations | toYaml | nindent 8 }}
+        {{- with omit (.Values.podAnnotations | default dict) "mirrorpid.yaml" }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        # The file is part of the pod, so the old pods keep theirs if the new ones refuse a change. An upgrade would
+        # overwrite or delete a ConfigMap that they still need.
+        mirrorpid.yaml: |
+          {{- include "mirrorpid.config" . | nindent 10 }}
     spec:
       serviceAccountName: {{ include "mirrorpid.serviceAccountName" . }}
       automountServiceAccountToken: false
@@ -34,10 +39,10 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{ toJson . }}
       {{- end }}
+      {{- with .Values.podSecurityContext }}
       securityContext:
-        runAsNonRoot: true
-        fsGroup: 10001  # lets the image's user read secrets and the token of an IAM role
-        seccompProfile: {type: RuntimeDefault}
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
@@ -93,7 +98,10 @@ spec:
             {{- end }}
       volumes:
         - name: config
-          configMap: {name: {{ include "mirrorpid.name" . }}}
+          downwardAPI:
+            items:
+              - path: mirrorpid.yaml
+                fieldRef: {fieldPath: "metadata.annotations['mirrorpid.yaml']"}
         {{- range $index, $name := .Values.secrets.files }}
         - name: secret-{{ $index }}
           secret: {secretName: {{ quote $name }}, defaultMode: 0440}

@@ -29,6 +29,10 @@ spec:
   type: {{ $.Values.service.type }}
   {{- with $.Values.service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
+  {{- if and $.Values.networkPolicy.enabled (eq $.Values.service.type "LoadBalancer") }}
+  # Otherwise the network policy would see a node's address instead of the client's.
+  externalTrafficPolicy: Local
+  {{- end }}
   {{- end }}
   selector: {{ include "mirrorpid.labels" $ }}
   ports:
