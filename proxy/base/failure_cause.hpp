@@ -14,6 +14,7 @@ enum class FailureCause : std::uint8_t {
   wrong_certificate_dates,
   refused_client_certificate,
   authentication,  // it lasts until somebody changes credentials or certificates
+  login_busy,      // the broker or the source of credentials may accept the same login in a moment
 };
 
 }  // namespace proxy

@@ -6,12 +6,15 @@
 #include <array>
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <random>
 #include <utility>
 
 #include "codec/client_messages.hpp"
 #include "codec/frame.hpp"
 #include "codec/listener_query.hpp"
+#include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/authenticate.hpp"
+#include "proxy/clusters/auth/owned.hpp"
 #include "proxy/net/connect.hpp"
 
 namespace proxy {
@@ -33,6 +36,27 @@ BrokerConnection::BrokerConnection(std::unique_ptr<Stream> stream, config::HostP
 
 asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::open(config::HostPort address,
                                                                                   ClientOptions options) {
+  // The client that owns the login and the TLS context may be destroyed during a pause.
+  const auto login = options.login != nullptr ? *options.login : Login();
+  if (options.login != nullptr) options.login = &login;
+  if (options.tls != nullptr) SSL_CTX_up_ref(options.tls);
+  const auth::Owned<SSL_CTX, SSL_CTX_free> tls(options.tls);
+
+  asio::steady_timer timer(co_await asio::this_coro::executor);
+  for (int attempts = 1;; ++attempts) {
+    auto opened = co_await open_once(address, options);
+    if (opened) co_return std::move(opened);
+    const auto pause = login_retry_pause(opened.error(), attempts, std::random_device()());
+    if (!pause) co_return opened.error();
+    log::debug("retrying a login", {{"broker", to_string(address)}, {"reason", opened.error().reason}});
+    timer.expires_after(*pause);
+    co_await timer.async_wait(no_throw);
+  }
+}
+
+asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::open_once(config::HostPort address,
+                                                                                       ClientOptions options) {
+  const auto* login = std::exchange(options.login, nullptr);  // the connection outlives it
   const auto deadline = Clock::now() + options.timeout;
   auto stream = co_await connect(address, options.tls, options.server_name, options.timeout);
   if (!stream) co_return explain_tls_failure(stream.error(), options.tls_settings);
@@ -49,15 +73,15 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
   for (const auto& api : answer->fields["ApiKeys"].elements)
     opened->spoken_[static_cast<std::int16_t>(api["ApiKey"].number)] = {
         static_cast<codec::Version>(api["MinVersion"].number), static_cast<codec::Version>(api["MaxVersion"].number)};
-  if (opened->options_.login != nullptr) {
-    const auto logged_in = co_await opened->log_in();
+  if (login != nullptr) {
+    const auto logged_in = co_await opened->log_in(*login);
     if (!logged_in) co_return logged_in.error();
   }
   co_return opened;
 }
 
-asio::awaitable<Result<>> BrokerConnection::log_in() {
-  const auto lifetime = co_await auth::authenticate(*this, *options_.login, options_.timeout);
+asio::awaitable<Result<>> BrokerConnection::log_in(const Login& login) {
+  const auto lifetime = co_await auth::authenticate(*this, login, options_.timeout);
   if (!lifetime) co_return lifetime.error();
   constexpr std::chrono::milliseconds lifetime_max = std::chrono::years(1);
   if (lifetime->count() > 0) expires_ = Clock::now() + std::min(*lifetime, lifetime_max) * 8 / 10;

@@ -64,7 +64,8 @@ class BrokerConnection {
     codec::MessageValue fields;
   };
 
-  // Connects, asks what the broker speaks, and logs in.
+  // Connects, asks what the broker speaks, and logs in. If the login is refused only for the moment, it starts again a
+  // few times: see login_retry_pause().
   static asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> open(config::HostPort address,
                                                                          ClientOptions options);
 
@@ -99,13 +100,15 @@ class BrokerConnection {
 
  private:
   BrokerConnection(std::unique_ptr<Stream> stream, config::HostPort address, ClientOptions options);
+  static asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> open_once(config::HostPort address,
+                                                                              ClientOptions options);
   asio::awaitable<Result<Sent>> send(const Call& call, WriteBody write_body, Deadline deadline);
   asio::awaitable<Result<Response>> receive(Sent sent, Deadline deadline);
   asio::awaitable<Result<>> write(std::span<const std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> read(std::span<std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> wait(ErrorCode why, asio::awaitable<ErrorCode> ready, Deadline deadline);
   Encoded encode(const Call& call, codec::Version version, const WriteBody& write_body);
-  asio::awaitable<Result<>> log_in();
+  asio::awaitable<Result<>> log_in(const Login& login);
   void extend(Deadline& deadline, std::size_t& transferred) const;
   Failure fail(std::string reason, FailureCause cause = FailureCause::other);
 

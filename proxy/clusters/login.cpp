@@ -104,6 +104,18 @@ bool is_authentication_failure(const Failure& failure) {
   return failure.cause == FailureCause::authentication;
 }
 
+bool is_login_rate_limit(std::string_view refusal) {
+  return refusal.find("Too many connects") != std::string_view::npos;
+}
+
+// The pause outlasts the backoff, so that the next attempt does not get the cached failure. The jitter separates
+// connections that were refused together. All pauses add up to less than the 6 s for which `status` waits for a source.
+std::optional<std::chrono::milliseconds> login_retry_pause(const Failure& failure, int attempts, unsigned random) {
+  constexpr unsigned margin_ms = 50, jitter_ms = 450;
+  if (failure.cause != FailureCause::login_busy || attempts >= login_attempts_max) return std::nullopt;
+  return credentials_backoff + std::chrono::milliseconds(margin_ms + random % jitter_ms);
+}
+
 Failure explain_tls_failure(Failure failure, const TlsSettingNames& settings) {
   const auto detail = [&] { return failure.reason.substr(tls_prefix.size()); };
   const auto untrusted = [&](std::string_view remedy) {

@@ -1,7 +1,9 @@
 #pragma once
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +16,16 @@ class CredentialCache;
 // A failure that lasts until somebody changes credentials or certificates.
 Failure authentication_failure(std::string_view reason);
 bool is_authentication_failure(const Failure& failure);
+
+// Whether a broker's text refuses a login only because of the rate of new connections. Amazon MSK reports that with the
+// error code of wrong credentials.
+bool is_login_rate_limit(std::string_view refusal);
+
+constexpr int login_attempts_max = 4;
+// The minimum time between two requests to a source of credentials.
+constexpr std::chrono::milliseconds credentials_backoff{1000};
+// How long to wait before repeating a login that has failed `attempts` times. Nothing: the failure is final.
+std::optional<std::chrono::milliseconds> login_retry_pause(const Failure& failure, int attempts, unsigned random);
 
 // The settings that a remedy names: by default, client properties.
 struct TlsSettingNames {

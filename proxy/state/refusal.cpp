@@ -1,5 +1,6 @@
 #include "proxy/state/refusal.hpp"
 
+#include "proxy/clusters/login.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 
 namespace proxy {
@@ -62,7 +63,7 @@ std::optional<Failure> login_refusal_of(rd_kafka_resp_err_t error, const std::st
         "no TLS connection to the destination ({}): check `destination.tls`, and security.protocol and ssl.* in "
         "`destination.client`",
         text);
-  if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION) return {};
+  if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION || is_login_rate_limit(text)) return {};
   return failure("the destination refuses the login ({}): check sasl.* in `destination.client`", text);
 }
 

@@ -13,6 +13,7 @@ import unittest
 from unittest import mock
 
 from tests.end_to_end import copying, jvm, secured, source_topics
+from tests.end_to_end.versions import long_only
 from tests.support.authority import Authority
 from tests.support.process import temporary_directory, wait_until
 
@@ -27,6 +28,7 @@ class Aws(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), _AwsHandler)
         self.keys, self.numbers, self.sts_requests = keys, itertools.count(), []
         self.lifetime, self.principal = 900, lambda _: "mirror"
+        self.statuses = iter(())  # of the next responses; then 200
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *_):
@@ -50,7 +52,7 @@ class _AwsHandler(http.server.BaseHTTPRequestHandler):
         self.respond("".join(f"<{name}>{value}</{name}>" for name, value in self.server.issue().items()))
 
     def respond(self, body):
-        self.send_response(200)
+        self.send_response(next(self.server.statuses, 200))
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body.encode())
@@ -115,6 +117,17 @@ class MskIam(unittest.TestCase):
         headers, form = self.aws.sts_requests[0]
         self.assertRegex(headers["Authorization"], r"Credential=KEY\d+/\d{8}/eu-west-1/sts/.*x-amz-security-token")
         self.assertIn("RoleArn=arn%3Aaws%3Aiam%3A%3A1%3Arole%2Fm", form)
+
+    @long_only
+    def test_a_command_waits_out_a_short_outage_of_its_credentials_and_names_a_long_one(self):
+        self.addCleanup(setattr, self.aws, "statuses", iter(()))
+        arguments = [*self.arguments("outage"), "--dry-run"]
+        self.aws.statuses = iter((503, 503))
+        self.run_mirror(0, *arguments)
+        self.aws.statuses = itertools.repeat(503)
+        output = self.run_mirror(1, *arguments)
+        self.assertIn("HTTP 503", output)
+        self.assertNotRegex(output, "authentication failed|kafka-cluster:")
 
     def test_a_mirror_outlives_three_rotations_that_change_its_principal(self):
         self.aws.lifetime, self.aws.principal = 12, lambda number: f"session-{number}"

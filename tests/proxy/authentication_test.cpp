@@ -146,4 +146,33 @@ TEST_CASE("credentials are fetched once and stay in use during their refresh") {
   CHECK(cache->get().get()->text == "3");
 }
 
+TEST_CASE("a token whose refresh fails is used until it expires, and no longer") {
+  const Failure outage = GENERATE(Failure{"HTTP 503"}, authentication_failure("HTTP 401"));
+  std::atomic<std::int64_t> now = 0;
+  const auto fetch = [&]() -> Result<Token> {
+    if (now > 0) return outage;
+    return Token{"first", 5000, "me"};
+  };
+  const auto cache = std::make_shared<CredentialCache>(fetch, [&] { return now.load(); });
+  for (const std::int64_t time : {0, 4600, 4999}) {
+    now = time;
+    CHECK(cache->get().get()->text == "first");
+  }
+  now = 5000;
+  CHECK(cache->get().get().error().reason == outage.reason);
+}
+
+TEST_CASE("logins wait only for the first failures of a source of credentials") {
+  std::atomic<std::int64_t> now = 0;
+  std::atomic<int> requests = 0;
+  const auto fetch = [&]() -> Result<Token> { return failure("request {}", ++requests); };
+  const auto cache = std::make_shared<CredentialCache>(fetch, [&] { return now.load(); });
+  for (int attempt = 1; attempt <= login_attempts_max + 1; ++attempt) {
+    const auto failed = cache->get().get().error();
+    CHECK(failed.reason == fmt::format("request {}", attempt));
+    CHECK(login_retry_pause(failed, 1, 0).has_value() == (attempt < login_attempts_max));
+    now += credentials_backoff.count();
+  }
+}
+
 }  // namespace proxy::auth

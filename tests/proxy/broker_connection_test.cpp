@@ -1,8 +1,11 @@
 #include "proxy/clusters/broker_connection.hpp"
 
 #include <boost/asio/detached.hpp>
+#include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
+#include <boost/endian/arithmetic.hpp>
 
+#include "proxy/clusters/auth/credential_cache.hpp"
 #include "proxy/net/run.hpp"
 #include "tests/support/catch.hpp"
 
@@ -43,6 +46,56 @@ codec::Writer head(std::int32_t size, std::int32_t correlation_id = 1) {
   return out;
 }
 
+// The responses to ApiVersions, SaslHandshake and SaslAuthenticate, without their sizes. No refusal: it succeeds.
+std::vector<Bytes> login_responses(const std::string& refusal) {
+  constexpr std::int16_t none = 0, handshake = 17, authenticate = 36, authentication_failed = 58, one = 1;
+  codec::Writer versions(false), mechanisms(false), verdict(false);
+  versions.integer(std::int32_t{1}).integer(none).array(2);
+  versions.integer(handshake).integer(one).integer(one).integer(authenticate).integer(none).integer(none);
+  mechanisms.integer(std::int32_t{2}).integer(none).array(0);
+  verdict.integer(std::int32_t{3}).integer(refusal.empty() ? none : authentication_failed).string(refusal);
+  verdict.integer(std::int32_t{0});
+  return {versions.data(), mechanisms.data(), verdict.data()};
+}
+
+// A broker that takes one connection for each of `refusals`, and then stops listening.
+asio::awaitable<void> play_logins(tcp::acceptor acceptor, std::vector<std::string> refusals) {
+  for (const auto& refusal : refusals) {
+    auto socket = co_await acceptor.async_accept(asio::use_awaitable);
+    for (const auto& response : login_responses(refusal)) {
+      boost::endian::big_uint32_t size = 0;
+      const auto prefix = asio::buffer(&size, sizeof size);
+      const auto read = co_await asio::async_read(socket, prefix, no_throw);
+      if (std::get<0>(read)) break;
+      Bytes request(size.value());
+      co_await asio::async_read(socket, asio::buffer(request), asio::use_awaitable);
+      size = static_cast<std::uint32_t>(response.size());
+      co_await asio::async_write(socket, prefix, asio::use_awaitable);
+      co_await asio::async_write(socket, asio::buffer(response), asio::use_awaitable);
+    }
+  }
+}
+
+// Logs in at such a broker with a token whose source fails at first.
+Result<> log_in_after(std::vector<std::string> refusals, int source_failures = 0) {
+  const auto fetch = [source_failures]() mutable -> Result<Token> {
+    if (source_failures-- > 0) return Failure{"HTTP 503"};
+    return Token{"token", epoch_milliseconds() + 3'600'000, "", "signed by a role"};
+  };
+  Login login{"OAUTHBEARER", "", "", ""};
+  login.credentials = std::make_shared<CredentialCache>(fetch, epoch_milliseconds);
+  asio::io_context io;
+  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
+  const config::HostPort address{"127.0.0.1", acceptor.local_endpoint().port()};
+  asio::co_spawn(io, play_logins(std::move(acceptor), std::move(refusals)), asio::detached);
+  // Unlike run(), this does not wait for a broker that expects more connections.
+  auto future = asio::co_spawn(
+      io, BrokerConnection::open(address, {.client_id = "test", .timeout = 60s, .login = &login}), asio::use_future);
+  while (future.wait_for(0s) != std::future_status::ready) io.run_one();
+  const auto opened = future.get();
+  return opened ? Result<>() : opened.error();
+}
+
 }  // namespace
 
 TEST_CASE("a broker that hangs or trickles is given up after the timeout") {
@@ -70,6 +123,21 @@ TEST_CASE("an answer to another request, and one that cannot be read, are refuse
   CHECK(refusal(head(10, 2).integer(std::int16_t{0}).array(0).data()) ==
         "an answer to another request than ApiVersions");
   CHECK(refusal(head(10).integer(std::int16_t{0}).array(1).data()) == "an answer to ApiVersions that cannot be read");
+}
+
+TEST_CASE("a login is repeated after a broker's rate limit") {
+  CHECK(log_in_after({"[id]: Too many connects", ""}).has_value());
+}
+
+TEST_CASE("a login is repeated after a failure of the token's source") {
+  CHECK(log_in_after({"", ""}, 1).has_value());
+}
+
+TEST_CASE("a login that is denied is not repeated") {
+  const auto denied = log_in_after({"[id]: Access denied", ""});
+  REQUIRE_FALSE(denied.has_value());
+  CHECK(is_authentication_failure(denied.error()));
+  CHECK_THAT(denied.error().reason, mentions("kafka-cluster:Connect"));
 }
 
 TEST_CASE("a broker's error is told by its code") {

@@ -44,6 +44,24 @@ TEST_CASE("SCRAM sends no proof for fewer iterations than the mechanism's minimu
   CHECK(respond(4096).has_value());
 }
 
+TEST_CASE("only a login that is refused for the moment is repeated, and only for a few seconds") {
+  CHECK(is_login_rate_limit("[446c81dc-9ab3-4d4b-b174-4ecd9baa406c]: Too many connects"));
+  CHECK_FALSE(is_login_rate_limit("[446c81dc-9ab3-4d4b-b174-4ecd9baa406c]: Access denied"));
+  CHECK_FALSE(login_retry_pause(authentication_failure("Access denied"), 1, 0).has_value());
+  CHECK_FALSE(login_retry_pause({"connection refused"}, 1, 0).has_value());
+
+  const unsigned random = GENERATE(0U, 449U, ~0U);
+  std::chrono::milliseconds total{0};
+  int attempts = 1;
+  while (const auto pause = login_retry_pause({"busy", FailureCause::login_busy}, attempts, random)) {
+    CHECK(*pause > credentials_backoff);
+    total += *pause;
+    REQUIRE(++attempts <= login_attempts_max);
+  }
+  CHECK(attempts == login_attempts_max);
+  CHECK(total < std::chrono::seconds(5));
+}
+
 TEST_CASE("a token is read from its file, with whom it names and when it expires") {
   const auto file = std::filesystem::temp_directory_path() / "mirrorpid-token";
   std::ofstream(file) << "e30.eyJzdWIiOiJtaXJyb3IiLCJleHAiOjIwMDAwMDAwMDB9.\n";  // {"sub":"mirror","exp":2000000000}

@@ -13,7 +13,7 @@ constexpr std::int64_t noon = 1'772'366'405'000;  // 2026-03-01T12:00:05Z
 // A host without real files, programs or network. Every secret contains "sesame".
 struct FakeAws {
   Result<AwsCredentials> find(AwsIdentity identity = {}) {
-    identity.sts_region = "eu-west-1";
+    if (identity.sts_region.empty()) identity.sts_region = "eu-west-1";
     const AwsHost host{[this](std::string_view name) { return std::optional(variables[std::string(name)]); },
                        [this](const std::string& path) {
                          return files.contains(path) ? config::Parsed<std::string>{files.at(path), ""}
@@ -21,7 +21,8 @@ struct FakeAws {
                        },
                        [this](const HttpRequest& request) -> Result<HttpResponse> {
                          requests.push_back(request);
-                         if (!responses.contains(request.url)) return Failure{"unreachable"};
+                         if (requests.size() == lost_request || !responses.contains(request.url))
+                           return Failure{"unreachable"};
                          return responses.at(request.url);
                        },
                        [](const std::string& command) -> Result<std::string> {
@@ -33,6 +34,12 @@ struct FakeAws {
   std::string key_id(const AwsIdentity& identity = {}) {
     const auto found = find(identity);
     return found ? found->key_id : found.error().reason;
+  }
+
+  void run_on_instance() {
+    responses["http://imds/latest/api/token"] = {200, "sesame"};
+    responses["http://imds/latest/meta-data/iam/security-credentials/"] = {200, "node\n"};
+    responses["http://imds/latest/meta-data/iam/security-credentials/node"] = {200, json_of("instance")};
   }
 
   static std::string json_of(const std::string& key_id) {
@@ -48,6 +55,7 @@ struct FakeAws {
       {sts,
        {200, "<Credentials><AccessKeyId>role</AccessKeyId><SecretAccessKey>sesame</SecretAccessKey></Credentials>"}}};
   std::vector<HttpRequest> requests;
+  std::size_t lost_request = 0;  // counted from 1
 };
 
 }  // namespace
@@ -84,7 +92,7 @@ TEST_CASE("the region is taken from an MSK broker's name") {
 
 TEST_CASE("both forms of MSK's client file become an OAUTHBEARER login") {
   const std::string package = "software.amazon.msk.auth.iam.",
-                    options = " required awsRoleArn=\"arn:r\" awsDebugCreds=true;\n";
+                    options = " required awsRoleArn=\"arn:r\" awsDebugCreds=true awsShouldUseFips=true;\n";
   const auto text =
       GENERATE_COPY("sasl.mechanism=AWS_MSK_IAM\nsasl.jaas.config=" + package + "IAMLoginModule" + options +
                         "sasl.client.callback.handler.class=" + package + "IAMClientCallbackHandler",
@@ -110,9 +118,7 @@ TEST_CASE_METHOD(FakeAws, "each source of AWS credentials comes before those tha
   CHECK_THAT(none.reason,
              mentions("AWS_ACCESS_KEY_ID") && mentions("/home/.aws/credentials") && mentions("instance metadata"));
 
-  responses["http://imds/latest/api/token"] = {200, "sesame"};
-  responses["http://imds/latest/meta-data/iam/security-credentials/"] = {200, "node\n"};
-  responses["http://imds/latest/meta-data/iam/security-credentials/node"] = {200, json_of("instance")};
+  run_on_instance();
   CHECK(key_id() == "instance");
   CHECK(find()->expires_ms == noon);
 
@@ -140,6 +146,59 @@ TEST_CASE_METHOD(FakeAws, "each source of AWS credentials comes before those tha
   variables["AWS_SECRET_ACCESS_KEY"] = "sesame";
   CHECK(key_id() == "environment");
   CHECK(key_id({.profile = "default"}) == "profile");
+}
+
+TEST_CASE_METHOD(FakeAws, "one lost request for instance metadata is repeated") {
+  run_on_instance();
+  lost_request = GENERATE(1U, 2U, 3U);
+  CHECK(key_id() == "instance");
+}
+
+TEST_CASE_METHOD(FakeAws, "overloaded instance metadata does not pass for missing credentials") {
+  run_on_instance();
+  auto& response =
+      responses[GENERATE("http://imds/latest/api/token", "http://imds/latest/meta-data/iam/security-credentials/")];
+  response.status = GENERATE(404, 429, 503);
+  CHECK(is_authentication_failure(find().error()) == (response.status == 404));
+}
+
+TEST_CASE_METHOD(FakeAws, "the environment or else the profile selects the FIPS endpoint of STS") {
+  const auto url_in = [this](const std::string& region) {
+    key_id({.role = {"arn:r"}, .keys = {"id", "sesame"}, .sts_region = region});
+    return requests.back().url;
+  };
+  CHECK(url_in("us-east-1") == "https://sts.us-east-1.amazonaws.com/");
+  files["/home/.aws/config"] = "[default]\nuse_fips_endpoint = true";
+  CHECK(url_in("us-east-1") == "https://sts-fips.us-east-1.amazonaws.com/");
+  variables["AWS_USE_FIPS_ENDPOINT"] = "false";
+  CHECK(url_in("us-east-1") == "https://sts.us-east-1.amazonaws.com/");
+  files.clear();
+  variables["AWS_USE_FIPS_ENDPOINT"] = "True";
+  CHECK(url_in("us-east-1") == "https://sts-fips.us-east-1.amazonaws.com/");
+  CHECK(url_in("us-gov-west-1") == "https://sts.us-gov-west-1.amazonaws.com/");
+  variables["AWS_ENDPOINT_URL_STS"] = "https://private/";
+  CHECK(url_in("us-east-1") == "https://private/");
+}
+
+TEST_CASE("AWS credentials sign new tokens until they expire, while their source fails") {
+  constexpr std::int64_t minute = 60'000, hour = 60 * minute;
+  const AwsCredentials role{"role", "sesame", "sesame", noon + hour}, expired{"old", "sesame", "sesame", noon};
+  const Failure outage = GENERATE(Failure{"HTTP 503"}, authentication_failure("HTTP 403"));
+  const auto token_of = [](const AwsCredentials& keys, std::int64_t now) {
+    return sign_msk_token(keys, "eu-west-1", now).text;
+  };
+  MskSigner signer("eu-west-1");
+  CHECK_FALSE(signer.sign(outage, noon).has_value());
+  REQUIRE(signer.sign(role, noon).has_value());
+  CHECK(signer.sign(outage, noon + 14 * minute)->text == token_of(role, noon + 14 * minute));
+  CHECK(signer.sign(expired, noon + 30 * minute)->text == token_of(role, noon + 30 * minute));
+  CHECK(signer.sign(outage, noon + 59 * minute)->expires_ms == noon + hour);
+  CHECK(signer.sign(outage, noon + hour).error().reason == outage.reason);
+
+  const AwsCredentials lasting{"user", "sesame"};
+  CHECK(signer.sign(lasting, noon + hour)->text == token_of(lasting, noon + hour));
+  CHECK(signer.sign(outage, noon + 12 * hour).has_value());
+  CHECK_FALSE(signer.sign(outage, noon + 13 * hour).has_value());
 }
 
 TEST_CASE("a mistake in MSK's client file is an error, and not a login as somebody else") {

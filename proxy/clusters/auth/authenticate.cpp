@@ -90,6 +90,8 @@ class Authentication {
     constexpr std::size_t word_size_max = 8;
     for (const auto* secret : {&login_.password, &token_})
       if (secret->size() > word_size_max) boost::replace_all(reason, *secret, "[hidden]");
+    if (is_login_rate_limit(reason))
+      return {reason + ". The broker limits the rate of new connections: try again", FailureCause::login_busy};
     if (!token_origin_.empty())
       reason += fmt::format(". The token is {}, which need kafka-cluster:Connect", token_origin_);
     return authentication_failure(reason);

@@ -35,8 +35,9 @@ class CredentialSearch {
     return found && !identity_.role.arn.empty() ? assume(identity_.role, *found) : found;
   }
 
-  std::string region() const {
-    return load_profile(identity_.profile.empty() ? profile_name() : identity_.profile)["region"];
+  // Of the profile that the search would use.
+  std::string setting(const std::string& key) const {
+    return load_profile(identity_.profile.empty() ? profile_name() : identity_.profile)[key];
   }
 
  private:
@@ -65,7 +66,7 @@ class CredentialSearch {
         "{}, AWS_CONTAINER_CREDENTIALS_RELATIVE_URI and _FULL_URI, and the instance metadata",
         fmt::join(profile_files(), " and "));
     auto found = from_instance();
-    if (found) return found;
+    if (found || found.error().cause == FailureCause::login_busy) return found;
     // Without credentials of its own, a host outside EC2 would otherwise retry for ever.
     return authentication_failure(fmt::format("{} ({})", tried, found.error().reason));
   }
@@ -157,9 +158,13 @@ class CredentialSearch {
 
   Result<std::string> get_local(HttpRequest request) const {
     request.is_local = true;
-    const auto response = host_.send(request);
+    auto response = host_.send(request);
+    // One lost request must not pass for a host that has no such service.
+    if (!response && !is_authentication_failure(response.error())) response = host_.send(request);
     if (!response) return response.error();
-    if (response->status != 200) return failure("the {} responded with HTTP {}", request.peer, response->status);
+    if (response->status != 200)
+      return Failure{fmt::format("the {} responded with HTTP {}", request.peer, response->status),
+                     is_temporary_status(response->status) ? FailureCause::login_busy : FailureCause::other};
     return {boost::system::in_place_value, response->body};
   }
 
@@ -203,12 +208,18 @@ class CredentialSearch {
 
   // ---- STS
 
+  // In GovCloud, the ordinary endpoints are the FIPS endpoints.
+  std::string regional_sts_url() const {
+    const auto& region = identity_.sts_region;
+    const bool is_fips = boost::iequals(variable("AWS_USE_FIPS_ENDPOINT", setting("use_fips_endpoint")), "true");
+    return fmt::format("https://sts{}.{}.amazonaws.com{}/", is_fips && !region.starts_with("us-gov-") ? "-fips" : "",
+                       region, region.starts_with("cn-") ? ".cn" : "");
+  }
+
   // The session's name is the same at every refresh, because brokers refuse a re-authentication under another one.
   HttpRequest sts_request(std::string_view action, const AwsRole& role) const {
-    const auto regional = fmt::format("https://sts.{}.amazonaws.com{}/", identity_.sts_region,
-                                      identity_.sts_region.starts_with("cn-") ? ".cn" : "");
-    HttpRequest request{"AWS STS endpoint", variable("AWS_ENDPOINT_URL_STS", variable("AWS_ENDPOINT_URL", regional)),
-                        "POST"};
+    HttpRequest request{"AWS STS endpoint",
+                        variable("AWS_ENDPOINT_URL_STS", variable("AWS_ENDPOINT_URL", regional_sts_url())), "POST"};
     request.ca_file = variable("AWS_CA_BUNDLE");
     request.trust_advice = "set AWS_CA_BUNDLE";
     request.form =
@@ -259,7 +270,7 @@ AwsHost this_aws_host() {
 }
 
 std::string aws_profile_region(const AwsIdentity& identity, const AwsHost& host) {
-  return CredentialSearch(identity, host).region();
+  return CredentialSearch(identity, host).setting("region");
 }
 
 Result<AwsCredentials> find_aws_credentials(const AwsIdentity& identity, const AwsHost& host) {

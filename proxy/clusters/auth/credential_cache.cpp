@@ -23,9 +23,11 @@ std::shared_future<Result<Token>> CredentialCache::get() {
   const auto now = now_();
   if (!request_.valid() || (auth::is_ready(request_) && now >= refresh_at_ && now >= backoff_until_))
     request_ = auth::in_background<Token>([self = shared_from_this()] { return self->refresh(); });
-  if (!token_ || now >= usable_until_) return request_;
+  const bool is_usable = token_ && now < usable_until_;
+  // A failed request may have yielded the last credential, which has expired since.
+  if (!is_usable && !(failure_ && now < backoff_until_)) return request_;
   std::promise<Result<Token>> cached;
-  cached.set_value(*token_);
+  cached.set_value(is_usable ? Result<Token>(*token_) : Result<Token>(*failure_));
   return cached.get_future();
 }
 
@@ -41,7 +43,7 @@ std::string CredentialCache::subject() const {
 }
 
 Result<Token> CredentialCache::refresh() {
-  constexpr std::int64_t backoff_ms = 1000;
+  constexpr std::int64_t backoff_ms = credentials_backoff.count();
   constexpr std::int64_t refusal_backoff_ms = 30'000;  // repeated refusals can lock an account
   auto token = fetch_();
   const std::lock_guard lock(mutex_);
@@ -50,16 +52,27 @@ Result<Token> CredentialCache::refresh() {
   if (token && token->expires_ms <= now)
     token = authentication_failure("the new token or ticket has already expired: check this host's clock" +
                                    (token->origin.empty() ? "" : ". It is " + token->origin));
-  if (token) {
-    const auto lifetime = token->expires_ms - now;
-    token_ = *token;
-    // Connections reauthenticate at 80% of the lifetime, which must trigger the refresh.
-    refresh_at_ = now + lifetime * 7 / 10;
-    usable_until_ = now + lifetime * 9 / 10;
-  } else if (now < usable_until_) {
-    log::warn("cannot refresh credentials; the current ones are still valid", {{"reason", token.error().reason}});
-  }
+  if (!token) return note_failure(token.error(), now);
+  const auto lifetime = token->expires_ms - now;
+  token_ = *token;
+  failure_.reset();
+  failures_ = 0;
+  // Connections reauthenticate at 80% of the lifetime, which must trigger the refresh.
+  refresh_at_ = now + lifetime * 7 / 10;
+  usable_until_ = now + lifetime * 9 / 10;
   return token;
+}
+
+Result<Token> CredentialCache::note_failure(Failure failure, std::int64_t now) {
+  failures_ = std::min(failures_ + 1, login_attempts_max);
+  // The attempts are counted here too, or a command would wait out a lasting outage once for each broker.
+  if (!is_authentication_failure(failure))
+    failure.cause = failures_ < login_attempts_max ? FailureCause::login_busy : FailureCause::other;
+  failure_ = failure;
+  if (!token_ || now >= token_->expires_ms) return failure;
+  usable_until_ = token_->expires_ms;
+  log::warn("cannot refresh credentials; the current ones are still valid", {{"reason", failure.reason}});
+  return *token_;
 }
 
 }  // namespace proxy

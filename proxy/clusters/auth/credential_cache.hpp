@@ -20,7 +20,8 @@ class CredentialCache : public std::enable_shared_from_this<CredentialCache> {
   // The cache that is in use for these settings, or a new one.
   static std::shared_ptr<CredentialCache> shared(const std::vector<std::string>& settings, Fetch fetch);
 
-  // Never blocks. The future is ready while the last credential is valid, even if its refresh is slow or fails.
+  // Never blocks. The last credential is used until it expires, unless a refresh succeeds. Only a credential that is
+  // about to expire waits for the outcome of one refresh.
   std::shared_future<Result<Token>> get();
   // Requests a replacement after a broker has refused the credential.
   void refresh_early();
@@ -29,12 +30,15 @@ class CredentialCache : public std::enable_shared_from_this<CredentialCache> {
 
  private:
   Result<Token> refresh();
+  Result<Token> note_failure(Failure failure, std::int64_t now);
 
   const Fetch fetch_;
   const Clock now_;
   mutable std::mutex mutex_;
   std::shared_future<Result<Token>> request_;
   std::optional<Token> token_;
+  std::optional<Failure> failure_;  // of the last request
+  int failures_ = 0;                // in a row, up to login_attempts_max
   std::int64_t refresh_at_ = 0, usable_until_ = 0, backoff_until_ = 0;
 };
 

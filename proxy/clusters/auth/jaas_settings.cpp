@@ -84,8 +84,10 @@ Result<Properties> translate_msk_iam(const config::JaasEntry& entry) {
                          {"awsRoleSecretAccessKey", "sasl.aws.secret.access.key"},
                          {"awsRoleSessionToken", "sasl.aws.session.token"},
                          {"awsStsRegion", "sasl.aws.sts.region"}};
+  // In AWS's library, awsShouldUseFips only lets AWS_USE_FIPS_ENDPOINT and the profile choose STS's endpoint. Here they
+  // always do.
   const std::set<std::string> harmless{"awsDebugCreds", "awsMaxRetries", "awsMaxBackOffTimeMs",
-                                       "awsAddDefaultProviders"};
+                                       "awsAddDefaultProviders", "awsShouldUseFips"};
   for (const auto& [option, value] : entry.options) {
     if (!names.contains(option) && !harmless.contains(option) && boost::istarts_with(option, "aws"))
       return failure(

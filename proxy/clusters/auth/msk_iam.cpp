@@ -90,6 +90,24 @@ Token sign_msk_token(const AwsCredentials& credentials, const std::string& regio
           fmt::format("signed for the region {} with the credentials of {}", region, credentials.origin)};
 }
 
+Result<Token> MskSigner::sign(const Result<AwsCredentials>& found, std::int64_t now_ms) {
+  constexpr std::int64_t login_ms = 1000;  // a token must still be valid when it reaches the broker
+  // For keys without an expiry, which somebody may have removed on purpose. No role's session lasts longer.
+  constexpr std::int64_t keep_max_ms = std::chrono::milliseconds(std::chrono::hours(12)).count();
+  const bool is_valid = found && found->expires_ms > now_ms;
+  if (!is_valid && now_ms < kept_until_ms_) {
+    log::warn("cannot refresh the AWS credentials; the current ones are still valid",
+              {{"reason", found ? found->origin + " gives expired credentials" : found.error().reason}});
+    return sign_msk_token(kept_, region_, now_ms);
+  }
+  if (!found) return found.error();
+  // The environment decides whose they are, so no file shows it.
+  if (found->origin != kept_.origin) log::info("found AWS credentials", {{"source", found->origin}});
+  kept_ = *found;
+  kept_until_ms_ = kept_.expires_ms == AwsCredentials().expires_ms ? now_ms + keep_max_ms : kept_.expires_ms - login_ms;
+  return sign_msk_token(kept_, region_, now_ms);
+}
+
 Result<> read_msk_iam(const Settings& settings, Security& security) {
   const auto get = [&](const char* name) { return settings.get(std::string("sasl.aws.") + name); };
   auto region = get("region");
@@ -119,13 +137,9 @@ Result<> read_msk_iam(const Settings& settings, Security& security) {
   login.credentials =
       CredentialCache::shared({"AWS_MSK_IAM", region, profile, role.arn, role.session_name, role.external_id,
                                keys.key_id, keys.secret, keys.session_token, sts_region},
-                              [identity, region, logged = std::string()]() mutable -> Result<Token> {
-                                const auto credentials = find_aws_credentials(identity, this_aws_host());
-                                if (!credentials) return credentials.error();
-                                // The environment decides whose they are, so no file shows it.
-                                if (std::exchange(logged, credentials->origin) != credentials->origin)
-                                  log::info("found AWS credentials", {{"source", credentials->origin}});
-                                return sign_msk_token(*credentials, region, epoch_milliseconds());
+                              [identity, signer = MskSigner(region)]() mutable {
+                                const auto found = find_aws_credentials(identity, this_aws_host());
+                                return signer.sign(found, epoch_milliseconds());
                               });
   return {};
 }
