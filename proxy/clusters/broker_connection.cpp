@@ -34,6 +34,9 @@ BrokerConnection::BrokerConnection(std::unique_ptr<Stream> stream, config::HostP
       options_(std::move(options)),
       spoken_{{api_versions.response->api_key, api_versions.versions}} {}
 
+// g++ inlines Asio's operator new for this coroutine's frame but not its operator delete, and reports a mismatch.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmismatched-new-delete"
 asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::open(config::HostPort address,
                                                                                   ClientOptions options) {
   // The client that owns the login and the TLS context may be destroyed during a pause.
@@ -53,6 +56,7 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
     co_await timer.async_wait(no_throw);
   }
 }
+#pragma GCC diagnostic pop
 
 asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::open_once(config::HostPort address,
                                                                                        ClientOptions options) {
