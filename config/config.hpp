@@ -146,7 +146,7 @@ struct Source {
 // Whether the first copy of a compacted topic fills its holes with padding that the cleaner removes.
 enum class Seeding { automatic, always, never };
 
-// Where a merge begins in a partition that has no position yet.
+// Where a mirror begins a new copy, and a merge a partition that has no position yet.
 struct Start {
   enum class Kind { earliest, latest, time };
 
@@ -161,7 +161,6 @@ enum class Chained { automatic, copy, skip };
 struct Merge {
   std::string into = {};                        // the topic at the destination; empty: each topic keeps its name
   std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
-  Start start = {};
   Chained chained = Chained::automatic;
   std::optional<std::uint32_t> region = {};  // as a source's
   std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
@@ -188,6 +187,7 @@ struct Mirror {
   std::optional<bool> follow_log_start = {};                             // unset: on, except for adopted copies
   std::optional<std::chrono::milliseconds> log_start_delay = {};         // up to 30 days; unset: as last given, or 0
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
+  Start start = {};
   Seeding seeding = Seeding::automatic;
   bool pipelining = true;                // whether partitions that holes hold back may take the faster write path
   bool acls = false;                     // whether the ACLs of the selected topics and groups are synced

@@ -116,6 +116,7 @@ mirrors:
     # follow_log_start: on            # delete from the copy what the source has deleted
     # log_start_delay: 6h             # that much later, to leave time for a failover; up to 30d
     # replication_factor: 3           # of new copies; without it the source's or the destination's default
+    # start: earliest                 # of new copies; latest or a time leaves out the history
     # seeding: auto                   # of compacted topics; or always, never
     # pipelining: on                  # the faster write path for partitions that holes hold back
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it

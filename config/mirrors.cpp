@@ -81,7 +81,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   const Section section(reader, node, node.place,
                         {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
                          "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
-                         "seeding", "pipelining", "acls", "quotas"});
+                         "start", "seeding", "pipelining", "acls", "quotas"});
   auto mirror = read_copy(reader, node, section, "mirrors", names);
   read_patterns(reader, section.find("groups"), mirror.groups);
   section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
@@ -97,7 +97,6 @@ Mirror read_merge(Reader& reader, const YamlNode& node, std::set<std::string>& n
   auto& merge = mirror.merge.emplace();
   section.read("into", merge.into, parse_merged_topic);
   section.read("partitions", merge.partitions, parse_partition_count);
-  section.read("start", merge.start, parse_start);
   section.read("chained", merge.chained, parse_chained);
   const auto region = section.read("region", merge.region, parse_region);
   if (const Entry* listener = section.find("listener"))
@@ -156,6 +155,7 @@ void read_copy_settings(Reader& reader, const Section& section, Mirror& mirror) 
   section.read("follow_log_start", mirror.follow_log_start, parse_follow_log_start);
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
   section.read("replication_factor", mirror.replication_factor, parse_replication_factor);
+  section.read("start", mirror.start, parse_start);
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("pipelining", mirror.pipelining, parse_pipelining);
   section.read("acls", mirror.acls, parse_switch);

@@ -131,15 +131,19 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
   boost::json::array topics;
   for (const auto* topic : listed_topics(result)) {
     boost::json::array partitions;
+    const auto& record = topic->destination.record;
     for (const auto& one : topic->partitions) {
       const auto holes = one.hole_rates(result.timestamp);
       const auto rate = [&](double HoleRates::* side) {
         return holes ? boost::json::value(*holes.*side) : boost::json::value();
       };
+      const auto index = static_cast<std::int32_t>(partitions.size());
       partitions.push_back({{"partition", partitions.size()},
                             {"source_end", or_null(one.source_end)},
                             {"destination_end", or_null(one.destination_end)},
                             {"lag_offsets", or_null(one.lag())},
+                            {"held_offsets", or_null(one.held)},
+                            {"start_offset", record ? offset_of(record->start_offsets, index) : 0},
                             {"behind_seconds", seconds(one.behind_ms)},
                             {"holes_per_second", rate(&HoleRates::source)},
                             {"holes_per_second_max", rate(&HoleRates::destination)}});

@@ -26,6 +26,7 @@ void print_text(const kafka::TopicPartition& partition, const Comparison& result
   if (result.compacted > 0) line += fmt::format(", {} compacted on one side", result.compacted);
   if (result.from > result.source_start)
     line += fmt::format("; the destination begins {} offsets later", result.from - result.source_start);
+  if (result.skipped > 0) line += fmt::format("; the copy began late, without {} earlier offsets", result.skipped);
   if (result.expired > 0)
     line += fmt::format("; {} records past the topic's retention are missing at the destination", result.expired);
   if (result.retained > 0)
@@ -43,6 +44,7 @@ boost::json::object to_json(const kafka::TopicPartition& partition, const Compar
           {"to", result.to},
           {"records", result.records},
           {"compacted", result.compacted},
+          {"skipped", result.skipped},
           {"expired", result.expired},
           {"retained", result.retained},
           {"differences", result.differences},

@@ -119,6 +119,8 @@ void add_mirror_series(CopySeries& series, const MirrorStatus& status) {
                groups.behind_seconds);
   series.gauge("partitions_falling_behind", "Partitions whose source makes holes faster than the mirror can fill them.",
                status.falling_behind());
+  series.gauge("held_offsets", "Offsets that copies still have, although the source begins after them.",
+               status.held_offsets);
   series.gauge("failover_ready", "1 while this instance knows of nothing against a failover.",
                failover_obstacles(status).empty());
   series.gauge("promoted", "1 once every topic is promoted.", status.is_retired);

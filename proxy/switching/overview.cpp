@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/switching/conclusion.hpp"
@@ -57,6 +58,15 @@ Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report)
     report.refuse(found::promoted, promoted, "is promoted at the standby, and not copied", promoted_remedy);
   if (!diverged.empty())
     report.refuse(found::diverged, diverged, "the standby's is not a copy", "`mirrorpid status` has the remedy");
+  // A forced switch is possible in spite of these.
+  const auto findings = assess(facts);
+  for (auto finding : findings.all()) {
+    if (!finding.is(type_of(assessment::Kind::late_start)) &&
+        !finding.is(type_of(assessment::Kind::group_before_start)))
+      continue;
+    finding.severity = Severity::warning;
+    report.findings.add(std::move(finding));
+  }
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ TEST_CASE("a merge needs its source's servers and its topics, and no listener") 
   const auto& copy = loaded.config.merges.at(0);
   CHECK(copy.merge->into == "all");
   CHECK(copy.merge->partitions == 3);
-  CHECK(copy.merge->start.kind == Start::Kind::latest);
+  CHECK(copy.start.kind == Start::Kind::latest);
   CHECK(copy.merge->region == 16U);
   CHECK(copy.rate_max == 1U << 20U);
   CHECK(&destination_of(loaded.config, copy) == &loaded.config.destination);

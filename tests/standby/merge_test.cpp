@@ -98,7 +98,7 @@ TEST_CASE("a commit beyond the source's end stops a merge until the group is res
 TEST_CASE("a topic that a merge has created grows with its source, and has no history to leave out") {
   Merging pair;
   pair.create_orders();
-  pair.options().start.kind = config::Start::Kind::latest;
+  pair.forth.config.start.kind = config::Start::Kind::latest;
   pair.start_merge();
   pair.run_for(10s);
   const TopicPartition added{"orders", 1};
@@ -190,10 +190,10 @@ TEST_CASE("a start applies only to partitions without a position") {
   using Kind = config::Start::Kind;
   const auto [start, copied] = GENERATE_COPY(table<config::Start, int>(
       {{{Kind::earliest}, 20}, {{Kind::latest}, 0}, {{Kind::time, noon}, 10}, {{Kind::time, noon + 1}, 0}}));
-  pair.options().start = {Kind::time, noon + 3'600'000};
+  pair.forth.config.start = {Kind::time, noon + 3'600'000};
   CHECK(pair.merge_once() == 1);
   CHECK(pair.has_logged("--start is in the future"));
-  pair.options().start = start;
+  pair.forth.config.start = start;
   REQUIRE(pair.merge_once() == 0);
   CHECK(pair.b.log_end(orders) == copied);
   pair.fill(pair.a, orders, 5, 1);
@@ -204,7 +204,7 @@ TEST_CASE("a start applies only to partitions without a position") {
 TEST_CASE("with a start at the latest offset, a partition that was added since the first run is copied whole") {
   Merging pair;
   pair.create_orders();
-  pair.options().start.kind = config::Start::Kind::latest;
+  pair.forth.config.start.kind = config::Start::Kind::latest;
   REQUIRE(pair.merge_once() == 0);
   pair.a.add_partitions("orders", 2);
   pair.fill(pair.a, {"orders", 1}, 5);

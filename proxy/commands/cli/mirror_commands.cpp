@@ -72,6 +72,8 @@ Options mirror_options() {
           {"--trial", "",
            "With --dry-run: also create a scratch topic at the destination, and try there what a mirror and a "
            "promotion need"},
+          {"--start", "earliest|latest|TIME",
+           "Where new copies begin, except those of compacted topics (default: earliest)"},
           {"--follow-log-start", "on|off",
            "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
           {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
@@ -93,6 +95,7 @@ Options cutover_options(const Options& own) {
 MirrorCommand read_copy(const Arguments& arguments) {
   auto command = read_mirror_options(arguments);
   command.is_once = arguments.has("--once");
+  arguments.read("--start", command.mirror.start, config::parse_start);
   arguments.read("--rate", command.mirror.rate_max, config::parse_rate);
   arguments.read("--memory", command.mirror.memory_max, config::parse_memory);
   arguments.read("--session-timeout", command.mirror.session_timeout, config::parse_session_timeout);
@@ -107,7 +110,6 @@ int run_merge(const Arguments& arguments) {
   arguments.read("--into", merge.into, config::parse_merged_topic);
   arguments.read("--partitions", merge.partitions, config::parse_partition_count);
   arguments.read("--chained", merge.chained, config::parse_chained);
-  arguments.read("--start", merge.start, config::parse_start);
   return mirror(std::move(command));
 }
 

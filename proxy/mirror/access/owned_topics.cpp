@@ -40,9 +40,11 @@ OwnedTopics owned_topics(const MirrorClusters& clusters) {
     if (!record || record->is_promoted() || record->source_cluster_id != clusters.source.metadata().cluster_id)
       continue;
     const auto& source_name = record->source_topic;
+    // `reverse` suspends the writers of a topic that it is about to create.
+    const bool is_claimed = record->state == TopicRecord::State::reversing && clusters.records.may_change(name);
     if (name != config.topic_prefix + source_name || !matches(config.topics, source_name) ||
         matches(config.exclude, source_name, true) ||
-        !is_listed(clusters.destination, name, record->destination_topic_id))
+        (!is_claimed && !is_listed(clusters.destination, name, record->destination_topic_id)))
       continue;
     auto groups = record->mirror.groups;
     groups.insert(groups.end(), config.groups.begin(), config.groups.end());

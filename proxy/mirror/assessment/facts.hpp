@@ -36,14 +36,16 @@ struct PartitionFacts {
   enum class Progress { unknown, level, in_transaction, behind };
 
   std::optional<std::int64_t> source_end = {}, destination_end = {};
+  std::optional<std::int64_t> held = {};         // offsets that the copy has before the source's log start
   std::optional<std::int64_t> behind_ms = {};    // the age of the oldest record that is not copied
   std::optional<std::int64_t> reported_at = {};  // set if `source_end` is from `report`, and not measured
   Progress progress = Progress::unknown;
   LastKnown report = {};
   std::string divergence = {};                   // why the destination's log is not a copy
   std::optional<std::int64_t> lost_offset = {};  // of a record that only the source still has
-  bool lacks_beginning = false;                  // reverse: the former source, of the promoted topic's records
-  std::optional<DivergedRange> diverged = {};    // reverse: what only the former source has
+  bool has_history = false;      // reverse: the former source, from before the promoted topic's late start
+  bool lacks_beginning = false;  // reverse: the former source, of the promoted topic's records
+  std::optional<DivergedRange> diverged = {};  // reverse: what only the former source has
 
   // As the running mirror has measured them. Its reports are at most a few seconds apart while the source grows.
   std::optional<HoleRates> hole_rates(std::int64_t now) const {

@@ -58,6 +58,8 @@ enum class Kind {
   config_adjusted,
   diverged,
   records_deleted,
+  late_start,
+  held_records,
   not_running,
   idle,
   lagging,
@@ -77,6 +79,7 @@ enum class Kind {
   no_groups,
   group_ahead,
   group_behind,
+  group_before_start,
   groups_unchecked,
   acls_differ,
   acls_unsynced,
@@ -116,6 +119,7 @@ Findings assess(const Facts& facts);
 
 // The parts of assess().
 void assess_topics(const Facts& facts, Collector& findings);
+void assess_history(const Facts& facts, Collector& findings);
 void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& findings);
 
 // What a mirror cannot do at a destination with these features, one sentence for each API that it lacks.

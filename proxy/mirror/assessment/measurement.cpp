@@ -51,7 +51,11 @@ Async<> LogMeter::inspect(MirrorClusters& clusters, TopicFacts& topic, std::int3
     partition_of(topic, index).divergence = error.what();
     co_return;
   }
+  auto pending = source_.offset(partition, OffsetSpec::log_start);
   const auto copy_start = co_await destination_.offset(copy, OffsetSpec::log_start);
+  const auto copy_end = co_await destination_.offset(copy, OffsetSpec::high_watermark);
+  const auto source_start = co_await pending;
+  partition_of(topic, index).held = settings->held_offsets(index, source_start, copy_start, copy_end);
   const auto permit = co_await readers_.acquire(1);
   const verification::Log log{source_, partition, "source", settings->is_source_compacted};
   const auto lost = co_await verification::find_lost_record(log, budget_, settings->retention, copy_start);
@@ -140,15 +144,18 @@ Async<> LogMeter::compare_with_cutover(TopicFacts& topic, std::int32_t index) {
   facts.diverged = co_await find_divergence(former_view, *facts.destination_end, promoted_view, cutover, copier);
 
   const verification::Log log{destination_, partition, "destination", has_holes};
-  const auto rules = retention_rules(std::nullopt, topic.destination.config, topic.source.config);
+  const auto former_start = co_await former.list_offset(leader, OffsetSpec::log_start);
+  facts.has_history = !is_recreated(topic) && former_start < offset_of(promotion.start_offsets, index);
+  auto rules = retention_rules(std::nullopt, topic.destination.config, topic.source.config);
+  rules.start_offsets = promotion.start_offsets;
   const auto start = std::min(cutover, offset_of(promotion.promoted_starts, index));
   facts.lost_offset = co_await verification::find_lost_record(log, budget_, rules, start);
   if (facts.diverged || !promoted_view) co_return;
 
   // The promoted topic may have kept what the former source has deleted, as log_start_delay makes it.
   const verification::Log kept{source_, partition, "source", has_holes};
-  const auto former_start = co_await former.list_offset(leader, OffsetSpec::log_start);
-  const auto real_rules = retention_rules(std::nullopt, real_config(topic.source.config, promotion), {});
+  auto real_rules = retention_rules(std::nullopt, real_config(topic.source.config, promotion), {});
+  real_rules.start_offsets = promotion.history_ends;
   const auto missing = co_await verification::find_lost_record(kept, budget_, real_rules, former_start);
   facts.lacks_beginning = missing.has_value();
   if (missing) facts.diverged = DivergedRange{*facts.destination_end, *facts.destination_end};

@@ -175,6 +175,7 @@ Findings assess(const Facts& facts) {
   Collector findings(facts.request.purpose);
   assess_selection(facts, findings);
   assess_topics(facts, findings);
+  assess_history(facts, findings);
   if (facts.request.purpose == Purpose::reverse)
     for (const auto& topic : facts.topics) assess_reversal(facts, topic, findings);
   assess_destination(facts, findings);

@@ -95,6 +95,8 @@ std::optional<TopicRecord> inherited_promotion(const Facts& facts, const TopicFa
   promotion->state = State::promoted;  // nothing is left to finish on a deleted topic
   promotion->cutover.offsets.clear();
   promotion->promoted_starts.clear();
+  promotion->start_offsets.clear();
+  promotion->history_ends.clear();
   promotion->unrestored.reset();
   return promotion;
 }

@@ -214,14 +214,16 @@ class Survey {
     }
     std::list<Async<>> checks;
     std::set<std::string> copies;
+    StartOffsets starts;
     bool may_be_running = false;
     for (auto* topic : cohort.topics) {
       checks.push_back(check_topic(clusters, *topic));
       if (standing_of(facts_, *topic) != Standing::promoted) copies.insert(topic->topic.name);
+      if (const auto& record = topic->destination.record) starts[topic->topic.name] = record->start_offsets;
       may_be_running = may_be_running || topic->may_be_running;
     }
     if (facts_.uses_source() && (purpose_ == Purpose::status || purpose_ == Purpose::promote))
-      checks.push_back(attempt("group offsets", check_groups(cohort.config, copies, may_be_running)));
+      checks.push_back(attempt("group offsets", check_groups(cohort.config, copies, starts, may_be_running)));
     for (auto& check : checks) co_await check;
   }
 
@@ -266,11 +268,13 @@ class Survey {
     }
   }
 
-  Async<> check_groups(const config::Mirror& config, std::set<std::string> topics, bool may_be_running) {
-    const auto found = co_await compare_groups(config, source_, destination_, topics, patience(may_be_running));
+  Async<> check_groups(const config::Mirror& config, std::set<std::string> topics, StartOffsets starts,
+                       bool may_be_running) {
+    const auto found = co_await compare_groups(config, source_, destination_, topics, patience(may_be_running), starts);
     std::ranges::copy(found.groups, std::back_inserter(facts_.groups.groups));
     std::ranges::copy(found.differences, std::back_inserter(facts_.groups.differences));
     std::ranges::copy(found.unchecked, std::back_inserter(facts_.groups.unchecked));
+    std::ranges::copy(found.before_start, std::back_inserter(facts_.groups.before_start));
   }
 
   Async<> check_access(const std::vector<Cohort>& cohorts) {

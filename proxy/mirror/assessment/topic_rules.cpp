@@ -327,6 +327,8 @@ std::string describe_unrestored(const TopicRecord& record, const std::string& ke
            fmt::format(". Lower it when applications have written {} bytes to each partition", real);
   if (key == "retention.ms" && record.is_chained)
     return lead + "the source is a copy too, and may have older records. Lower it if they may go";
+  if (key == "retention.ms" && !record.held_retention.empty())
+    return lead + "an earlier promotion had left it so, and there may be older records. Lower it if they may go";
   if (key == "retention.ms")
     return lead + fmt::format(
                       "brokers would take the first records, which have no timestamp, for expired. Lower it "

@@ -148,8 +148,15 @@ Async<> Drain::sync_final_groups(Applications applications) {
   auto surveying = find_active_groups(clusters_.source, names(), clusters_.group);
   co_await sync_groups();
   const auto topics = names();
-  const auto compared = co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics);
+  StartOffsets starts;
+  for (const auto& [name, settings] : settings_) starts[name] = settings->retention.start_offsets;
+  const auto compared =
+      co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics, 0s, starts);
   const auto active = co_await surveying;
+  if (!compared.before_start.empty())
+    throw FatalError(fmt::format("group {} has gone back to before the late start of {}: let it catch up, or reset it",
+                                 compared.before_start.front().group,
+                                 to_string(compared.before_start.front().partition)));
   report_.active_groups = active.all();
   co_await require_settable(clusters_.destination, compared, clusters_.config.origin);
   for (const auto& difference : compared.differences) {

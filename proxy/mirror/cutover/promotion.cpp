@@ -28,6 +28,7 @@ TopicRecord promoting(const TopicFacts& topic, PromotionOptions options, const T
   const auto source = real_config(topic.source.config, topic.source.record);
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);
+  record.held_retention = held_retention(source, topic.source.record);
   for (const auto& [key, value] : delayed) record.source_configs[key] = value;
   record.mirror.add(
       {mirror.group, mirror.groups, mirror.acls, mirror.quotas, record.mirror.name, record.mirror.source});

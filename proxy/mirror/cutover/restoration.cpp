@@ -68,12 +68,13 @@ Async<LogContent> inspect_content(kafka::Client& client, TopicPartition partitio
   const auto offsets = end - content.start;
 
   const auto age_max = limit_to_restore(record, copy, "retention.ms");
-  if (age_max >= 0 && (content.start > 0 || record.is_chained) && offsets > 0) {
+  const bool may_be_overdue = record.is_chained || !record.held_retention.empty();
+  if (age_max >= 0 && (content.start > 0 || may_be_overdue) && offsets > 0) {
     const auto first = co_await batch_from(view, content.start);
     content.begins_without_timestamp = content.start > 0 && first && first->header.max_timestamp < 0;
     // A marker does not tell the age of the records behind it.
     content.is_overdue =
-        record.is_chained && first &&
+        may_be_overdue && first &&
         (first->header.is_control() || client.scheduler().timestamp() - first->header.max_timestamp > age_max);
   }
   const auto limit = limit_to_restore(record, copy, "retention.bytes");

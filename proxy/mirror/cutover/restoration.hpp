@@ -11,7 +11,7 @@ struct LogContent {
   std::int64_t marker_bytes = 0;           // estimated
   // Then the first segment may have the timestamp of deleted padding, which is the oldest possible.
   bool begins_without_timestamp = false;
-  // The source is a copy too, without a retention, and may have records that the real one would delete.
+  // The source is a copy too or has its retention held, and may have records that the real one would delete.
   bool is_overdue = false;
 };
 

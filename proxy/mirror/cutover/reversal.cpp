@@ -46,6 +46,8 @@ TopicRecord reversing(const assessment::Facts& facts, const TopicFacts& topic,
   const auto has_more = [](const PartitionFacts& one) { return one.lost_offset.has_value(); };
   record.follow_log_start = promoted.follows_log_start() && std::ranges::none_of(topic.partitions, has_more);
   record.log_start_delay = promoted.log_start_delay;
+  record.history_ends = promoted.start_offsets;
+  record.start_offsets = promoted.history_ends;
   record.mirror = mirror;
   for (std::int32_t i = 0; i < topic.topic.destination_partitions; ++i)
     record.reversed_at.offsets.push_back(*topic.partitions[static_cast<std::size_t>(i)].destination_end);
@@ -53,6 +55,17 @@ TopicRecord reversing(const assessment::Facts& facts, const TopicFacts& topic,
   record.generation = promoted.generation + 1;
   const auto& fence = earlier && earlier->state == State::reversing ? earlier->unfenced : promoted.unfenced;
   record.unfenced = unfenced_state(topic.destination.config, fence, topic.fence.has_owner, false);
+  return record;
+}
+
+// The claim on a topic that is to be filled, under which its writers are suspended before it exists or admits them.
+// Like the record of a recopied topic, it is about the deleted one.
+TopicRecord awaiting_fill(const assessment::Facts& facts, const TopicFacts& topic,
+                          const TopicRecord::MirrorOptions& mirror) {
+  const auto& promoted = *topic.source.record;
+  TopicRecord record{facts.source.id, topic.topic.name, topic.topic.id, promoted.source_topic_id, State::reversing};
+  record.mirror = mirror;
+  record.generation = promoted.generation + 1;
   return record;
 }
 
@@ -176,6 +189,8 @@ class Reversal final : public Operation {
       if (action == Action::remove) changes_[topic.topic.name] = {topic.stored, *topic.stored};
       if (action == Action::convert || (action == Action::recopy && options_.recopies))
         changes_[topic.topic.name] = {topic.stored, reversing(*facts_, topic, clusters_->options())};
+      if (action == Action::fill && context_.config.acls && !topic.destination.record)
+        changes_[topic.topic.name] = {topic.stored, awaiting_fill(*facts_, topic, clusters_->options())};
     }
     const auto intact = targets(with(Action::convert));
     co_await fence_.transactions().report_unfinished(intact, report_);
@@ -370,6 +385,9 @@ class Reversal final : public Operation {
   }
 
   Async<> fill() {
+    auto claimed = with(Action::fill);
+    std::erase_if(claimed, [this](const TopicFacts* topic) { return !changes_.contains(topic->topic.name); });
+    co_await each(claimed, &Reversal::release);
     auto all = targets(with(Action::fill));
     log::info("copying the topics again; if this is interrupted, any mirror continues it", {{"step", "recopy"}});
     auto admitting = destination_.retry([&](Freshness) { return fence_.admit_writers(all); });

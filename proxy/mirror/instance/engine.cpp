@@ -156,6 +156,7 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   assignment_.describe(status);
   describe_topics(status);
   status.total.deleted += log_starts_.deleted_within_retention();
+  status.held_offsets = log_starts_.held();
   status.is_retired = is_retired();
   if (status.is_retired) return status;  // the source may be gone for good, which is no longer a problem
   status.groups = groups_.statuses();

@@ -1,5 +1,7 @@
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 
+#include <fmt/format.h>
+
 namespace proxy {
 
 using State = TopicRecord::State;
@@ -24,7 +26,7 @@ bool is_source_recreated(const TopicRecord& record, const SelectedTopic& topic) 
 kafka::TopicConfig real_config(kafka::TopicConfig config, const std::optional<TopicRecord>& record) {
   if (!record) return config;
   const kafka::TopicConfig real{record->real_configs()};
-  // The next promotion works out a size limit and the ISR anew. It could not tell what a lower retention.ms deletes.
+  // The next promotion works out a size limit and the ISR anew. For retention.ms, see held_retention().
   auto substitutes = is_a_copy(record) ? desired_config(real, config_policy(*record, Retention::none))
                                        : record->unrestored.value_or(kafka::Configs());
   if (!is_a_copy(record))
@@ -80,10 +82,34 @@ void note_source_config(TopicRecord& record, const kafka::TopicConfig& source) {
   if (source.values.contains(min_in_sync_key)) record.source_configs[min_in_sync_key] = source.value(min_in_sync_key);
 }
 
+// It is kept apart from the real settings, because a copy with that retention would delete what the source has.
+std::string held_retention(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record) {
+  const bool is_held =
+      source_record && source_record->unrestored && source_record->unrestored->contains("retention.ms");
+  return is_held && source.value("retention.ms") == "-1" ? source_record->real_configs()["retention.ms"] : "";
+}
+
+std::vector<std::string> describe_replaced_retention(const kafka::TopicConfig& source, const kafka::TopicConfig& copy) {
+  // Another instance may have created the topic a moment ago, without limits.
+  const bool has_copy_settings =
+      copy.overrides.contains("message.timestamp.type") && copy.overrides.contains("compression.type");
+  std::vector<std::string> lines;
+  for (const auto& [key, value] : retention_of(source)) {
+    const auto own = copy.value(key);
+    if (!copy.overrides.contains(key) || own == value || (has_copy_settings && own == "-1")) continue;
+    lines.push_back(fmt::format(
+        "the destination's topic has {0}={1}, which the mirror replaces: a copy keeps records as long as the source, "
+        "which has {0}={2}",
+        key, own, value));
+  }
+  return lines;
+}
+
 RetentionRules retention_rules(const std::optional<TopicRecord>& record, const kafka::TopicConfig& source,
                                const kafka::TopicConfig& copy) {
   return {retention_limit(source, "retention.ms"), retention_limit(source, "retention.bytes"),
-          record && !has_retention(copy) ? record->retained_from : std::nullopt};
+          record && !has_retention(copy) ? record->retained_from : std::nullopt,
+          record ? record->start_offsets : std::vector<std::int64_t>()};
 }
 
 TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<TopicRecord>& record,
@@ -102,6 +128,7 @@ TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<Top
   settings.follows_log_start = record->follows_log_start();
   settings.log_start_delay = record->log_start_delay;
   settings.initial_offsets = record->initial_offsets;
+  settings.history_ends = record->history_ends;
   settings.seed_phase = seed_phase(record->state);
   settings.seed_ends = record->seed_ends;
   settings.reversed_at = record->reversed_at;

@@ -28,6 +28,15 @@ ConfigPolicy config_policy(const TopicRecord& record, Retention retention);
 // Notes the settings that a promotion restores. They include those of earlier states, which the copy may still have.
 void note_source_config(TopicRecord& record, const kafka::TopicConfig& source);
 
+// The real retention.ms of a source whose promotion has left that at -1, as long as it is. Else empty.
+std::string held_retention(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record);
+
+// One sentence for each limit that somebody has given a destination topic, and that will not apply once it is a copy.
+std::vector<std::string> describe_replaced_retention(const kafka::TopicConfig& source, const kafka::TopicConfig& copy);
+inline constexpr const char* keep_longer_remedy =
+    "log_start_delay keeps them up to 30 days longer; for a retention of its own, fill the topic with `mirrorpid "
+    "merge`";
+
 RetentionRules retention_rules(const std::optional<TopicRecord>& record, const kafka::TopicConfig& source,
                                const kafka::TopicConfig& copy);
 

@@ -6,7 +6,8 @@
 namespace proxy {
 namespace {
 
-constexpr std::int64_t version = 1;
+// Release 0.3 would ignore the keys of a late start, and then copy or delete the history. It leaves version 2 alone.
+constexpr std::int64_t plain_version = 1, late_start_version = 2;
 
 template <typename T>
 boost::json::array to_array(const std::vector<T>& values) {
@@ -84,6 +85,10 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "chained") record.is_chained = value.as_bool();
     if (key == "promoted_starts") record.promoted_starts = read_offsets(value);
     if (key == "unrestored") record.unrestored = read_configs(value);
+    if (key == "retention_lowered_at") record.retention_lowered_at = value.as_int64();
+    if (key == "held_retention_ms") record.held_retention = value.as_string();
+    if (key == "start_offsets") record.start_offsets = read_offsets(value);
+    if (key == "history_ends") record.history_ends = read_offsets(value);
   }
 }
 
@@ -101,6 +106,7 @@ void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
 
 kafka::Configs TopicRecord::real_configs() const {
   auto configs = source_configs;
+  if (!held_retention.empty()) configs["retention.ms"] = held_retention;
   configs.insert(original_configs.begin(), original_configs.end());
   return configs;
 }
@@ -124,7 +130,7 @@ bool is_superseded(const TopicRecord& promoted, const std::optional<TopicRecord>
 std::string serialize(const TopicRecord& record) {
   const auto& mirror = record.mirror;
   boost::json::object json{
-      {"version", version},
+      {"version", record.start_offsets.empty() && record.history_ends.empty() ? plain_version : late_start_version},
       {"state", to_string(record.state)},
       {"source_cluster_id", record.source_cluster_id},
       {"source_topic", record.source_topic},
@@ -161,6 +167,10 @@ std::string serialize(const TopicRecord& record) {
   if (record.is_chained) json["chained"] = true;
   if (!record.promoted_starts.empty()) json["promoted_starts"] = to_array(record.promoted_starts);
   if (record.unrestored) json["unrestored"] = to_json(*record.unrestored);
+  if (record.retention_lowered_at > 0) json["retention_lowered_at"] = record.retention_lowered_at;
+  if (!record.held_retention.empty()) json["held_retention_ms"] = record.held_retention;
+  if (!record.start_offsets.empty()) json["start_offsets"] = to_array(record.start_offsets);
+  if (!record.history_ends.empty()) json["history_ends"] = to_array(record.history_ends);
   return boost::json::serialize(json);
 }
 
@@ -169,7 +179,8 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
     const auto json = boost::json::parse(text);
     const auto string = [&](const char* key) { return std::string(json.at(key).as_string()); };
     const auto state = parse_state(string("state"));
-    if (json.at("version") != version || !state) return std::nullopt;
+    const auto& version = json.at("version");
+    if ((version != plain_version && version != late_start_version) || !state) return std::nullopt;
     TopicRecord record{string("source_cluster_id"),
                        string("source_topic"),
                        mapping::TopicId::parse(string("source_topic_id")).value(),

@@ -79,6 +79,12 @@ struct TopicRecord {
   std::vector<std::int64_t> promoted_starts = {};               // the log start offsets at the cutover
   // Set once the real settings are restored. Has those that got another value, to keep records or to stay writable.
   std::optional<kafka::Configs> unrestored = {};
+  std::int64_t retention_lowered_at = 0;  // when that was first seen at the source, while it is being delayed
+  std::string held_retention = {};        // the real retention.ms of a source that its promotion has left at -1
+
+  // By partition, the records before which only one of the two topics has. `reverse` swaps these.
+  std::vector<std::int64_t> start_offsets = {};  // only the source: this topic began late
+  std::vector<std::int64_t> history_ends = {};   // only this topic: the source began late
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

@@ -90,7 +90,7 @@ Async<> MergedTopics::prepare(const std::string& destination, const std::vector<
         fmt::format("topic {} would be copied into itself, because the source and the destination are one "
                     "cluster. Check the addresses, or name a topic with {} that is not selected",
                     destination, clusters_.setting("into")));
-  if (clusters_.options.start.timestamp > clusters_.scheduler.timestamp())
+  if (clusters_.config.start.timestamp > clusters_.scheduler.timestamp())
     throw BlockedError(clusters_.setting("start") + " is in the future: correct it, or wait until then");
   const auto& listed = clusters_.destination.metadata().topics;
   auto target = listed.contains(destination) ? listed.at(destination) : kafka::TopicMetadata();

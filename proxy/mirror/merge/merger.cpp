@@ -74,7 +74,7 @@ Async<> Merger::close() {
 Async<bool> Merger::finish(MirrorOutcome) {
   auto uncommitted = status("").partitions;
   // The next run would choose another start, unless that is the earliest offset.
-  const bool has_fixed_start = clusters_.options.start.kind == config::Start::Kind::earliest;
+  const bool has_fixed_start = clusters_.config.start.kind == config::Start::Kind::earliest;
   std::erase_if(uncommitted, [&](const auto& entry) {
     return entry.second.position < 0 || (entry.second.offsets == 0 && has_fixed_start);
   });

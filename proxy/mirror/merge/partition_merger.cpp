@@ -141,7 +141,7 @@ Async<> PartitionMerger::resume(LogPair logs, const Tail& tail) {
   const bool is_recreated = commit && !commit->is_for(*link_.settings);
   const auto first_partitions = co_await first_partition_count(route_, first_listed_);
   if (!commit || is_recreated) {
-    auto start = clusters_.options.start;
+    auto start = clusters_.config.start;
     if (is_recreated || (start.kind == config::Start::Kind::latest && link_.name.partition >= first_partitions))
       start = {};
     const auto position = co_await start_offset(route_, logs.source, start);

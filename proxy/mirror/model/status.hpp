@@ -127,6 +127,7 @@ struct MirrorStatus {
   std::string idle = "fetching the metadata of both clusters";
   std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
   Copied total;                                          // since the start, including revoked partitions
+  std::uint64_t held_offsets = 0;                        // in this instance's copies, before the source's log start
   std::vector<TopicStatus> topics;
   std::vector<TopicProblem> topic_problems;  // the worst first
   std::vector<GroupStatus> groups;

@@ -5,6 +5,7 @@
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/preflight/sampling.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/sync/late_start.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy::verification {
@@ -26,6 +27,7 @@ struct PartitionPlan {
 struct TopicPlan {
   bool is_compacted = false;
   bool is_seeded = false;
+  std::vector<std::int64_t> start_offsets;
   std::vector<PartitionPlan> partitions;
   Warnings warnings;
 };
@@ -59,6 +61,7 @@ struct Planner {
     const auto copy = clusters.at_destination(plan.range.partition);
     const bool is_new = partition >= topic.destination_partitions;
     plan.log_start = co_await clusters.source.offset(plan.range.partition, OffsetSpec::log_start);
+    plan.log_start = std::max(plan.log_start, offset_of(parent.start_offsets, partition));
     auto source_end = clusters.source.offset(plan.range.partition, OffsetSpec::high_watermark);
     const auto end = co_await clusters.source.offset(plan.range.partition, OffsetSpec::last_stable);
     plan.source_end = co_await source_end;
@@ -143,6 +146,7 @@ struct Planner {
     } catch (const kafka::Error& error) {
       plan.warnings.push_back(std::string("the estimate assumes no compaction: ") + error.what());
     }
+    if (!plan.is_compacted) plan.start_offsets = co_await expected_start_offsets(clusters, topic);
     std::vector<Async<PartitionPlan>> pending;
     pending.reserve(static_cast<std::size_t>(topic.partitions));
     for (std::int32_t i = 0; i < topic.partitions; ++i) pending.push_back(plan_partition(topic, i, plan));

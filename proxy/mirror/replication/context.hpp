@@ -37,6 +37,7 @@ struct RetentionRules {
   std::int64_t retention_bytes = -1;  // likewise
   // By partition, the offset from which the copy has had no retention of its own. Empty: it still has.
   std::optional<std::vector<std::int64_t>> retained_from = {};
+  std::vector<std::int64_t> start_offsets = {};  // by partition, where a copy began that left out the history
 
   // Only before this offset can a record have expired in the copy.
   std::int64_t expirable_end(std::int32_t partition) const {
@@ -56,8 +57,9 @@ struct TopicSettings {
   mapping::TopicId destination_id = {};
   bool is_adopted = false;  // the copy began without a topic record
   bool follows_log_start = false;
-  // By partition, the source's log start offset when the copy began. Offsets below it are not lost records.
+  // By partition, the offset at which the copy began. Offsets below it are not lost records.
   std::vector<std::int64_t> initial_offsets = {};
+  std::vector<std::int64_t> history_ends = {};  // see TopicRecord
   bool is_source_compacted = false;
   bool is_destination_compacted = false;
   std::int64_t delete_retention_ms = 0;  // of the source
@@ -74,6 +76,16 @@ struct TopicSettings {
   Cutover reversed_at = {};  // the destination was the source up to there, so applications wrote that part
 
   std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
+  // Where the copy is to begin while its source begins at `source_start`.
+  std::int64_t first_offset(std::int32_t partition, std::int64_t source_start) const {
+    return std::max(source_start, offset_of(retention.start_offsets, partition));
+  }
+  // How many offsets a copy that follows the log start still has before its source's.
+  std::int64_t held_offsets(std::int32_t partition, std::int64_t source_start, std::int64_t copy_start,
+                            std::int64_t copy_end) const {
+    const auto count = std::min(source_start, copy_end) - std::max(copy_start, initial_offset(partition));
+    return follows_log_start ? std::max<std::int64_t>(count, 0) : 0;
+  }
   // The offset at which a partition waits for the next phase of seeding.
   std::int64_t write_limit(std::int32_t partition) const {
     if (seed_phase == SeedPhase::none || seed_phase == SeedPhase::cleaning) return INT64_MAX;

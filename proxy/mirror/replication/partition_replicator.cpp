@@ -191,6 +191,7 @@ Async<PartitionReplicator::State> PartitionReplicator::await_lease() {
 
 Async<PartitionReplicator::State> PartitionReplicator::copy() {
   if (writer_->end() >= write_limit()) co_return State::awaiting_seed_phase;
+  if (writer_->end() < link_.settings->first_offset(link_.name.partition, 0)) co_return State::skipping_deleted;
   std::optional<SourceReader> reader;
   reader.emplace(*logs_, writer_->end(), tail_, changed_,
                  [this](const kafka::Fetched& response) { progress_.fetched(response); });
@@ -275,11 +276,12 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
 
 Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   co_await writer_->flush();
-  const auto start = co_await link_.source->list_offset(logs_->source.leader, kafka::OffsetSpec::log_start);
+  const auto log_start = co_await link_.source->list_offset(logs_->source.leader, kafka::OffsetSpec::log_start);
+  const auto start = link_.settings->first_offset(link_.name.partition, log_start);
   if (start <= writer_->end())
     throw RetriableError(fmt::format("offset {} is out of range at the source", writer_->end()));
   co_await find_leaders(link_, Freshness::refreshed);  // ListOffsets goes by name: this checks the topic id
-  progress_.source_deleted_up_to(start);
+  progress_.source_deleted_up_to(log_start);
   const auto target = std::min(start, write_limit());
   if (constexpr std::int64_t noticeable = 1'000'000; target - writer_->end() > noticeable)
     link_.context.log(log::Level::info, "advancing the copy to the source's log start offset",
@@ -304,7 +306,7 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
           start - writer_->end());
   }
   co_await fill_with_markers(*writer_, target);
-  tail_.source_start = start;
+  tail_.source_start = log_start;
   tail_.source_batch.reset();
   co_return State::copying;
 }
@@ -324,7 +326,8 @@ Async<PartitionReplicator::State> PartitionReplicator::await_seed_phase() {
 Bottleneck PartitionReplicator::waiting_for() const {
   if (!writer_ || writer_->end() >= write_limit()) return Bottleneck::none;
   if (writer_->is_writing_markers() || (!writer_->is_idle() && pace_.is_limited_by_holes())) return Bottleneck::markers;
-  return !writer_->is_idle() || writer_->end() < tail_.source_start ? Bottleneck::destination : Bottleneck::link;
+  const auto first = link_.settings->first_offset(link_.name.partition, tail_.source_start);
+  return !writer_->is_idle() || writer_->end() < first ? Bottleneck::destination : Bottleneck::link;
 }
 
 // An idle partition gets no error from a deposed leader that is cut off, or from a changed destination.

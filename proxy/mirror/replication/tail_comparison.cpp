@@ -65,6 +65,8 @@ class TailComparison {
   }
 
  private:
+  std::int64_t first_offset() const { return link_.settings->first_offset(link_.name.partition, tail_.source_start); }
+
   bool is_own(std::int64_t producer_id) const {
     return OwnId::is_one(producer_id) && OwnId::region_of(producer_id) == link_.context.region;
   }
@@ -106,7 +108,7 @@ class TailComparison {
 
   // The records of a copy may have expired. An emptied topic that never was a copy would lack records.
   Async<> check_empty_copy() {
-    if (tail_.source_start >= end_ || (checkpoint_ && checkpoint_->offset >= end_)) co_return;
+    if (first_offset() >= end_ || (checkpoint_ && checkpoint_->offset >= end_)) co_return;
     const auto producers = co_await link_.destination->producers(logs_.destination.leader);
     const auto own = [this](const kafka::ProducerState& state) { return is_own(state.producer_id); };
     if (std::ranges::any_of(producers, own) || (producers.empty() && !link_.settings->is_adopted)) co_return;
@@ -161,7 +163,7 @@ class TailComparison {
   }
 
   void note_copied(const Entry& copied, std::int64_t producer_id) {
-    tail_.ends_with_padding = copied.kind == Entry::Kind::padding && end_ <= tail_.source_start;
+    tail_.ends_with_padding = copied.kind == Entry::Kind::padding && end_ <= first_offset();
     if (is_own(producer_id) && !checkpoint_) forget_inherited_record();
     if (copied.kind != Entry::Kind::record) return;
     is_last_record_same_ = false;

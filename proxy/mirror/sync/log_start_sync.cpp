@@ -46,8 +46,15 @@ Async<> LogStartSync::sync_now(const CopiedPartitions& copied) {
   co_await tasks_.wait_for_all();
 }
 
+std::uint64_t LogStartSync::held() const {
+  std::uint64_t sum = 0;
+  for (const auto& entry : memories_) sum += static_cast<std::uint64_t>(entry.second.held);
+  return sum;
+}
+
 Async<> LogStartSync::start_round(const CopiedPartitions& copied) {
   std::erase_if(memories_, [&](const auto& entry) { return !copied.contains(entry.first); });
+  delayed_.keep_only(copied);
   // Starting the partitions in slices keeps the memory of most of them free.
   const auto slice = std::max<std::size_t>(500, copied.size() / 10);
   std::size_t started = 0;
@@ -64,21 +71,32 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
   const auto destination = clusters_.at_destination(partition);
   // In this order, so that the copy never starts later merely because it followed the source meanwhile.
   const auto copy_start = co_await clusters_.destination.offset(destination, OffsetSpec::log_start);
+  const auto& settings = *copy.settings;
+  const auto index = partition.partition;
   // Most partitions need no request to the distant source.
-  if (copy.source_start == copy_start || (copy.source_start > copy_start && !copy.settings->follows_log_start))
+  if (const auto known = copy.source_start < 0 ? -1 : settings.first_offset(index, copy.source_start);
+      known == copy_start || (known > copy_start && !settings.follows_log_start)) {
+    memories_.erase(partition);
     co_return;
-  const auto source_start = co_await clusters_.source.offset(partition, OffsetSpec::log_start);
-  const std::tuple starts(source_start, copy_start, copy.settings->retention);
+  }
+  const auto log_start = co_await clusters_.source.offset(partition, OffsetSpec::log_start);
+  const auto source_start = settings.first_offset(index, log_start);
+  const auto note_held = [&](std::int64_t from) {
+    memories_[partition].held = settings.held_offsets(index, log_start, from, copy.position);
+  };
+  note_held(copy_start);
+  std::tuple starts(source_start, copy_start, settings.retention, settings.allows_deletion);
   if (source_start == copy_start || memories_[partition].accepted == starts) co_return;
   if (copy_start > source_start) {
     co_await check_missing(partition, copy, copy_start);
     memories_[partition].accepted = starts;
     co_return;
   }
-  const auto delayed =
-      memories_[partition].source_start.update(source_start, clusters_.scheduler.now(), copy.settings->log_start_delay);
+  // A source that began late has not deleted the history. That goes with the first later record that it does delete.
+  if (!settings.follows_log_start || source_start <= offset_of(settings.history_ends, index)) co_return;
+  const auto delayed = co_await delayed_.due(partition, copy.settings, source_start);
   auto before = std::min(delayed, copy.position);
-  if (!copy.settings->follows_log_start || before <= copy_start) co_return;
+  if (before <= copy_start) co_return;
   const auto features = co_await clusters_.destination.platform_features();
   if (!features.has_delete_records) {  // the copy has the source's retention instead
     memories_[partition].accepted = starts;
@@ -88,8 +106,9 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
     if (source_start > copy.settings->initial_offset(partition.partition))
       clusters_.warn(
           fmt::format("{} now begins at offset {} at the source, but records cannot be deleted from a copy with "
-                      "cleanup.policy=compact. If they were erased, give the source topic the delete policy too until "
-                      "the copy has followed",
+                      "cleanup.policy=compact. If they were erased, give the source topic retention.ms=-1, "
+                      "retention.bytes=-1 and cleanup.policy=compact,delete in one change, and undo that in one change "
+                      "when the copy has followed",
                       to_string(partition), source_start));
     memories_[partition].accepted = starts;
     co_return;
@@ -98,11 +117,15 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
     // Markers have the time of the copy. If a segment's markers are all deleted, a lookup by time still picks that
     // segment and finds nothing; with one left, it lands early.
     const auto last = co_await batch_at(clusters_.destination, destination, before - 1);
-    if (last && last->is_control()) memories_[partition].accepted = {source_start, --before, copy.settings->retention};
+    if (last && last->is_control()) {
+      std::get<1>(starts) = --before;
+      memories_[partition].accepted = starts;
+    }
   }
   const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);
   auto pending = clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });
   co_await pending;
+  note_held(before);
   if (!is_early) co_return;
   deleted_within_retention_ += static_cast<std::uint64_t>(before - copy_start);
   log_.write(log::Level::info, "deleted records within their retention, as the source did",

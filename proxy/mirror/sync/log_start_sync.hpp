@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/sync/delayed_offset.hpp"
+#include "proxy/mirror/sync/delayed_deletions.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 
@@ -11,7 +11,10 @@ namespace proxy {
 class LogStartSync {
  public:
   explicit LogStartSync(MirrorClusters& clusters)
-      : clusters_(clusters), budget_(clusters.scheduler), tasks_(clusters.scheduler, clusters.config.name) {}
+      : clusters_(clusters),
+        budget_(clusters.scheduler),
+        delayed_(clusters),
+        tasks_(clusters.scheduler, clusters.config.name) {}
 
   // Runs until it is cancelled.
   Async<> run(std::function<CopiedPartitions()> copied);
@@ -22,12 +25,15 @@ class LogStartSync {
 
   // The offsets that were deleted from copies although the source's retention does not explain that.
   std::uint64_t deleted_within_retention() const { return deleted_within_retention_; }
+  // The sum of TopicSettings::held_offsets(), as of the last round.
+  std::uint64_t held() const;
 
  private:
   struct Memory {
-    // Unequal log start offsets, the source's and the copy's, that need no action under these rules.
-    std::tuple<std::int64_t, std::int64_t, RetentionRules> accepted;
-    DelayedOffset source_start;
+    // Unequal log start offsets, the source's and the copy's, that need no action under these rules, and while the
+    // copy does or does not allow deletion.
+    std::tuple<std::int64_t, std::int64_t, RetentionRules, bool> accepted;
+    std::int64_t held = 0;
   };
 
   Async<> start_round(const CopiedPartitions& copied);
@@ -39,6 +45,7 @@ class LogStartSync {
 
   MirrorClusters& clusters_;
   verification::ReadBudget budget_;
+  DelayedDeletions delayed_;
   std::map<TopicPartition, Memory> memories_;
   std::uint64_t deleted_within_retention_ = 0;
   log::Limit log_;

@@ -208,6 +208,7 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
     throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
   if (!settings_) keeper_.note_options();
   keeper_.note_source(source, source_record_);
+  co_await keeper_.note_history();
 
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
   const auto changes = configs_.changes(desired(source), destination);

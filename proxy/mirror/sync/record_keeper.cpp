@@ -1,7 +1,10 @@
 #include "proxy/mirror/sync/record_keeper.hpp"
 
+#include <fmt/format.h>
+
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/sync/late_start.hpp"
 
 namespace proxy {
 namespace {
@@ -58,6 +61,9 @@ Async<bool> RecordKeeper::store(const TopicRecord& record) {
 
 Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record,
                             kafka::TopicConfig& destination) {
+  if (!seen_record_ || seen_record_->phase() != TopicRecord::Phase::reversing)
+    for (const auto& line : describe_replaced_retention(source, destination))
+      clusters_.warn(fmt::format("topic {}: {}. {}", topic_.name, line, keep_longer_remedy));
   std::vector<Async<std::int64_t>> starts, ends;
   for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
     // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
@@ -81,6 +87,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     record.is_adopted = true;
     record.initial_offsets[i] = 0;
   }
+  co_await plan_start(record, source, source_record);
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   record.log_start_delay = clusters_.config.log_start_delay.value_or(0ms);
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
@@ -101,12 +108,41 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   settled_record_.reset();
   if (!record.is_adopted) {
     const bool is_stored = co_await store(planned);
+    if (!is_stored && !planned.start_offsets.empty())
+      throw FatalError("a late start needs the topic record, which is refused: " + records_.refusal() +
+                       ". Allow the record, or start at `earliest`");
     record.is_adopted = true;  // without a stored record, seeding could not be resumed either
     settled_record_ = is_stored ? planned : record;
     if (settled_record_->state == TopicRecord::State::seeding)
       log::info("seeding", {{"mirror", clusters_.config.name}, {"topic", topic_.name}, {"phase", "writing"}});
   }
   record_ = settled_record_.value_or(record);
+}
+
+Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& source,
+                                 const std::optional<TopicRecord>& source_record) {
+  if (record.is_adopted) {
+    // A former source can become a copy without `reverse`, and a copy can get another source.
+    if (source_record && source_record->source_topic_id == topic_.destination_id)
+      record.history_ends = source_record->start_offsets;
+    if (seen_record_ && seen_record_->destination_topic_id == topic_.destination_id) {
+      record.start_offsets = seen_record_->start_offsets;
+      if (record.history_ends.empty()) record.history_ends = seen_record_->history_ends;
+    }
+    co_return;
+  }
+  const auto start = clusters_.config.start;
+  if (!clusters_.late_topics.contains(topic_.name) ||
+      !begins_late(start, source, source_record, seen_record_, clusters_.destination.metadata().cluster_id))
+    co_return;
+  if (start.timestamp > clusters_.scheduler.timestamp())
+    throw FatalError("its start is in the future: give an earlier time, or `latest`");
+  record.start_offsets = co_await find_start_offsets(clusters_.source, topic_, start);
+  for (std::size_t i = 0; i < record.start_offsets.size(); ++i)
+    record.initial_offsets[i] = std::max(record.initial_offsets[i], record.start_offsets[i]);
+  if (!record.start_offsets.empty())
+    log::info("the copy begins late, without the source's history",
+              {{"mirror", clusters_.config.name}, {"topic", topic_.name}});
 }
 
 void RecordKeeper::note_options() {
@@ -121,10 +157,23 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);
-  const auto now = clusters_.scheduler.now();
-  retention_lowered_at_ = delayed.empty() ? std::nullopt : std::optional(retention_lowered_at_.value_or(now));
-  for (const auto& [key, value] : delayed)
-    if (now < *retention_lowered_at_ + record.log_start_delay) record.source_configs[key] = value;
+  record.held_retention = held_retention(source, source_record);
+  const auto now = clusters_.scheduler.timestamp();
+  const auto lowered_at = record.retention_lowered_at > 0 ? record.retention_lowered_at : now;
+  const bool is_delayed = !delayed.empty() && now < lowered_at + record.log_start_delay.count();
+  record.retention_lowered_at = is_delayed ? lowered_at : 0;
+  if (!is_delayed) return;
+  for (const auto& [key, value] : delayed) record.source_configs[key] = value;
+}
+
+Async<> RecordKeeper::note_history() {
+  auto& record = *record_;
+  auto pending = is_history_gone(clusters_.source, topic_.name, record.start_offsets);
+  const bool is_gone_at_copy =
+      co_await is_history_gone(clusters_.destination, topic_.destination_name, record.history_ends);
+  const bool is_gone_at_source = co_await pending;
+  if (is_gone_at_source) record.start_offsets.clear();
+  if (is_gone_at_copy) record.history_ends.clear();
 }
 
 Async<> RecordKeeper::note_retention(const kafka::TopicConfig& destination) {

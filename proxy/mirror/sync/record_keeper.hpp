@@ -42,15 +42,19 @@ class RecordKeeper {
   void note_options();
   // Brings the current record up to date with the source.
   void note_source(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record);
+  // Takes a late start out of the current record once the history has expired.
+  Async<> note_history();
   // Stores from where the copy has no retention of its own. What that has deleted before is no loss.
   Async<> note_retention(const kafka::TopicConfig& destination);
 
  private:
+  Async<> plan_start(TopicRecord& record, const kafka::TopicConfig& source,
+                     const std::optional<TopicRecord>& source_record);
+
   MirrorClusters& clusters_;
   TopicRecords& records_;
   const SelectedTopic& topic_;
   std::optional<TopicRecord> seen_record_, record_, settled_record_;
-  std::optional<Scheduler::Time> retention_lowered_at_;  // at the source, while the record has the earlier value
 };
 
 }  // namespace proxy

@@ -45,6 +45,8 @@ Async<> TopicSync::start_round() {
   if (!selection_ || selection_->left_out != selection.left_out)
     for (const auto& name : selection.left_out)
       clusters_.warn(fmt::format("topic {} is left out: {}. Name it to copy it, or exclude it", name, left_out_reason));
+  if (!selection_ && clusters_.config.start.kind != config::Start::Kind::earliest)
+    for (const auto& topic : selection.topics) clusters_.late_topics.insert(topic.name);
   selection_ = std::move(selection);
   next_listing_ = clusters_.scheduler.now() + metadata_interval(clusters_.source.metadata());
   for (auto& entry : missed_listings_) ++entry.second;

@@ -101,6 +101,10 @@ class PartitionComparer {
 
   Async<> compare_bounds() {
     source_bounds_ = co_await bounds_of(source_, 0);
+    const auto late_start = proxy::offset_of(rules_.retention.start_offsets, source_.partition.partition);
+    const auto first = std::max(source_bounds_.start, std::min(late_start, source_bounds_.stable_end));
+    result_.skipped = static_cast<std::uint64_t>(first - source_bounds_.start);
+    source_bounds_.start = first;
     copy_bounds_ = co_await bounds_of(copy_, source_bounds_.stable_end);
     result_.source_start = source_bounds_.start;
     result_.from = std::max(source_bounds_.start, copy_bounds_.start);

@@ -3,6 +3,7 @@
 #include "proxy/mirror/lifecycle/groups.hpp"
 #include "proxy/mirror/model/group_lag.hpp"
 #include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
 namespace {
@@ -20,8 +21,13 @@ Async<std::vector<kafka::Group>> list_all_groups(kafka::Client& source) {
 class GroupComparer {
  public:
   GroupComparer(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                std::set<std::string> topics, Scheduler::Duration patience)
-      : config_(config), source_(source), destination_(destination), topics_(std::move(topics)), patience_(patience) {}
+                std::set<std::string> topics, Scheduler::Duration patience, StartOffsets starts)
+      : config_(config),
+        source_(source),
+        destination_(destination),
+        topics_(std::move(topics)),
+        patience_(patience),
+        starts_(std::move(starts)) {}
 
   Async<GroupComparison> run() {
     if (config_.groups.empty() || topics_.empty()) co_return result_;
@@ -39,6 +45,7 @@ class GroupComparer {
     std::ranges::sort(result_.groups, {}, &kafka::Group::id);
     std::ranges::stable_sort(result_.differences, {}, &GroupDifference::group);
     std::ranges::sort(result_.unchecked);
+    std::ranges::stable_sort(result_.before_start, {}, &GroupDifference::group);
     co_return std::move(result_);
   }
 
@@ -60,6 +67,7 @@ class GroupComparer {
     for (const auto& entry : *first)
       if (topics_.contains(entry.first.topic)) open.push_back({group.id, entry.first, entry.second.offset, -1});
     if (open.empty()) co_return;
+    co_await compare_with_starts(open);
     const auto deadline = scheduler.now() + patience_;
     for (auto source = first;;) {
       auto copied = std::make_shared<const kafka::GroupOffsets>();
@@ -80,6 +88,17 @@ class GroupComparer {
     result_.differences.insert(result_.differences.end(), open.begin(), open.end());
   }
 
+  Async<> compare_with_starts(std::vector<GroupDifference> offsets) {
+    for (auto& one : offsets) {
+      const auto starts = starts_.find(one.partition.topic);
+      if (starts == starts_.end()) continue;
+      one.destination = proxy::offset_of(starts->second, one.partition.partition);
+      if (one.source < 0 || one.source >= one.destination) continue;
+      const auto log_start = co_await source_.offset(one.partition, kafka::OffsetSpec::log_start);
+      if (log_start < one.destination) result_.before_start.push_back(one);
+    }
+  }
+
   static std::int64_t offset_in(const kafka::GroupOffsets& offsets, const TopicPartition& partition) {
     const auto found = offsets.find(partition);
     return found == offsets.end() ? -1 : found->second.offset;
@@ -90,6 +109,7 @@ class GroupComparer {
   kafka::Client& destination_;
   std::set<std::string> topics_;
   Scheduler::Duration patience_;
+  StartOffsets starts_;
   bool destination_has_groups_ = true;
   GroupComparison result_;
 };
@@ -97,8 +117,9 @@ class GroupComparer {
 }  // namespace
 
 Async<GroupComparison> compare_groups(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                                      std::set<std::string> source_topics, Scheduler::Duration patience) {
-  GroupComparer comparer(config, source, destination, std::move(source_topics), patience);
+                                      std::set<std::string> source_topics, Scheduler::Duration patience,
+                                      StartOffsets starts) {
+  GroupComparer comparer(config, source, destination, std::move(source_topics), patience, std::move(starts));
   co_return co_await comparer.run();
 }
 

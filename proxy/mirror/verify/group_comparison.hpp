@@ -15,12 +15,17 @@ struct GroupDifference {
 struct GroupComparison {
   std::vector<kafka::Group> groups;  // the selected ones that have offsets for the topics at the source
   std::vector<GroupDifference> differences;
-  std::vector<std::string> unchecked;  // share groups whose offsets a cluster has no API for
+  std::vector<std::string> unchecked;         // share groups whose offsets a cluster has no API for
+  std::vector<GroupDifference> before_start;  // `destination` is the start of a late copy, and `source` is before it
 };
+
+// By source topic, the `start_offsets` of its copy.
+using StartOffsets = std::map<std::string, std::vector<std::int64_t>>;
 
 // Groups may keep committing, so an offset differs only if, within `patience`, the destination does not reach what the
 // source had at first. Throws std::runtime_error if the source's list of groups is incomplete.
 Async<GroupComparison> compare_groups(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                                      std::set<std::string> source_topics, Scheduler::Duration patience = {});
+                                      std::set<std::string> source_topics, Scheduler::Duration patience = {},
+                                      StartOffsets starts = {});
 
 }  // namespace proxy

@@ -21,6 +21,7 @@ struct Comparison {
   std::int64_t to = 0;
   std::int64_t source_start = 0;
   std::uint64_t records = 0;                // equal on both sides
+  std::uint64_t skipped = 0;                // offsets of the source before a late start
   std::uint64_t compacted = 0;              // on one side, and shown to be compacted on the other
   std::uint64_t expired = 0;                // before the copy's log start, and past the topic's retention
   std::uint64_t retained = 0;               // in the copy, before the source's log start

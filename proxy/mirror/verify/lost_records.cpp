@@ -15,7 +15,8 @@ Async<bool> has_bytes_from(const Log& source, ReadShare& share, std::int64_t off
 Async<std::optional<std::int64_t>> find_lost_record(Log source, ReadBudget& budget, RetentionRules rules,
                                                     std::int64_t copy_start) {
   if (copy_start == 0) co_return std::nullopt;
-  const auto start = co_await source.client.offset(source.partition, OffsetSpec::log_start);
+  const auto log_start = co_await source.client.offset(source.partition, OffsetSpec::log_start);
+  const auto start = std::max(log_start, proxy::offset_of(rules.start_offsets, source.partition.partition));
   if (start >= copy_start) co_return std::nullopt;
   const auto stable = co_await source.client.offset(source.partition, OffsetSpec::last_stable);
   const auto end = std::min(copy_start, stable);

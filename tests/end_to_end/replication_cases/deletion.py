@@ -45,6 +45,19 @@ class Cases(Case):
         self.assertIn("lost records", self.finish(self._spawn("promote", "--yes"), 3))
         self.verify(exit_code=3)
 
+    @long_only
+    def test_a_late_start_leaves_the_history_at_the_source_also_after_reverse(self):
+        self.create_source()
+        history = logs.read(self.source, self.topic)
+        self.once("--start", "latest")
+        self.assertEqual(self.destination.start_offset(self.topic, 0), 100)
+        self.verify()
+        self.assertIn("began late", self.finish(self._spawn("promote", "--yes")))
+        self.use(self.destination, self.source)
+        self.finish(self._spawn("reverse", "--yes"))
+        self.once("--follow-log-start", "on")
+        self.assertEqual(logs.read(self.destination, self.topic), history)
+
     def test_log_start_delay_leaves_time_to_fail_over_after_a_deletion(self):
         self.create_source({"retention.ms": logs.MONTH, "retention.bytes": 10**9})
         original = logs.read(self.source, self.topic)

@@ -1,0 +1,91 @@
+// The findings about old records that only one of the two clusters has.
+#include <fmt/ranges.h>
+
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/sync/late_start.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+void assess_new_copy(const Facts& facts, const TopicFacts& topic, Collector& findings) {
+  const auto& name = topic.topic.name;
+  const auto start = facts.request.config.start;
+  const auto source = real_config(topic.source.config, topic.source.record);
+  for (const auto& line : describe_replaced_retention(source, topic.destination.config))
+    findings.add(Kind::config_adjusted, name, line, keep_longer_remedy);
+  if (start.kind == config::Start::Kind::earliest) return;
+  if (begins_late(start, source, topic.source.record, topic.stored, facts.destination.id))
+    findings.add(Kind::late_start, name,
+                 "a new copy begins late, without the source's history, and a group that is before its start blocks a "
+                 "promotion");
+  else
+    findings.add(Kind::late_start, name,
+                 is_compacted(source) ? "it is compacted, so it is copied with its history in spite of `start`"
+                                      : "it returns to a former source, so it is copied whole in spite of `start`");
+}
+
+void assess_held_records(const TopicFacts& topic, Collector& findings) {
+  const auto& record = *topic.destination.record;
+  std::int64_t held = 0;
+  for (const auto& partition : topic.partitions) held += partition.held.value_or(0);
+  if (held == 0) return;
+  const auto add = [&](const char* reason, const char* remedy) {
+    findings.add(Kind::held_records, topic.topic.name,
+                 fmt::format("the copy holds {} offsets from before the source's log start, {}", held, reason), remedy);
+  };
+  if (!record.history_ends.empty())
+    add("because the source began late", "They go when the source deletes later records.");
+  else if (!has_delete_policy(topic.destination.config))
+    add("because brokers delete nothing from a topic that is only compacted",
+        "If they were erased, the mirror's log has the remedy.");
+  else if (record.log_start_delay.count() > 0)
+    add("because of log_start_delay", "A mirror deletes them when that has passed.");
+}
+
+void assess_former_source(const TopicFacts& topic, Collector& findings, bool recopies) {
+  std::vector<std::string> ends;
+  for (TopicPartition partition{topic.topic.name, 0}; const auto& facts : topic.partitions) {
+    if (facts.has_history)
+      ends.push_back(fmt::format("{} of {}", offset_of(topic.source.record->start_offsets, partition.partition),
+                                 to_string(partition)));
+    ++partition.partition;
+  }
+  if (ends.empty()) return;
+  const auto& name = topic.topic.name;
+  const std::string history = "only the old source has the records from before the promoted topic's late start";
+  if (!topic.has_diverged_range())
+    return findings.add(Kind::reversal_risk, name, history,
+                        "The copy keeps them until the promoted topic deletes later ones.");
+  findings.add(recopies ? Kind::irreversible : Kind::reversal_risk, name,
+               history + ", so --recopy refuses to delete the topic",
+               fmt::format("Exclude it until they have expired, or save them and run kafka-delete-records.sh there up "
+                           "to offset {}.",
+                           fmt::join(ends, ", ")));
+}
+
+}  // namespace
+
+void assess_history(const Facts& facts, Collector& findings) {
+  const auto& request = facts.request;
+  for (const auto& topic : facts.topics) {
+    const auto& record = topic.destination.record;
+    if (request.purpose == Purpose::reverse) assess_former_source(topic, findings, request.recopies);
+    if (request.purpose == Purpose::preflight && !record && topic.source.exists() &&
+        is_copyable(standing_of(facts, topic)))
+      assess_new_copy(facts, topic, findings);
+    if (!record || !record->is_copied()) continue;
+    if (!record->start_offsets.empty())
+      findings.add(Kind::late_start, topic.topic.name,
+                   "the copy began late, so only the source has the earlier records, and a consumer that has not read "
+                   "them is reset at the destination");
+    assess_held_records(topic, findings);
+  }
+  for (const auto& one : facts.groups.before_start)
+    findings.add(Kind::group_before_start, one.group,
+                 "the group has not read all records of topic " + one.partition.topic +
+                     " from before its copy's late start, and would skip them",
+                 "Let it catch up, reset its offsets at the source, or delete it there.");
+}
+
+}  // namespace proxy::assessment
