@@ -119,4 +119,23 @@ inline constexpr Field response_fields[] = {
 inline constexpr Message response{"IncrementalAlterConfigsResponse", 44, {0, 1}, 1, response_fields};
 }  // namespace incremental_alter_configs
 
+namespace alter_partition_reassignments {  // 45
+inline constexpr Field partition_fields[] = {
+    {"PartitionIndex", Type::int32},
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+};
+inline constexpr Field topic_fields[] = {
+    {"Name", Type::string},
+    {"Partitions", Type::structs, {}, Role::none, partition_fields},
+};
+inline constexpr Field response_fields[] = {
+    {"ThrottleTimeMs", Type::int32},
+    {"ErrorCode", Type::int16},
+    {"ErrorMessage", Type::string},
+    {"Responses", Type::structs, {}, Role::none, topic_fields},
+};
+inline constexpr Message response{"AlterPartitionReassignmentsResponse", 45, {0, 0}, 0, response_fields};
+}  // namespace alter_partition_reassignments
+
 }  // namespace codec

@@ -145,6 +145,8 @@ struct Source {
 
 // Whether the first copy of a compacted topic fills its holes with padding that the cleaner removes.
 enum class Seeding { automatic, always, never };
+// Whether the first copy of a partition with holes is written to one replica.
+enum class Backfill { automatic, always, never };
 
 // Where a mirror begins a new copy, and a merge a partition that has no position yet.
 struct Start {
@@ -189,6 +191,7 @@ struct Mirror {
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Start start = {};
   Seeding seeding = Seeding::automatic;
+  Backfill backfill = Backfill::automatic;
   bool pipelining = true;                // whether partitions that holes hold back may take the faster write path
   bool acls = false;                     // whether the ACLs of the selected topics and groups are synced
   bool quotas = false;                   // whether client quotas are synced

@@ -118,6 +118,7 @@ mirrors:
     # replication_factor: 3           # of new copies; without it the source's or the destination's default
     # start: earliest                 # of new copies; latest or a time leaves out the history
     # seeding: auto                   # of compacted topics; or always, never
+    # backfill: auto                  # of histories with many holes; or always, never
     # pipelining: on                  # the faster write path for partitions that holes hold back
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it
     # quotas: true                    # sync client quotas; false without it

@@ -81,7 +81,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& 
   const Section section(reader, node, node.place,
                         {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
                          "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
-                         "start", "seeding", "pipelining", "acls", "quotas"});
+                         "start", "seeding", "backfill", "pipelining", "acls", "quotas"});
   auto mirror = read_copy(reader, node, section, "mirrors", names);
   read_patterns(reader, section.find("groups"), mirror.groups);
   section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
@@ -157,6 +157,7 @@ void read_copy_settings(Reader& reader, const Section& section, Mirror& mirror) 
   section.read("replication_factor", mirror.replication_factor, parse_replication_factor);
   section.read("start", mirror.start, parse_start);
   section.read("seeding", mirror.seeding, parse_seeding);
+  section.read("backfill", mirror.backfill, parse_backfill);
   section.read("pipelining", mirror.pipelining, parse_pipelining);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
@@ -213,11 +214,24 @@ Parsed<std::int16_t> parse_replication_factor(std::string_view text) {
   return {static_cast<std::int16_t>(*parsed.value), {}};
 }
 
+namespace {
+
+template <typename Choice>
+Parsed<Choice> parse_choice(std::string_view text, const std::string& key) {
+  if (boost::iequals(text, "auto")) return {Choice::automatic, {}};
+  if (boost::iequals(text, "always")) return {Choice::always, {}};
+  if (boost::iequals(text, "never")) return {Choice::never, {}};
+  return {{}, "is not a value of " + key + ": use auto, always or never"};
+}
+
+}  // namespace
+
 Parsed<Seeding> parse_seeding(std::string_view text) {
-  if (boost::iequals(text, "auto")) return {Seeding::automatic, {}};
-  if (boost::iequals(text, "always")) return {Seeding::always, {}};
-  if (boost::iequals(text, "never")) return {Seeding::never, {}};
-  return {{}, "is not a value of seeding: use auto, always or never"};
+  return parse_choice<Seeding>(text, "seeding");
+}
+
+Parsed<Backfill> parse_backfill(std::string_view text) {
+  return parse_choice<Backfill>(text, "backfill");
 }
 
 void read_copies(Reader& reader, const Section& root, Config& config) {

@@ -25,6 +25,7 @@ Parsed<std::uint64_t> parse_memory(std::string_view text);  // bytes
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text);
 Parsed<std::int16_t> parse_replication_factor(std::string_view text);
 Parsed<Seeding> parse_seeding(std::string_view text);
+Parsed<Backfill> parse_backfill(std::string_view text);
 Parsed<bool> parse_pipelining(std::string_view text);
 Parsed<bool> parse_follow_log_start(std::string_view text);
 Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text);

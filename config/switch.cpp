@@ -10,9 +10,10 @@ namespace config {
 void read_switch(Reader& reader, const Section& root, Config& config,
                  const std::function<Destination(const Entry&)>& read_peer) {
   const Entry& entry = *root.find("switch");
-  const Section section(reader, *entry.value, entry.key->place,
-                        {"peer", "topics", "exclude", "rate_max", "memory_max", "session_timeout", "follow_log_start",
-                         "log_start_delay", "replication_factor", "start", "seeding", "pipelining", "acls", "quotas"});
+  const Section section(
+      reader, *entry.value, entry.key->place,
+      {"peer", "topics", "exclude", "rate_max", "memory_max", "session_timeout", "follow_log_start", "log_start_delay",
+       "replication_factor", "start", "seeding", "backfill", "pipelining", "acls", "quotas"});
   auto& switching = config.switching.emplace();
   if (const Entry* peer = section.find("peer")) switching.peer = read_peer(*peer);
 

@@ -82,12 +82,19 @@ boost::json::array topics_json(const std::vector<SelectedTopic>& topics,
                     {"seconds", estimate.seconds ? if_known(*estimate.seconds) : boost::json::value()},
                     {"disk_bytes", if_known(std::llround(estimate.disk_bytes))},
                     {"seeding", if_known(estimate.is_seeded)},
+                    {"backlog", if_known(name_of(estimate.backlog))},
                     {"holes", holes_json(estimate)},
                     {"warnings", std::move(warnings)},
                     {"problems", std::move(problems)},
                     {"findings", findings_json(findings)}});
   }
   return rows;
+}
+
+const char* method_text(const TopicEstimate& estimate) {
+  if (estimate.is_seeded) return ", would be seeded";
+  if (estimate.backlog == verification::BacklogPath::backfill) return ", would be backfilled";
+  return estimate.backlog == verification::BacklogPath::pipelined ? ", would be pipelined" : "";
 }
 
 void print_text(const std::vector<SelectedTopic>& topics, const std::vector<TopicEstimate>& estimates,
@@ -98,7 +105,7 @@ void print_text(const std::vector<SelectedTopic>& topics, const std::vector<Topi
         "{}: {} at the destination, {} partitions, {} offsets to copy, about {:.0f} of them by markers{}{}; {}, {}",
         topics[i].name, action_text(topics[i]), topics[i].partitions, estimate.offsets, estimate.markers,
         estimate.log_start > 0 ? fmt::format(", begins at offsets up to {}", estimate.log_start) : "",
-        estimate.is_seeded ? ", would be seeded" : "", time_text(estimate), disk_text(estimate)));
+        method_text(estimate), time_text(estimate), disk_text(estimate)));
     if (estimate.holes.empty()) continue;
     const auto& [partition, rates] =
         *std::ranges::max_element(estimate.holes, {}, [](const auto& entry) { return entry.second.source; });

@@ -49,7 +49,7 @@ std::vector<const TopicFacts*> listed_topics(const Facts& facts) {
   std::vector<const TopicFacts*> topics;
   for (const auto& topic : facts.topics) {
     const auto standing = standing_of(facts, topic);
-    if (standing != Standing::original && standing != Standing::orphan &&
+    if (standing != Standing::original && standing != Standing::returning && standing != Standing::orphan &&
         (topic.source.exists() || topic.destination.exists()))
       topics.push_back(&topic);
   }

@@ -31,6 +31,12 @@ TEST_CASE("follow_log_start is on, off or unset") {
     CHECK(mirror_with("follow_log_start: " + word).follow_log_start == false);
 }
 
+TEST_CASE("backfill is auto unless it is set") {
+  CHECK(mirror_with("").backfill == Backfill::automatic);
+  CHECK(mirror_with("backfill: always").backfill == Backfill::always);
+  CHECK(mirror_with("backfill: never").backfill == Backfill::never);
+}
+
 TEST_CASE("seeding is auto unless it is set") {
   CHECK(mirror_with("").seeding == Seeding::automatic);
   CHECK(mirror_with("seeding: auto").seeding == Seeding::automatic);

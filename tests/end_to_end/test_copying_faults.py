@@ -1,6 +1,7 @@
 """Two instances of `mirrorpid mirror` while everything around them fails: nothing is lost, doubled or out of its place.
 
-What happens follows from MIRRORPID_SEED. Seven events, one of each kind; a hundred with MIRRORPID_LONG=1."""
+What happens follows from MIRRORPID_SEED. Seven events, one of each kind; a hundred with MIRRORPID_LONG=1.
+MIRRORPID_DESTINATION names the version of Kafka at the destination."""
 
 import itertools
 import os
@@ -10,7 +11,7 @@ import subprocess
 import time
 import unittest
 
-from tests.end_to_end import compacted_topics, copying, kafka, programs, secured
+from tests.end_to_end import compacted_topics, copying, histories, kafka, programs, secured
 from tests.end_to_end.hole_load import HoleLoad
 from tests.end_to_end.relays import RelayedCluster
 from tests.end_to_end.replication_cases.clusters import ALL_OPERATIONS
@@ -30,6 +31,10 @@ PARTITIONS = 4  # more than brokers, so that the markers of some partitions shar
 # Already compacted topics, by the number of the event before which each comes into the selection.
 SEEDED = {number: f"seeded-{number:03}" for number in range(0, EVENTS, 2 if IS_LONG else 5)}
 SEEDING_PHASES = ("writing", "rolling", "cleaning")
+# The same for topics with a history of holes.
+BACKFILLED = {number: f"backfilled-{number:03}" for number in range(1, EVENTS if IS_LONG else 0, 4)}
+BACKFILL_PHASES = ("writing", "replicating")
+DESTINATION = os.environ.get("MIRRORPID_DESTINATION") or "4.4.0"
 # A topic is visible until it has an ACL that allows only somebody else.
 OPEN_AUTHORIZER = {**secured.AUTHORIZER, "super.users": "", "allow.everyone.if.no.acl.found": "true"}
 
@@ -40,7 +45,7 @@ class Faults(unittest.TestCase):
         programs.check_built()
         cls.source = kafka.Cluster("3.9.2", extra={"log.cleaner.backoff.ms": 1000, **OPEN_AUTHORIZER})
         copies = {"default.replication.factor": 3, "min.insync.replicas": 2, "broker.session.timeout.ms": 6000}
-        cls.destination = RelayedCluster("4.4.0", nodes=3, extra={**copies, "log.cleaner.backoff.ms": 2000})
+        cls.destination = RelayedCluster(DESTINATION, nodes=3, extra={**copies, "log.cleaner.backoff.ms": 2000})
         kafka.start_all([cls.source, cls.destination])
         cls.addClassCleanup(cls.source.close)
         cls.addClassCleanup(cls.destination.close)
@@ -54,21 +59,26 @@ class Faults(unittest.TestCase):
 
     def start_instance(self):
         options = ["--session-timeout", f"{SESSION}s", "--log-level", "debug", "--seeding", "always"]
-        instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, HOLES, "seeded-.*", *options)
+        instance = copying.Mirror(self.source, self.destination.relayed, *TOPICS, HOLES, "seeded-.*", "backfilled-.*", *options)
         self.addCleanup(instance.kill)
         self.instances.append(instance)
 
     def create_hidden_topics(self):
         for topic, codec in zip(SEEDED.values(), itertools.cycle(("none", "gzip"))):
             compacted_topics.create(self.source, topic, codec)
+        for topic in BACKFILLED.values():
+            self.source.create_topic(topic, 2)
+            histories.write(self.source, topic, 2, 4000)
+        hidden = [*SEEDED.values(), *BACKFILLED.values()]
+        for topic in hidden:
             secured.allow(self.source, {secured.TOPIC: [secured.READ]}, "User:other", topic)
-        wait_until(lambda: not any(map(self.source.leaders, SEEDED.values())), TIMEOUT, "the topics to be hidden")
+        wait_until(lambda: not any(map(self.source.leaders, hidden)), TIMEOUT, "the topics to be hidden")
 
-    def seed_until(self, topic, phase):
-        """Makes a hidden topic visible, and returns when its seeding enters the phase."""
+    def copy_until(self, topic, phase, phases):
+        """Makes a hidden topic visible, and returns when its first copy enters the phase."""
         secured.allow(self.source, {secured.TOPIC: [ALL_OPERATIONS]}, "User:*", topic)
         # An instance does not log a phase if it loses the response to the write of the topic record.
-        lines = [f"topic={topic} phase={later}" for later in (*SEEDING_PHASES[SEEDING_PHASES.index(phase) :], "done")]
+        lines = [f"topic={topic} phase={later}" for later in (*phases[phases.index(phase) :], "done")]
 
         def has_entered():
             log = "".join(instance.log() for instance in self.instances)
@@ -210,9 +220,12 @@ class Faults(unittest.TestCase):
         while len(order) < EVENTS:
             order += self.random.sample(events, len(events))  # each before any comes again
         phases = itertools.cycle(SEEDING_PHASES)
+        backfill_phases = itertools.cycle(("writing", *BACKFILL_PHASES))
         for number, event in enumerate(order[:EVENTS]):
             if number in SEEDED:
-                self.seed_until(SEEDED[number], next(phases))
+                self.copy_until(SEEDED[number], next(phases), SEEDING_PHASES)
+            if number in BACKFILLED:
+                self.copy_until(BACKFILLED[number], next(backfill_phases), BACKFILL_PHASES)
             print(f"{time.strftime('%H:%M:%S')} {event.__name__}", flush=True)
             event()
             time.sleep(self.random.uniform(0.5, 2))
@@ -224,12 +237,14 @@ class Faults(unittest.TestCase):
         def is_copied():
             return all(
                 self.destination.end_offset(topic, partition) == self.source.end_offset(topic, partition)
-                for topic in (*TOPICS, HOLES, *SEEDED.values())
+                for topic in (*TOPICS, HOLES, *SEEDED.values(), *BACKFILLED.values())
                 for partition in self.source.leaders(topic)
             )
 
         try:
             wait_until(lambda: all(map(self.is_seeded, SEEDED.values())), TIMEOUT, "seeding to end")
+            for topic in BACKFILLED.values():
+                wait_until(lambda one=topic: histories.is_restored(self.destination, one), TIMEOUT, f"{topic} to end")
         finally:
             print(self.describe_unfinished(), flush=True)
         wait_until(is_copied, TIMEOUT, "the rest to be copied")
@@ -240,7 +255,7 @@ class Faults(unittest.TestCase):
             self.assertNotIn(" error stopped ", log)
         for topic in SEEDED.values():
             compacted_topics.assert_seeded(self, self.source, self.destination, topic)
-        code, out = copying.run("verify", self.source, self.destination, *TOPICS, HOLES, *SEEDED.values())
+        code, out = copying.run("verify", self.source, self.destination, *TOPICS, HOLES, "seeded-.*|backfilled-.*")
         print(out)
         self.assertEqual(code, 0, out)
         topics = [topic for topic in (*TOPICS, HOLES) if topic != "keyed"]

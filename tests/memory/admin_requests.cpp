@@ -108,6 +108,13 @@ bool Handler::create_partitions(const std::string& topic, std::int32_t total) co
   return true;
 }
 
+kafka::Nothing Handler::reassign(const TopicPartition& partition, const std::vector<std::int32_t>& replicas) const {
+  require_api("AlterPartitionReassignments", true);
+  require_at_controller(Permission::alter, Resource::cluster);
+  cluster_.reassign(cluster_.locate(partition), replicas);
+  return {};
+}
+
 kafka::Nothing Handler::alter_config(const std::string& topic, const kafka::ConfigChanges& changes,
                                      AdminMode mode) const {
   require_at_controller(Permission::alter_configs, Resource::topic, topic);

@@ -122,6 +122,10 @@ void Cluster::add_replicas(const Partition& partition) {
   }
 }
 
+void Cluster::reassign(const Partition& partition, const std::vector<std::int32_t>& replicas) {
+  state_->reassign(state_->locate(partition), replicas);
+}
+
 bool Cluster::has_topic(const std::string& name) const {
   return state_->topics.contains(name);
 }

@@ -39,6 +39,7 @@ class Cluster : public Policies {
   void add_partitions(const std::string& name, std::int32_t total);
   // A reassignment that has finished: every broker has a replica, in sync.
   void add_replicas(const Partition& partition);
+  void reassign(const Partition& partition, const std::vector<std::int32_t>& replicas);
   bool has_topic(const std::string& name) const;
   std::vector<std::string> topics() const;
   mapping::TopicId topic_id(const std::string& name) const;

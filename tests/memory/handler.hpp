@@ -10,6 +10,7 @@ class Handler {
  public:
   using Nothing = kafka::Nothing;
   using TopicPartition = kafka::TopicPartition;
+  using Step = std::pair<std::vector<Bytes>, kafka::Markers>;  // of a pipelined write
 
   Handler(State& cluster, std::int32_t node, const std::string& principal)
       : cluster_(cluster), node_(node), principal_(principal) {}
@@ -31,8 +32,7 @@ class Handler {
   kafka::Produced produce_in_transaction(const std::string& id, const TopicPartition& partition, kafka::Leader leader,
                                          const Bytes& batch, bool adds_partition) const;
   Nothing write_markers(const TopicPartition& partition, kafka::Markers markers) const;
-  Nothing write_pipelined(const TopicPartition& partition, kafka::Leader leader, const std::vector<Bytes>& batches,
-                          kafka::Markers markers) const;
+  Nothing write_pipelined(const TopicPartition& partition, kafka::Leader leader, const std::vector<Step>& steps) const;
   Nothing delete_records(const TopicPartition& partition, std::int64_t before) const;
 
   // ---- admin_requests.cpp
@@ -48,6 +48,7 @@ class Handler {
   std::int16_t create_topic(const std::string& topic, kafka::TopicShape shape, const kafka::Configs& configs,
                             kafka::AdminMode mode) const;
   bool create_partitions(const std::string& topic, std::int32_t total) const;
+  Nothing reassign(const TopicPartition& partition, const std::vector<std::int32_t>& replicas) const;
   Nothing alter_config(const std::string& topic, const kafka::ConfigChanges& changes, kafka::AdminMode mode) const;
   Nothing delete_topic(const std::string& name, mapping::TopicId id) const;
 

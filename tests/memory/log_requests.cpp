@@ -165,9 +165,16 @@ kafka::Nothing Handler::write_markers(const TopicPartition& partition, kafka::Ma
 }
 
 kafka::Nothing Handler::write_pipelined(const TopicPartition& partition, kafka::Leader leader,
-                                        const std::vector<Bytes>& batches, kafka::Markers markers) const {
-  for (const auto& batch : batches) produce_unacknowledged(partition, leader, batch);
-  return write_markers(partition, markers);
+                                        const std::vector<Step>& steps) const {
+  for (const auto& step : steps) {
+    for (const auto& batch : step.first) produce_unacknowledged(partition, leader, batch);
+    try {
+      write_markers(partition, step.second);
+    } catch (const kafka::Error&) {
+      if (&step == &steps.back()) throw;
+    }
+  }
+  return {};
 }
 
 kafka::Nothing Handler::delete_records(const TopicPartition& partition, std::int64_t before) const {

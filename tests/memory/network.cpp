@@ -170,11 +170,12 @@ class MemoryBroker final : public kafka::Broker {
   }
   Async<Nothing> write_pipelined(const TopicPartition& partition, Leader leader, kafka::PipelinedWrite pipelined,
                                  SendGuard guard) override {
-    std::vector<Bytes> batches;
-    batches.reserve(pipelined.batches.size());
-    for (const auto& batch : pipelined.batches) batches.emplace_back(batch.begin(), batch.end());
-    return write("WriteTxnMarkers", std::move(guard), &Handler::write_pipelined, partition, leader, std::move(batches),
-                 pipelined.markers);
+    std::vector<Handler::Step> steps;
+    for (const auto& step : pipelined) {
+      auto& copy = steps.emplace_back(std::vector<Bytes>(), step.markers);
+      for (const auto& batch : step.batches) copy.first.emplace_back(batch.begin(), batch.end());
+    }
+    return write("WriteTxnMarkers", std::move(guard), &Handler::write_pipelined, partition, leader, std::move(steps));
   }
   Async<Nothing> delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) override {
     return write("DeleteRecords", std::move(guard), &Handler::delete_records, partition, before);
@@ -192,6 +193,10 @@ class MemoryBroker final : public kafka::Broker {
   }
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override {
     return write("CreatePartitions", std::move(guard), &Handler::create_partitions, topic, total);
+  }
+  Async<Nothing> reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas,
+                          SendGuard guard) override {
+    return write("AlterPartitionReassignments", std::move(guard), &Handler::reassign, partition, std::move(replicas));
   }
   Async<Nothing> alter_config(const std::string& topic, kafka::ConfigChanges changes, kafka::AdminMode mode,
                               SendGuard guard) override {

@@ -63,7 +63,7 @@ struct Policies {
   // The rest is what other platforms do, and Apache Kafka does not.
   std::function<bool(const kafka::Configs& before, const kafka::Configs& changes)> refuses_change;
   std::set<std::string> ignored_settings;
-  std::map<std::string, kafka::Code> refused_apis;  // of the writes to a log; the error is that of every request
+  std::map<std::string, kafka::Code> refused_apis;  // of writes and reassignments; the error is that of every request
   bool checks_crc_first = false;
 };
 

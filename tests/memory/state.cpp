@@ -157,6 +157,21 @@ void State::add_partitions(Topic& topic, std::int32_t total, std::size_t replica
   }
 }
 
+void State::reassign(Located at, const std::vector<std::int32_t>& replicas) {
+  auto& partition = *at.partition;
+  const auto is_broker = [this](std::int32_t id) { return std::ranges::count(nodes, id, &Node::id) > 0; };
+  if (replicas.empty() || !std::ranges::all_of(replicas, is_broker)) refuse(Code::invalid_replica_assignment);
+  if (partition.leader >= 0 && !has(replicas, partition.leader)) refuse(Code::leader_not_available);
+  const bool is_shrinking = replicas.size() < partition.replicas.size();
+  partition.replicas = replicas;
+  if (partition.leader < 0) return;
+  partition.isr.clear();
+  std::ranges::copy_if(replicas, std::back_inserter(partition.isr),
+                       [this](std::int32_t id) { return node(id).is_running; });
+  if (is_shrinking) elect(partition, partition.leader);
+  replicate(at);
+}
+
 void State::delete_topic(const std::string& name) {
   propagate();
   for (auto& partition : topic(name).partitions) partition.changed.notify();

@@ -82,6 +82,8 @@ struct State {
   // Creates __consumer_offsets or __transaction_state. False if it exists.
   bool create_internal_topic(const std::string& name);
   void add_partitions(Topic& topic, std::int32_t total, std::size_t replication_factor);
+  // Finishes at once, except that stopped brokers stay out of the ISR. The leader must remain a replica.
+  void reassign(Located at, const std::vector<std::int32_t>& replicas);
   void delete_topic(const std::string& name);
   // The topic's settings after the changes. Throws if they are invalid.
   kafka::Configs altered(const std::string& name, const kafka::ConfigChanges& changes);

@@ -187,7 +187,10 @@ TEST_CASE("the cost model follows the tightest limit on fetches") {
 TEST_CASE("the cost model charges round trips per run of markers and shares them between partitions") {
   const CopyConditions far{.destination_round_trip = 0.05};
   const PartitionWork scattered{.markers = 10'000, .marker_runs = 10'000};
-  CHECK(seconds_for(scattered, far) > 1000);
+  CHECK(seconds_for(scattered, {.destination_round_trip = 0.05, .may_pipeline = false}) > 1000);
+  CHECK(seconds_for(scattered, far) > 500);
+  CHECK(seconds_for(scattered, far) < 600);
+  CHECK(seconds_for({.markers = 10'000, .marker_runs = 10'000, .is_backfilled = true}, far) < 20);
   CHECK(seconds_for(scattered, far, 10) == seconds_for(scattered, far));
   CHECK(seconds_for({.markers = 10'000, .marker_runs = 1}, far) < 5);
 }

@@ -23,7 +23,7 @@ struct Request {
   Duration wait = {};
   std::optional<std::int64_t> marker_producer_id = {};
   std::int32_t node = -1;  // set for markers
-  // Set for pipelined batches: the request behind them on their connection, which has the only response.
+  // Set in a pipelined write: the next request on the connection. The last one has the only response.
   std::shared_ptr<const Request> behind = {};
 };
 
@@ -41,7 +41,9 @@ void serve_pipelined(World& world, const Request& request, const Response& respo
     world.count("pipelined batch refused");
     return world.after(world.random(1, 10) * 1ms, [response] { response.fail(error(no_response)); });
   }
-  const auto pause = world.happens(world.faults.stalled_markers, "stalled markers") ? world.random(1, 100) : 0;
+  const bool may_stall = !request.behind->behind || world.random(0, 19) == 0;
+  const auto pause =
+      may_stall && world.happens(world.faults.stalled_markers, "stalled markers") ? world.random(1, 100) : 0;
   world.after(pause * 1ms,
               [&world, markers = request.behind, response] { serve(world, world.destination, *markers, response); });
 }
@@ -122,7 +124,7 @@ kafka::Produced serve_produce(World& world, Leader leader, const Landing& landin
 
 // KafkaApis.handleWriteTxnMarkersRequest: each marker is appended on its own, and the last one's error is returned.
 void serve_markers(World& world, const kafka::Markers& markers, Offset from, int state_losses,
-                   std::optional<std::int32_t> pipelined_in = {}) {
+                   std::optional<std::int32_t> pipelined_in = {}, bool follows_refused_markers = false) {
   std::int64_t first = 0, last = markers.count;
   if (world.happens(world.faults.partial_markers, "partly written markers"))
     (markers.count % 2 == 0 ? first : last) = world.random(0, markers.count - 1);
@@ -130,12 +132,55 @@ void serve_markers(World& world, const kafka::Markers& markers, Offset from, int
     const Batch marker{Batch::Type::abort, markers.producer_id, markers.producer_epoch, -1,
                        markers.coordinator_epoch + i * markers.step};
     try {
-      append(world, {marker, from + i, from, state_losses, pipelined_in});
+      append(world, {marker, from + i, from, state_losses, pipelined_in, follows_refused_markers});
     } catch (const kafka::Error&) {
       if (i + 1 == markers.count) throw;
     }
   }
   if (last < markers.count) refuse(not_enough_replicas);
+}
+
+// What the requests of one pipelined write share at the broker.
+struct PipelinedRun {
+  Leader leader;
+  int state_losses;
+  bool has_refused_markers = false;
+};
+
+Offset end_of(const Batch& batch) {
+  return *World::origin(batch.records.back()) + 1;
+}
+
+// The two requests of a step, ahead of `behind`. Only the markers of the last step have a response that counts.
+Request step_requests(const std::shared_ptr<PipelinedRun>& run, const kafka::PipelinedStep& step,
+                      const kafka::SendGuard& guard, std::shared_ptr<const Request> behind) {
+  const auto batches = std::make_shared<std::vector<Batch>>();
+  std::ranges::transform(step.batches, std::back_inserter(*batches), &Batch::decode);
+  const auto append_batches = [run, batches](World& world, Partition&) {
+    for (const auto& batch : *batches) {
+      const auto from = end_of(batch) - batch.to;
+      serve_produce(world, run->leader,
+                    {batch, from, from, run->state_losses, run->leader.epoch, run->has_refused_markers});
+    }
+    return std::any();
+  };
+  const auto append_markers = [run, markers = step.markers, from = end_of(batches->back()), is_last = !behind](
+                                  World& world, Partition& partition) {
+    const auto end = partition.log.end;
+    try {
+      route_write(partition, run->leader);
+      serve_markers(world, markers, from, run->state_losses, run->leader.epoch, run->has_refused_markers);
+    } catch (const kafka::Error&) {
+      if (is_last) throw;
+    }
+    run->has_refused_markers |= partition.log.end < end + markers.count;
+    return std::any();
+  };
+  Request markers{"WriteTxnMarkers", append_markers, guard};
+  markers.behind = std::move(behind);
+  Request request{"pipelined Produce", append_batches, guard};
+  request.behind = std::make_shared<const Request>(std::move(markers));
+  return request;
 }
 
 class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
@@ -219,29 +264,15 @@ class Connection final : public proxy::SourceLog, public proxy::DestinationLog {
   }
 
   Async<> write_pipelined(Leader leader, kafka::PipelinedWrite write, kafka::SendGuard guard) override {
-    const auto batches = std::make_shared<std::vector<Batch>>();
-    std::ranges::transform(write.batches, std::back_inserter(*batches), &Batch::decode);
-    const auto end_of = [](const Batch& batch) { return *World::origin(batch.records.back()) + 1; };
-    const auto end = end_of(batches->back());
-    const auto append_batches = [=, losses = state_losses_](World& world, Partition&) {
-      for (const auto& batch : *batches) {
-        const auto from = end_of(batch) - batch.to;
-        serve_produce(world, leader, {batch, from, from, losses, leader.epoch});
-      }
-      return std::any();
-    };
-    const auto append_markers = [=, markers = write.markers, losses = state_losses_](World& world,
-                                                                                     Partition& partition) {
-      route_write(partition, leader);
-      serve_markers(world, markers, end, losses, leader.epoch);
-      return std::any();
-    };
-    Request request{"pipelined Produce", append_batches, guard};
-    request.behind = std::make_shared<const Request>(Request{"WriteTxnMarkers", append_markers, guard});
-    world_.count("pipelined write");
+    const auto run = std::make_shared<PipelinedRun>(PipelinedRun{leader, state_losses_});
+    std::shared_ptr<const Request> first;
+    for (auto step = write.rbegin(); step != write.rend(); ++step)
+      first = std::make_shared<const Request>(step_requests(run, *step, guard, first));
+    const auto end = end_of(Batch::decode(write.back().batches.back()));
+    world_.count(write.size() > 1 ? "backfill write" : "pipelined write");
     if (world_.happens(world_.faults.regained_in_flight, "leadership regained in flight"))
       world_.after(world_.random(0, 12) * 1ms, [&world = world_] { world.regain_leadership(world.random(0, 2)); });
-    auto pending = call<void>(std::move(request));
+    auto pending = call<void>(*first);
     co_await pending;
     instance_.acknowledged_to = std::max(instance_.acknowledged_to, end);
   }

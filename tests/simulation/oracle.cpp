@@ -56,6 +56,7 @@ void Oracle::check_write(const Landing& landing) {
     fail("a write took the seed end before the rolling phase");
   if (is_placed || is_damaged_) return;
   if (has_unchecked_write_) return damage("limit: lost producer state");
+  if (landing.follows_refused_markers) return damage("limit: markers refused in a backfill");
   if (landing.pipelined_in && landing.pipelined_in != world_.destination.leader.epoch)
     return damage("limit: leadership regained");
   if (batch.is_marker()) {

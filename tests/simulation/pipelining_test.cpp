@@ -1,5 +1,6 @@
 // The pipelined write path: when it is taken, what it gains, and what it risks.
 #include "proxy/mirror/model/copy_speed.hpp"
+#include "proxy/mirror/replication/hole_pace.hpp"
 #include "tests/simulation/scenario.hpp"
 
 namespace simulation {
@@ -77,6 +78,41 @@ TEST_CASE("a backlog of holes is not pipelined, nor reported, for the sake of ne
   world.check_copied(world.source.log.end);
   CHECK(world.counts["pipelined write"] == 0);
   CHECK_FALSE(world.has_logged("never catches up"));
+}
+
+TEST_CASE("a backlog that would take over half a minute is pipelined") {
+  Scenario world;
+  world.commits_fail_until = world.now + 8s;
+  world.commit_steadily(far_too_fast, 8s);
+  world.run_for(45s);
+  world.check_copied(world.source.log.end);
+  CHECK(world.status().pipelined > 1500);
+}
+
+TEST_CASE("pipelining begins within ten seconds although errors keep ending the writer") {
+  Scenario world;
+  world.run_for(2s);
+  world.commit_steadily(too_fast, 10s);
+  for (int i = 0; i < 4; ++i) {
+    world.destination.elect();
+    world.run_for(2500ms);
+  }
+  CHECK(world.counts["pipelined write"] > 0);
+}
+
+TEST_CASE("the time that a busy machine takes between writes does not count as spare") {
+  // In 2 s, the source makes 120 holes. The writer fills 100, and has a write in flight for only a part of the time.
+  const auto needs_pipelining = [](Duration busy, std::int64_t backlog) {
+    proxy::HolePace pace;
+    const Time begin(1h), end = begin + 2s;
+    pace.observe({begin, {}, 0, begin, backlog});
+    const proxy::WriteTotals totals{.offsets = 200, .batches = 100, .bytes = 10'000, .holes = 100, .busy = busy};
+    pace.judge(pace.observe({end, totals, 240, end, backlog + 40}).value(), 0.5);
+    return pace.needs_pipelining(1000);
+  };
+  CHECK(needs_pipelining(1200ms, 200));
+  CHECK_FALSE(needs_pipelining(1200ms, 0));
+  CHECK_FALSE(needs_pipelining(500ms, 200));  // it waits for something else
 }
 
 TEST_CASE("a destination that fills one or two holes a second is measured too") {

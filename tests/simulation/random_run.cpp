@@ -138,6 +138,7 @@ Options draw_options(std::uint64_t seed) {
   if (random() % 3 == 0) options.batch_size_max = 300;
   if (random() % 2 == 0) options.subscribers = static_cast<proxy::Subscribers>(random() % 3);
   options.is_seeded = options.is_compacted && random() % 2 == 0;
+  options.is_backfilled = !options.is_seeded && seed % 8 == 2;
   return options;
 }
 
@@ -215,6 +216,14 @@ void load_with_holes(World& world, Duration duration) {
   world.commit_steadily(world.random(25, 50) * 1ms, duration);
 }
 
+// The partition keeps its follower, and with it the faults that one replica cannot have.
+void prepare_backfill(World& world) {
+  for (auto rounds = world.random(10, 60); rounds > 0; --rounds) produce(world, true);
+  world.source.replicate();
+  world.faults.partial_response /= 5;
+  if (world.random(0, 3) > 0) world.faults.partial_markers = 0;
+}
+
 // Returns the time by which all events have happened.
 Duration schedule_events(World& world) {
   const auto& options = world.options;
@@ -225,6 +234,7 @@ Duration schedule_events(World& world) {
   draw_request_faults(world);
 
   if (options.is_seeded) prepare_seeding(world);
+  if (options.is_backfilled) prepare_backfill(world);
   const bool has_many_holes = options.seed % 4 == 1;
   const auto duration_ms =
       world.random(has_many_holes ? 5000 : 1000, options.is_seeded || has_many_holes ? 8000 : 16'000);
@@ -294,10 +304,11 @@ std::vector<std::string> fault_names() {
                                  "compaction",       "tiering",
                                  "no topic ids",     "LogAppendTime",
                                  "subscribers",      "padding"};
-  names.insert(names.end(), {"seeding ended", "phase seen late", "kill while seeding", "keyless records refused",
-                             "shared markers lost", "shared markers late", "shared response lost",
-                             "shared markers duplicated", "partitions missing from a response", "pipelined write",
-                             "pipelined batch refused", "stalled markers", "limit: leadership regained"});
+  names.insert(names.end(),
+               {"seeding ended", "phase seen late", "kill while seeding", "keyless records refused",
+                "shared markers lost", "shared markers late", "shared response lost", "shared markers duplicated",
+                "partitions missing from a response", "pipelined write", "pipelined batch refused", "stalled markers",
+                "limit: leadership regained", "backfill write", "limit: markers refused in a backfill"});
   for (const auto& event : benign_events) names.emplace_back(event.name);
   for (const auto& event : destructive_events) names.emplace_back(event.name);
   return names;

@@ -207,6 +207,7 @@ void World::sync_topic() {
     settings->delete_retention_ms = delete_retention_ms;
     settings->batch_size_max = options.batch_size_max;
     if (options.is_seeded) plan_seeding();
+    if (options.is_backfilled) settings->backfilled = {0};
   }
   if (settings->seed_phase != SeedPhase::none) return advance_seeding();
   if (options.is_compacted && status().copy == settings->destination_id &&

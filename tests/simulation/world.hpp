@@ -37,6 +37,7 @@ struct Options {
   proxy::Subscribers subscribers = proxy::Subscribers::none;
   bool is_seeded = false;
   bool may_pipeline = true;
+  bool is_backfilled = false;
   bool has_quota = false;  // every Produce response is throttled
   bool prints_trace = false;
   std::uint64_t partition = 0;  // for the trace
@@ -58,6 +59,7 @@ struct Landing {
   Offset request_from;                            // what the request's first batch or marker is meant for
   int state_losses;                               // Oracle::state_losses when the sender last read the producers' state
   std::optional<std::int32_t> pipelined_in = {};  // the leader epoch that the sender of a pipelined write knew
+  bool follows_refused_markers = false;           // in one write of a backfill
 };
 
 // One partition's part of a WriteTxnMarkers request.

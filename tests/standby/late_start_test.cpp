@@ -88,7 +88,7 @@ TEST_CASE("the old source keeps its history through a failback and the next reve
   }
 }
 
-TEST_CASE("--recopy refuses to delete the history, and copies everything once that is gone") {
+TEST_CASE("a recopy refuses to delete the history, and copies everything once that is gone") {
   Pair pair;
   start_late(pair);
   pair.expect(0, Verb::failover, pair.forth);

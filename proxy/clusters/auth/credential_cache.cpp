@@ -1,5 +1,7 @@
 #include "proxy/clusters/auth/credential_cache.hpp"
 
+#include <utility>
+
 #include "proxy/base/log.hpp"
 
 namespace proxy {
@@ -70,8 +72,8 @@ Result<Token> CredentialCache::note_failure(Failure failure, std::int64_t now) {
     failure.cause = failures_ < login_attempts_max ? FailureCause::login_busy : FailureCause::other;
   failure_ = failure;
   if (!token_ || now >= token_->expires_ms) return failure;
-  usable_until_ = token_->expires_ms;
-  log::warn("cannot refresh credentials; the current ones are still valid", {{"reason", failure.reason}});
+  if (std::exchange(usable_until_, token_->expires_ms) != token_->expires_ms)  // once for each token
+    log::warn("cannot refresh credentials; the current ones are still valid", {{"reason", failure.reason}});
   return *token_;
 }
 

@@ -66,6 +66,9 @@ class Broker {
                                            AdminMode mode) = 0;
   // False: the topic has that many partitions already.
   virtual Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) = 0;
+  // Returns when the controller has begun the move. Asking for the present replicas changes nothing.
+  virtual Async<Nothing> reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas,
+                                  SendGuard guard) = 0;
   virtual Async<Nothing> alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,
                                       SendGuard guard) = 0;
   // Goes by the name if the id is zero. Succeeds if there is no such topic.

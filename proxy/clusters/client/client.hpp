@@ -105,6 +105,7 @@ class Client {
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs, AdminMode mode);
   // False: the topic has that many partitions already.
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard);
+  Async<> reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas, SendGuard guard);  // see Broker
   Async<> alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode, SendGuard guard = nullptr);
   // Goes by the id, so that a late request cannot delete a recreated topic. Without one, it goes by the name.
   Async<> delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard);

@@ -110,6 +110,11 @@ Async<bool> Client::create_partitions(const std::string& topic, std::int32_t tot
                                 [&](Broker& to) { return to.create_partitions(topic, total, guard); });
 }
 
+Async<> Client::reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas, SendGuard guard) {
+  return cluster_.request<void>(metadata().controller, {"AlterPartitionReassignments", "Alter", partition.topic},
+                                [&](Broker& to) { return to.reassign(partition, replicas, guard); });
+}
+
 Async<> Client::alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode, SendGuard guard) {
   return cluster_.request<void>(metadata().controller, {"IncrementalAlterConfigs", "AlterConfigs", topic},
                                 [&](Broker& to) { return to.alter_config(topic, changes, mode, guard); });

@@ -157,11 +157,13 @@ struct Markers {
 };
 
 // Batches with acks=0, and markers behind them on the same connection. A broker that refuses a batch closes the
-// connection and appends nothing further. The only response is that of the markers.
-struct PipelinedWrite {
+// connection and appends nothing further. One that refuses markers goes on with the next request.
+struct PipelinedStep {
   std::vector<std::span<const std::byte>> batches = {};
   Markers markers = {};
 };
+// Steps that follow each other on one connection. The only result is that of the last markers.
+using PipelinedWrite = std::vector<PipelinedStep>;
 // This many can wait for one broker's replicas without delaying the next.
 inline constexpr std::size_t pipelined_writes_max = 8;
 

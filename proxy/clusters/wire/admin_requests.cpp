@@ -152,6 +152,34 @@ struct IncrementalAlterConfigs : ControllerApi<Nothing> {
   }
 };
 
+struct Reassignment {
+  std::vector<std::int32_t> replicas;
+  SendGuard guard;
+};
+
+struct AlterPartitionReassignments : Api<Lane::admin, TopicPartition, Reassignment, Nothing> {
+  static constexpr Call call{"AlterPartitionReassignments", {0, 0}, &codec::alter_partition_reassignments::response};
+  static std::size_t capacity(Version version) { return ControllerApi<Nothing>::capacity(version); }
+
+  static void write(Writer& body, Version, const Items& items) {
+    body.integer(controller_timeout_ms);
+    write_topics(body, items, [&](const Item& item) {
+      body.array(item.replicas.size());
+      for (const auto node : item.replicas) body.integer(node);
+      body.no_tags();
+    });
+    body.no_tags();
+  }
+  static Results read(const MessageValue& response, const Items&) {
+    if (code_of(response) != Code::none) throw broker_error(code_of(response), error_message_of(response));
+    Results results;
+    read_topics(response["Responses"], [&](TopicPartition partition, const MessageValue& fields) {
+      results.emplace(std::move(partition), result(fields));
+    });
+    return results;
+  }
+};
+
 struct TopicDeletion {
   mapping::TopicId id;
   SendGuard guard;
@@ -211,6 +239,11 @@ Async<std::int16_t> WireBroker::create_topic(const std::string& topic, TopicShap
 
 Async<bool> WireBroker::create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) {
   return submit<CreatePartitions>(topic, {{total}, {}, AdminMode::apply, std::move(guard)});
+}
+
+Async<Nothing> WireBroker::reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas,
+                                    SendGuard guard) {
+  return submit<AlterPartitionReassignments>(partition, {std::move(replicas), std::move(guard)});
 }
 
 Async<Nothing> WireBroker::alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,

@@ -177,11 +177,16 @@ Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection:
       frames.insert(frames.end(), request->frame.begin(), request->frame.end());
     return request->sent;
   };
-  for (const auto& request : before) encode(*request.call, request.write_body);
-  const auto sent = encode(call, write_body);
+  std::vector<Connection::InFlight> awaited;
+  for (const auto& request : before)
+    if (const auto sent = encode(*request.call, request.write_body); request.has_response)
+      awaited.push_back({sent, {}});
   const Promise<Response> response;
-  connection_->in_flight.push_back({sent, response});
+  awaited.push_back({encode(call, write_body), response});
+  connection_->in_flight.insert(connection_->in_flight.end(), awaited.begin(), awaited.end());
   connection_->is_writing = true;
+  // A broker reads a request only when it has sent the previous response, so a long write needs a reader.
+  if (awaited.size() > 1 && !std::exchange(connection_->is_reading, true)) connection_->spawn(connection_->read());
   connection_->spawn(connection_->write(std::move(frames)));
   return response.get(endpoint_.loop);
 }

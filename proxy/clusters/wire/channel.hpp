@@ -22,6 +22,7 @@ class Channel {
   struct Request {
     const Call* call;
     BrokerConnection::WriteBody write_body;
+    bool has_response = false;
   };
 
   Channel(Endpoint endpoint, ClientOptions options);
@@ -32,7 +33,7 @@ class Channel {
   // Waits until a request can be written at once, and returns the negotiated version.
   Async<codec::Version> ready(const Call& call);
   // Encodes the request before it returns. Must follow ready() without a suspension in between. The requests in
-  // `before` go ahead of it, and must be ones that get no response.
+  // `before` go ahead of it, and their responses are dropped.
   Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body,
                        std::span<const Request> before = {});
 

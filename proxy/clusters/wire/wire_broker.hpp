@@ -46,6 +46,8 @@ class WireBroker final : public Broker {
   Async<std::int16_t> create_topic(const std::string& topic, TopicShape shape, Configs configs,
                                    AdminMode mode) override;
   Async<bool> create_partitions(const std::string& topic, std::int32_t total, SendGuard guard) override;
+  Async<Nothing> reassign(const TopicPartition& partition, std::vector<std::int32_t> replicas,
+                          SendGuard guard) override;
   Async<Nothing> alter_config(const std::string& topic, ConfigChanges changes, AdminMode mode,
                               SendGuard guard) override;
   Async<Nothing> delete_topic(const std::string& topic, mapping::TopicId id, SendGuard guard) override;

@@ -134,12 +134,7 @@ struct MarkersItem {
   SendGuard guard;
 };
 
-template <Lane on_lane, typename Item>
-struct MarkersApi : Api<on_lane, TopicPartition, Item, Nothing> {
-  using Base = Api<on_lane, TopicPartition, Item, Nothing>;
-  using Items = typename Base::Items;
-  using Results = typename Base::Results;
-
+struct WriteTxnMarkers : Api<Lane::markers, TopicPartition, MarkersItem, Nothing> {
   static constexpr Call call{"WriteTxnMarkers", {1, 1}, &codec::write_txn_markers::response};
   static std::size_t weight(const Item& item) { return static_cast<std::size_t>(item.markers.count); }
 
@@ -158,32 +153,74 @@ struct MarkersApi : Api<on_lane, TopicPartition, Item, Nothing> {
     }
     body.no_tags();
   }
-  static Results read(const MessageValue& response, const Items&) {
+  static Results read(const MessageValue& response, const Items& = {}) {
     Results results;
     for (const auto& marker : response["Markers"].elements)
       read_topics(marker["Topics"], [&](const TopicPartition& partition, const MessageValue& fields) {
-        if (auto& slot = results[partition]; code_of(fields) != Code::none) slot = Base::result(fields);
+        if (auto& slot = results[partition]; code_of(fields) != Code::none) slot = result(fields);
       });
     return results;
   }
 };
 
-using WriteTxnMarkers = MarkersApi<Lane::markers, MarkersItem>;
-
-struct PipelinedItem : PipelinedWrite {
+struct PipelinedItem {
+  PipelinedWrite steps;
   mapping::TopicId topic_id;
   SendGuard guard;
 };
 
-struct Pipelined : MarkersApi<Lane::pipelined, PipelinedItem> {
+// The partitions share each request. Their steps are aligned at the end, so that the last response has every result.
+struct Pipelined : Api<Lane::pipelined, TopicPartition, PipelinedItem, Nothing> {
+  static constexpr Call call = WriteTxnMarkers::call;
+
   // As much as a Produce request and a WriteTxnMarkers request take.
   static std::size_t weight(const Item& item) {
-    auto units = MarkersApi::weight(item);
-    for (const auto& batch : item.batches) units += batch.size() * capacity(0) / Produce::capacity(0);
-    return units;
+    std::size_t markers = 0, bytes = 0;
+    for (const auto& step : item.steps) {
+      markers += static_cast<std::size_t>(step.markers.count);
+      for (const auto& batch : step.batches) bytes += batch.size();
+    }
+    return markers + bytes * capacity(0) / Produce::capacity(0);
   }
 
-  static std::vector<Channel::Request> requests_before(const Items& items) { return unacknowledged(items); }
+  static std::vector<Channel::Request> requests_before(const Items& items) {
+    std::size_t steps = 0;
+    for (const auto& entry : items) steps = std::max(steps, entry.second.steps.size());
+    std::vector<Channel::Request> requests;
+    for (auto left = steps; left > 0; --left) {
+      std::ranges::move(unacknowledged(batches_at(items, left)), std::back_inserter(requests));
+      if (left == 1) break;
+      auto write_markers = [markers = markers_at(items, left)](Writer& body, Version version) {
+        WriteTxnMarkers::write(body, version, markers);
+      };
+      requests.push_back({&call, std::move(write_markers), true});
+    }
+    return requests;
+  }
+  static void write(Writer& body, Version version, const Items& items) {
+    WriteTxnMarkers::write(body, version, markers_at(items, 1));
+  }
+  static Results read(const MessageValue& response, const Items&) { return WriteTxnMarkers::read(response); }
+
+ private:
+  struct Batches {
+    mapping::TopicId topic_id;
+    std::span<const std::span<const std::byte>> batches;
+  };
+
+  // These take the step of each partition after which `left` - 1 remain.
+  static std::map<TopicPartition, Batches> batches_at(const Items& items, std::size_t left) {
+    std::map<TopicPartition, Batches> all;
+    for (const auto& [partition, item] : items)
+      if (item.steps.size() >= left) all[partition] = {item.topic_id, item.steps[item.steps.size() - left].batches};
+    return all;
+  }
+  static WriteTxnMarkers::Items markers_at(const Items& items, std::size_t left) {
+    WriteTxnMarkers::Items all;
+    for (const auto& [partition, item] : items)
+      if (item.steps.size() >= left) all[partition] = {item.steps[item.steps.size() - left].markers, nullptr};
+    return all;
+  }
 };
 
 struct Deletion {

@@ -80,6 +80,9 @@ Options mirror_options() {
           {"--seeding", "auto|always|never",
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
            "transaction markers (default: auto)"},
+          {"--backfill", "auto|always|never",
+           "Write the first copy of a partition with many transactions to one replica, and add the others afterwards "
+           "(default: auto)"},
           {"--pipelining", "on|off",
            "Write faster where many transactional producers would make a partition fall behind; in a rare case that "
            "stops the partition (default: on)"}};
@@ -118,6 +121,7 @@ int run_mirror(const Arguments& arguments) {
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
+  arguments.read("--backfill", command.mirror.backfill, config::parse_backfill);
   arguments.read("--pipelining", command.mirror.pipelining, config::parse_pipelining);
   command.has_trial = arguments.has("--trial");
   if (command.has_trial && !command.is_dry_run) throw UsageError("--trial needs --dry-run");

@@ -55,6 +55,7 @@ Async<> LogMeter::inspect(MirrorClusters& clusters, TopicFacts& topic, std::int3
   const auto copy_start = co_await destination_.offset(copy, OffsetSpec::log_start);
   const auto copy_end = co_await destination_.offset(copy, OffsetSpec::high_watermark);
   const auto source_start = co_await pending;
+  partition_of(topic, index).overlaps = copy_end > std::max(source_start, copy_start);
   partition_of(topic, index).held = settings->held_offsets(index, source_start, copy_start, copy_end);
   const auto permit = co_await readers_.acquire(1);
   const verification::Log log{source_, partition, "source", settings->is_source_compacted};

@@ -1,4 +1,5 @@
 #include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
 
 namespace proxy::assessment {
 
@@ -15,7 +16,8 @@ Standing standing_of(const Facts& facts, const TopicFacts& topic) {
     if (topic.stored && topic.destination.permissions.is_hidden) return hidden;
     if (record_for_mirror(topic.stored, topic.topic, facts.source.id)) return promoted_deleted;
     if (is_copied_back && back->is_copied() && back->source_topic == topic.topic.destination_name) return original;
-    if (!topic.destination.exists()) return missing;
+    if (!topic.destination.exists())
+      return returns_to(facts.destination.id, facts.request.config, topic.topic, back) ? returning : missing;
   }
   if (record && record->is_promoted() && is_superseded(*record, back)) return promoted_back;
   if (is_fenced(topic.destination.config)) return former_source;

@@ -9,6 +9,7 @@ enum class Standing {
   reversing,         // the destination is becoming a copy
   promoted_deleted,  // the promoted topic was deleted, and perhaps created again
   original,          // the source is the copy of the destination
+  returning,         // the source is the copy of another topic at the destination
   hidden,            // the copy may not be described
   missing,
   former_source,  // the destination is fenced

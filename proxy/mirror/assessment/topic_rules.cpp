@@ -5,6 +5,8 @@
 #include "proxy/base/shell.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
+#include "proxy/mirror/lifecycle/replicas.hpp"
 
 namespace proxy::assessment {
 namespace {
@@ -77,6 +79,7 @@ class TopicRules {
       case Standing::original:
         return add(unless_others_are_copies(Kind::original, Kind::some_original),
                    "the destination has the original, and the source its copy", Remedy::swap_clusters);
+      case Standing::returning: return add(Kind::left_out, returning_reason, "Exclude it, or name it to restore it.");
       case Standing::hidden:
         return add(Kind::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
       case Standing::missing:
@@ -143,13 +146,19 @@ class TopicRules {
                  fmt::format("{}. The source is a new or another cluster, {}, so this may be the only copy", origin,
                              facts_.source.id),
                  Remedy::check_replaced_source);
+    const auto existing = topic_.partitions | std::views::take(topic_.topic.destination_partitions);
+    if (std::ranges::none_of(existing, &PartitionFacts::overlaps) &&
+        !is_in_chain(*record_, {facts_.source.id, name_}, topic_.source.record))
+      return add(Kind::replaced_source, origin + ", and it has no record that the source has", Remedy::leave_to_owner);
     add(Kind::foreign_copy, origin, Remedy::check_foreign_copy);
     if (!record_->is_synced()) add(Kind::foreign_promotion, "it is being promoted as the copy of another cluster");
   }
 
   void assess_state() {
+    const auto* lack =
+        record_->replicas ? "partitions that are backfilled lack replicas" : "a compacted topic can have padding";
     if (record_->phase() == Phase::first_copy)
-      add(Kind::first_copy, "the first copy is unfinished: records are missing, and a compacted topic can have padding",
+      add(Kind::first_copy, std::string("the first copy is unfinished: records are missing, and ") + lack,
           Remedy::finish_first_copy);
     if (record_->state == State::cancelling)
       add(Kind::promoting, "a promotion is being cancelled, and the source may refuse writes",
@@ -178,9 +187,9 @@ class TopicRules {
     else if (copy.exists() && copy.metadata.partitions() < source.metadata.partitions())
       add(Kind::fewer_partitions, counts, Remedy::start_mirror);
 
-    const std::int64_t wanted = replication_factor_of(source.metadata);
+    const std::int64_t wanted = replication_factor_of(with_all_replicas(source.metadata, source.record));
     const std::int64_t replicas =
-        copy.exists() ? replication_factor_of(copy.metadata)
+        copy.exists() ? replication_factor_of(with_all_replicas(copy.metadata, record_))
                       : std::min<std::int64_t>(facts_.request.config.replication_factor.value_or(INT16_MAX),
                                                std::ssize(facts_.destination.brokers));
     if (replicas < wanted)
@@ -189,7 +198,8 @@ class TopicRules {
           "kafka-reassign-partitions.sh adds replicas.");
     const auto min_in_sync = number_of(real_config(source.config, source.record), min_in_sync_key, 1);
     const auto is_below = [&](std::int64_t in_sync) { return in_sync < std::min(min_in_sync, replicas); };
-    if (std::ranges::any_of(copy.metadata.in_sync_counts, is_below))
+    const bool is_backfilled = record_ && record_->replicas;
+    if (!is_backfilled && std::ranges::any_of(copy.metadata.in_sync_counts, is_below))
       add(Kind::weaker_copy, "the copy has fewer replicas in sync than the source's min.insync.replicas",
           "Start its brokers.");
     for (const auto& line : disputed_settings(source.config)) add(Kind::disputed_default, line, "Set it on the topic.");

@@ -5,6 +5,7 @@
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/cutover/restoration.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
+#include "proxy/mirror/lifecycle/replicas.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
 #include "proxy/mirror/model/errors.hpp"
 
@@ -78,6 +79,7 @@ class Activation {
   Async<> restore(std::string topic) {
     Work work{topic, claim_.owned(topic)};
     if (work.record.unrestored) co_return;
+    if (work.record.replicas) work.obstacle = co_await end_backfill(work);
     work.metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
     work.config = co_await destination_.describe_config(topic);
     work.unavailable = unavailable_partitions(work.metadata, destination_.metadata().brokers,
@@ -106,10 +108,20 @@ class Activation {
     // The ACLs that are released next may keep this principal from the topic's settings.
     auto storing = claim_.update(topic, [&](TopicRecord& restored) {
       restored.unrestored = plan.unrestored;
+      restored.replicas.reset();
       restored.promoted_starts.clear();
       for (const auto& log : work.content) restored.promoted_starts.push_back(log.start);
     });
     co_await storing;
+  }
+
+  // Returns what is still to happen. Applications can use the topic meanwhile.
+  Async<std::string> end_backfill(const Work& work) {
+    try {
+      co_return co_await restore_replicas(destination_, work.topic, *work.record.replicas, records_.guard(work.topic));
+    } catch (const std::runtime_error& error) {
+      co_return error.what();
+    }
   }
 
   // Ends the partition's life as a copy, and looks at what it holds.

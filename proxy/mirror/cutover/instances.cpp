@@ -57,8 +57,9 @@ void StandIn::start(const Topics& topics, bool is_once) {
   for (const auto& topic : topics)  // a mirror that starts replaces the recorded options
     if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
   config.groups = options.groups;
-  config.start = {};                                               // `reverse` copies everything that it has deleted
-  config.pipelining = config.pipelining && config.is_from_file();  // a command line does not say what the mirror's was
+  config.start = {};  // `reverse` copies everything that it has deleted
+  // A command line does not say what the mirror's was. A topic that is filled anew risks only time.
+  config.pipelining = config.pipelining && (config.is_from_file() || is_once);
   config.topics.clear();
   for (const auto& topic : topics) config.topics.push_back(config::escape_dots(topic.name));
   mirror_ = start_(std::move(config), is_once);

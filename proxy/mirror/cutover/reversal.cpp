@@ -189,7 +189,8 @@ class Reversal final : public Operation {
       if (action == Action::remove) changes_[topic.topic.name] = {topic.stored, *topic.stored};
       if (action == Action::convert || (action == Action::recopy && options_.recopies))
         changes_[topic.topic.name] = {topic.stored, reversing(*facts_, topic, clusters_->options())};
-      if (action == Action::fill && context_.config.acls && !topic.destination.record)
+      if (action == Action::fill && context_.config.acls && !topic.destination.record &&
+          topic.source.record->source_topic_id != mapping::TopicId())  // which would be the id of a missing topic
         changes_[topic.topic.name] = {topic.stored, awaiting_fill(*facts_, topic, clusters_->options())};
     }
     const auto intact = targets(with(Action::convert));

@@ -107,6 +107,10 @@ Async<> Engine::close() {
     if (const auto settings = entry.second.settings(); settings && settings->seed_phase != SeedPhase::none)
       clusters_.warn("topic " + entry.first +
                      " is still seeding: it has padding and temporary settings until a mirror finishes it");
+  for (const auto& [name, record] : clusters_.records.all())
+    if (record && is_backfill(record->state) && record->source_cluster_id == clusters_.source.metadata().cluster_id &&
+        topics_.topics().contains(record->source_topic))
+      clusters_.warn("the backfill of " + name + " is unfinished: it lacks replicas until a mirror finishes it");
   // The last sync of group offsets needs the positions of partitions that were assigned a moment ago.
   const auto is_starting = [this](const TopicPartition& partition) {
     const auto* status = assignment_.find(partition);

@@ -111,7 +111,12 @@ TopicRecord::MirrorOptions MirrorClusters::options() const {
   return options;
 }
 
-Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic topic) {
+Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic topic, kafka::Freshness freshness) {
+  try {
+    if (freshness == kafka::Freshness::refreshed) co_await source.topic(records_topic_name, freshness);
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unknown_topic_or_partition && !error.is_authorization_failure()) throw;
+  }
   const auto& topics = source.metadata().topics;
   if (const auto listed = topics.find(records_topic_name); listed != topics.end() && listed->second.partitions() > 0)
     co_await source_records_.refresh();

@@ -54,8 +54,12 @@ class MirrorClusters {
   PartitionLink link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings);
   Async<Subscribers> subscribers_of(std::string destination_topic);
   TopicRecord::MirrorOptions options() const;
-  // The record of a source topic that is or was a copy itself, if it may be read.
-  Async<std::optional<TopicRecord>> source_record(SelectedTopic topic);
+  // The record of a source topic that is or was a copy itself, if it may be read. `refreshed` also finds a topic of
+  // records that was created since the last listing.
+  Async<std::optional<TopicRecord>> source_record(SelectedTopic topic,
+                                                  kafka::Freshness freshness = kafka::Freshness::cached);
+  // In bytes. Limits the reads that are not replication.
+  Semaphore& lookup_memory() { return comparisons_; }
   void warn(const std::string& message) const { log::warn(message, {{"mirror", config.name}}); }
 
   const config::Mirror& config;

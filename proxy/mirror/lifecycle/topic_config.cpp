@@ -158,6 +158,13 @@ kafka::Configs desired_config(const kafka::TopicConfig& source, ConfigPolicy pol
   return desired;
 }
 
+bool has_settings_of_copy(const kafka::TopicConfig& config) {
+  const auto is_set = [&](const char* key) { return config.overrides.contains(key) || !config.values.contains(key); };
+  return std::ranges::all_of(std::array{"compression.type", "message.timestamp.type", "message.timestamp.after.max.ms",
+                                        "message.timestamp.before.max.ms"},
+                             is_set);
+}
+
 kafka::Configs overridden_config(const kafka::TopicConfig& source, const kafka::Configs& desired) {
   kafka::Configs originals;
   for (const auto& [key, value] : desired)

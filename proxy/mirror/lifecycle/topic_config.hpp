@@ -39,6 +39,8 @@ struct ConfigPolicy {
 
 // The source's settings, except those that would change batches and those that belong to the destination cluster.
 kafka::Configs desired_config(const kafka::TopicConfig& source, ConfigPolicy policy);
+// Whether the topic has the overrides with which every copy is created.
+bool has_settings_of_copy(const kafka::TopicConfig& config);
 // The source's values of the settings that `desired` overrides.
 kafka::Configs overridden_config(const kafka::TopicConfig& source, const kafka::Configs& desired);
 // What must be set to reach `desired`. Never lowers max.message.bytes: the source may hold older, larger batches.

@@ -6,8 +6,9 @@
 namespace proxy {
 namespace {
 
-// Release 0.3 would ignore the keys of a late start, and then copy or delete the history. It leaves version 2 alone.
-constexpr std::int64_t plain_version = 1, late_start_version = 2;
+// Release 0.3 would drop the keys of a late start or a backfill, and with them the history or the replicas. It leaves
+// version 2 alone.
+constexpr std::int64_t plain_version = 1, extended_version = 2;
 
 template <typename T>
 boost::json::array to_array(const std::vector<T>& values) {
@@ -67,11 +68,42 @@ TopicRecord::MirrorOptions read_options(const boost::json::value& json) {
   return options;
 }
 
+boost::json::object to_json(const TopicRecord::Replicas& replicas) {
+  boost::json::array assignment;
+  for (const auto& [partition, nodes] : replicas.assignment)
+    assignment.push_back(boost::json::object{{"partition", partition}, {"brokers", to_array(nodes)}});
+  return {{"assignment", std::move(assignment)}, {"min_insync_replicas", replicas.min_in_sync}};
+}
+
+TopicRecord::Replicas read_replicas(const boost::json::value& json) {
+  TopicRecord::Replicas replicas{{}, std::string(json.at("min_insync_replicas").as_string())};
+  for (const auto& entry : json.at("assignment").as_array())
+    for (const auto& node : entry.at("brokers").as_array())
+      replicas.assignment[entry.at("partition").to_number<std::int32_t>()].push_back(node.to_number<std::int32_t>());
+  return replicas;
+}
+
+boost::json::array to_json(const std::vector<TopicRecord::Upstream>& upstream) {
+  boost::json::array json;
+  for (const auto& one : upstream)
+    json.push_back(boost::json::object{{"cluster_id", one.cluster_id}, {"topic", one.topic}});
+  return json;
+}
+
+std::vector<TopicRecord::Upstream> read_upstream(const boost::json::value& json) {
+  std::vector<TopicRecord::Upstream> upstream;
+  for (const auto& one : json.as_array())
+    upstream.push_back({std::string(one.at("cluster_id").as_string()), std::string(one.at("topic").as_string())});
+  return upstream;
+}
+
 void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
   for (const auto& [key, value] : json) {
     if (value.is_null()) continue;
     if (key == "follow_log_start") record.follow_log_start = value.as_bool();
     if (key == "seed_ends") record.seed_ends = read_offsets(value);
+    if (key == "replicas") record.replicas = read_replicas(value);
+    if (key == "upstream") record.upstream = read_upstream(value);
     if (key == "mirror") record.mirror = read_options(value);
     if (key == "owner") record.owner = value.as_string();
     if (key == "unfenced") record.unfenced = read_unfenced(value);
@@ -129,8 +161,9 @@ bool is_superseded(const TopicRecord& promoted, const std::optional<TopicRecord>
 
 std::string serialize(const TopicRecord& record) {
   const auto& mirror = record.mirror;
+  const bool is_plain = record.start_offsets.empty() && record.history_ends.empty() && !record.replicas;
   boost::json::object json{
-      {"version", record.start_offsets.empty() && record.history_ends.empty() ? plain_version : late_start_version},
+      {"version", is_plain ? plain_version : extended_version},
       {"state", to_string(record.state)},
       {"source_cluster_id", record.source_cluster_id},
       {"source_topic", record.source_topic},
@@ -152,6 +185,8 @@ std::string serialize(const TopicRecord& record) {
         {"source", to_array(mirror.source)}}},
       {"generation", record.generation},
   };
+  if (record.replicas) json["replicas"] = to_json(*record.replicas);
+  if (!record.upstream.empty()) json["upstream"] = to_json(record.upstream);
   if (!record.owner.empty()) json["owner"] = record.owner;
   if (const auto& fence = record.unfenced)
     json["unfenced"] = {{"value", fence->value},
@@ -180,7 +215,7 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
     const auto string = [&](const char* key) { return std::string(json.at(key).as_string()); };
     const auto state = parse_state(string("state"));
     const auto& version = json.at("version");
-    if ((version != plain_version && version != late_start_version) || !state) return std::nullopt;
+    if ((version != plain_version && version != extended_version) || !state) return std::nullopt;
     TopicRecord record{string("source_cluster_id"),
                        string("source_topic"),
                        mapping::TopicId::parse(string("source_topic_id")).value(),

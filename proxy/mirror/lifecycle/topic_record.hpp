@@ -13,6 +13,8 @@ struct TopicRecord {
     seeding,  // this and the next two: see SeedPhase
     rolling,
     cleaning,
+    backfilling,  // the partitions with many holes have one replica until they have caught up
+    replicating,  // their other replicas are catching up
     mirroring,
     promoting,   // the source may be fenced. Mirrors copy records, and leave everything else to the command
     prepared,    // the source is fenced and drained
@@ -35,6 +37,22 @@ struct TopicRecord {
     bool has_acl = false;
 
     bool operator==(const Unfenced&) const = default;
+  };
+
+  // What a backfill takes from the topic, and gives back.
+  struct Replicas {
+    std::map<std::int32_t, std::vector<std::int32_t>> assignment = {};  // of the backfilled partitions
+    std::string min_in_sync = {};                                       // the topic's own value; empty: none
+
+    bool operator==(const Replicas&) const = default;
+  };
+
+  // A topic that the records have passed through.
+  struct Upstream {
+    std::string cluster_id;
+    std::string topic;
+
+    bool operator==(const Upstream&) const = default;
   };
 
   // What the topic's mirror was last started with, so that commands need not be told again.
@@ -79,6 +97,8 @@ struct TopicRecord {
   std::vector<std::int64_t> promoted_starts = {};               // the log start offsets at the cutover
   // Set once the real settings are restored. Has those that got another value, to keep records or to stay writable.
   std::optional<kafka::Configs> unrestored = {};
+  std::optional<Replicas> replicas = {};  // from the plan of a backfill until all of them are in sync again
+  std::vector<Upstream> upstream = {};    // what the source is a copy of, the nearest first
   std::int64_t retention_lowered_at = 0;  // when that was first seen at the source, while it is being delayed
   std::string held_retention = {};        // the real retention.ms of a source that its promotion has left at -1
 

@@ -23,14 +23,18 @@ struct Row {
   bool has_owner;         // false: no command is at work in this state
 };
 
-constexpr unsigned any_copy = any_of(padding, seeding, rolling, cleaning, mirroring, promoting, prepared, cancelling);
+constexpr unsigned any_copy =
+    any_of(padding, seeding, rolling, cleaning, backfilling, replicating, mirroring, promoting, prepared, cancelling);
 
 constexpr std::array table{
     Row{padding, "padding", Phase::first_copy, new_topic, false},
     Row{seeding, "seeding", Phase::first_copy, new_topic, false},
     Row{rolling, "rolling", Phase::first_copy, any_of(seeding), false},
     Row{cleaning, "cleaning", Phase::first_copy, any_of(rolling), false},
-    Row{mirroring, "mirroring", Phase::mirroring, new_topic | any_of(padding, cleaning, cancelling, reversing), false},
+    Row{backfilling, "backfilling", Phase::first_copy, new_topic | any_of(padding), false},
+    Row{replicating, "replicating", Phase::first_copy, new_topic | any_of(backfilling), false},
+    Row{mirroring, "mirroring", Phase::mirroring,
+        new_topic | any_of(padding, cleaning, replicating, cancelling, reversing), false},
     Row{promoting, "promoting", Phase::promoting, any_of(mirroring, prepared, cancelling), true},
     Row{prepared, "prepared", Phase::promoting, any_of(promoting), false},
     // A promotion is discarded after its commit point only once the promoted topic is deleted.
@@ -67,7 +71,10 @@ bool is_valid_change(const std::optional<TopicRecord>& before, const std::option
 TopicRecord in_state(TopicRecord record, State state) {
   record.state = state;
   if (!row_of(state).has_owner) record.owner.clear();
-  if (state == mirroring) record.unfenced.reset();
+  if (state == mirroring) {
+    record.unfenced.reset();
+    record.replicas.reset();
+  }
   if (state == mirroring || state == promoting) {
     record.cutover = {};
     record.promoted_starts.clear();

@@ -16,6 +16,8 @@ struct HoleRates {
 // Holes are pipelined when the source makes this share of what the destination allows without. A queue that is busier
 // takes very long to empty.
 inline constexpr double pipelining_load = 0.8;
+// So is a backlog whose holes would take longer than this.
+inline constexpr double long_backlog_seconds = 30;
 
 // Only small rates keep a decimal.
 double rounded_rate(double rate);

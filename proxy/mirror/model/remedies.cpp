@@ -59,6 +59,12 @@ constexpr std::array remedies{
                 "and delete it at the standby."},
     RemedyTexts{Remedy::check_foreign_copy, "Check --from, or let a mirror from this source take it over.",
                 "Check the clusters' addresses in the file, or wait for the replicas to take it over."},
+    RemedyTexts{
+        Remedy::leave_to_owner,
+        "Check --from, exclude the topic, or use another prefix. If that cluster's mirror is gone for good, "
+        "and nobody needs the copy, delete the topic at the destination.",
+        "Check the clusters' addresses in the file. If that cluster's mirror is gone for good, delete the topic "
+        "at the standby."},
     RemedyTexts{Remedy::stop_older_instance,
                 "Stop or upgrade it. If that cannot be confirmed because the source is down, `failover` needs --force.",
                 "Stop or upgrade it."},
@@ -117,7 +123,12 @@ constexpr std::array remedies{
                 "Repeat `mirrorpid promote` for it, with --from and --to"},
     RemedyTexts{Remedy::swap_direction, "Swap --from and --to",
                 "Exclude it, or reverse it alone, with --from and --to"},
-    RemedyTexts{Remedy::check_destination, "Check --to", "Check the clusters' addresses in the file"},
+    RemedyTexts{
+        Remedy::check_destination,
+        "Check --to. If that is a new cluster in place of the old source, save those records if they are "
+        "needed, delete the topic there and repeat the command",
+        "Check the clusters' addresses in the file. If that is a new cluster in place of the old one, save those "
+        "records if they are needed, delete the topic there and repeat the command"},
 };
 
 static_assert(std::ranges::is_sorted(remedies, {}, &RemedyTexts::remedy) &&

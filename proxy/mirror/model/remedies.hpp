@@ -23,6 +23,7 @@ enum class Remedy {
   release_orphan,
   check_replaced_source,
   check_foreign_copy,
+  leave_to_owner,
   stop_older_instance,
   swap_clusters,
   make_copy,

@@ -21,6 +21,8 @@ struct PartitionWork {
   bool is_new = false;             // the destination lacks the partition
   bool has_followers = false;      // at the destination
   double new_runs_per_second = 0;  // of markers, in what producers are writing now
+  bool is_backfilled = false;
+  bool has_gaps = false;  // that compaction has left, which are never pipelined
 };
 
 struct CopyConditions {
@@ -32,6 +34,11 @@ struct CopyConditions {
   double cleaner_backoff = 15;  // at the destination
   bool may_pipeline = true;
 };
+
+// How the holes of a backlog are written, from the slowest way to the fastest.
+enum class BacklogPath { replicated, pipelined, backfill };
+BacklogPath backlog_path(const PartitionWork& work, const CopyConditions& conditions);
+const char* name_of(BacklogPath path);
 
 // For each partition, the rates of holes while one instance copies all of them.
 std::vector<HoleRates> hole_rates(std::span<const PartitionWork> partitions, const CopyConditions& conditions);

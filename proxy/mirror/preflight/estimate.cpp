@@ -4,6 +4,7 @@
 
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/preflight/sampling.hpp"
+#include "proxy/mirror/sync/backfill.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/late_start.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
@@ -125,6 +126,21 @@ struct Planner {
     }
   }
 
+  // A copy that has begun goes on as its record says.
+  Async<> apply_backfill(const SelectedTopic& topic, TopicPlan& plan, bool is_empty) {
+    const auto record = record_about(clusters.records.all(), topic.destination_name, topic.destination_id);
+    std::set<std::int32_t> chosen;
+    if (record && record->replicas && record->state != TopicRecord::State::replicating) {
+      for (const auto& entry : record->replicas->assignment) chosen.insert(entry.first);
+    } else if (!record && is_empty && abilities.has_backfill && !plan.is_seeded) {
+      std::vector<std::int64_t> starts;
+      starts.reserve(plan.partitions.size());
+      for (const auto& one : plan.partitions) starts.push_back(one.range.from);
+      chosen = co_await plan_backfill(clusters, topic, starts, replicas_of(topic) > 1);
+    }
+    for (auto& one : plan.partitions) one.work.is_backfilled = chosen.contains(one.range.partition.partition);
+  }
+
   // Padding would reach a subscribed group, and cannot be deleted behind records. Markers take its place there.
   Async<> advance_to_log_starts(const SelectedTopic& topic, TopicPlan& plan) {
     if (std::ranges::none_of(plan.partitions, [](const auto& one) { return one.copied < one.log_start; })) co_return;
@@ -154,6 +170,7 @@ struct Planner {
     const bool is_empty = std::ranges::all_of(plan.partitions, [](const auto& one) { return one.copied == 0; });
     const bool has_holes = std::ranges::any_of(plan.partitions, [](const auto& one) { return one.work.markers > 0; });
     if (abilities.has_seeding && plan.is_compacted && is_empty && has_holes) co_await apply_seeding(topic, plan);
+    if (has_holes) co_await apply_backfill(topic, plan, is_empty);
     co_await advance_to_log_starts(topic, plan);
     co_return plan;
   }
@@ -211,6 +228,7 @@ Estimate summarize(const std::vector<PartitionPlan>& partitions, const CopyCondi
 Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
                                  const std::vector<SelectedTopic>& topics, Extent extent, Abilities abilities) {
   MirrorClusters clusters(config, source, destination, [] { return std::optional<std::uint64_t>(); });
+  if (destination.metadata().topics.contains(records_topic_name)) co_await clusters.records.refresh();
   std::size_t partition_count = 0;
   for (const auto& topic : topics) partition_count += static_cast<std::size_t>(topic.partitions);
   Planner planner{clusters, partition_count, abilities};
@@ -233,6 +251,7 @@ Async<Estimates> estimate_topics(const config::Mirror& config, kafka::Client& so
   auto holes = rates.begin();
   for (const auto& plan : plans) {
     TopicEstimate topic{summarize(plan.partitions, conditions), plan.is_seeded, plan.warnings};
+    for (const auto& one : plan.partitions) topic.backlog = std::max(topic.backlog, backlog_path(one.work, conditions));
     for (std::int32_t index = 0; index < std::ssize(plan.partitions); ++index, ++holes) {
       if (holes->source > 0) topic.holes[index] = *holes;
       if (holes->falls_behind) topic.seconds = estimates.total.seconds = std::nullopt;

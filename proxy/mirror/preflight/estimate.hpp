@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/mirror/model/hole_rates.hpp"
 #include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/preflight/cost_model.hpp"
 
 namespace proxy::verification {
 
@@ -16,7 +17,8 @@ struct Estimate {
 struct TopicEstimate : Estimate {
   bool is_seeded = false;
   std::vector<std::string> warnings;
-  std::map<std::int32_t, HoleRates> holes = {};  // of the partitions in which producers are making some
+  BacklogPath backlog = BacklogPath::replicated;  // the fastest that one of its partitions takes
+  std::map<std::int32_t, HoleRates> holes = {};   // of the partitions in which producers are making some
 };
 
 struct Estimates {
@@ -31,6 +33,7 @@ enum class Extent { existing_records, new_records_too };
 struct Abilities {
   bool has_padding = true;
   bool has_seeding = true;
+  bool has_backfill = true;
   bool has_policy_changes = true;  // a compacted copy has the delete policy while it is padded
 };
 

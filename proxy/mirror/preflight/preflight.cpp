@@ -7,6 +7,7 @@
 #include "config/patterns.hpp"
 #include "proxy/clusters/client/security_types.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/preflight/permissions.hpp"
@@ -59,6 +60,7 @@ class MirrorCheck {
       if (!config_.groups.empty()) checks.push_back(check_groups());
     }
     for (auto& check : checks) co_await report_failure(std::move(check), report_);
+    std::erase_if(report_.selection.topics, [this](const SelectedTopic& one) { return returning_.contains(one.name); });
     source_.acls.report(source_.client, report_);
     destination_.acls.report(destination_.client, report_);
     co_return report_;
@@ -193,6 +195,8 @@ class MirrorCheck {
     const assessment::Request request{config_, assessment::Purpose::preflight};
     const auto facts = co_await assessment::survey(request, source_.client, destination_.client);
     const auto findings = assess(facts);
+    for (const auto& topic : facts.topics)
+      if (standing_of(facts, topic) == assessment::Standing::returning) returning_.insert(topic.topic.name);
     for (auto finding : findings.all()) {
       for (const auto& subject : std::exchange(finding.subjects, {})) {
         finding.subjects = {subject};
@@ -327,6 +331,7 @@ class MirrorCheck {
   Side source_, destination_;
   std::optional<MirrorClusters> clusters_;  // if both are usable
   std::set<std::string> topic_names_;       // of the selection
+  std::set<std::string> returning_;         // those of them that the mirror leaves out
   bool has_hidden_topics_ = false;          // the source withholds their group offsets too
   MirrorReport report_;
 };

@@ -12,7 +12,7 @@ namespace {
 
 // Adds the work in one Fetch response, up to offset `to` and multiplied by `scale`.
 void add_sample(PartitionWork& work, const LogSlice& slice, std::int64_t to, double scale) {
-  auto position = slice.from;
+  auto position = slice.from, scanned = slice.from;
   const auto note_records = [&](std::int64_t first, std::int64_t end) {
     if (first > position) {
       work.markers += static_cast<double>(first - position) * scale;
@@ -30,6 +30,8 @@ void add_sample(PartitionWork& work, const LogSlice& slice, std::int64_t to, dou
     const auto overlap = std::min(end, to) - std::max(first, slice.from);
     if (overlap <= 0) continue;
     const auto weight = scale * static_cast<double>(overlap) / static_cast<double>(end - first);
+    work.has_gaps = work.has_gaps || first > scanned || header.record_count != end - first;
+    scanned = end;
     codec::RecordReader reader(batch);
     if (kind == CommittedFilter::Kind::committed) {
       work.bytes += weight * static_cast<double>(batch.size());

@@ -15,6 +15,14 @@ constexpr std::size_t batches_in_flight_max = 5;  // as many as a broker remembe
 // Pipelined batches get no response. So one batch in this time goes the other way, which shows whether the topic
 // replaces timestamps. It also bounds the age of what a pipelined write knows about the leader.
 constexpr auto acknowledgement_interval = 1s;
+// A backfill's write should end well within that, however many partitions share the broker.
+constexpr auto backfill_write_time = 200ms;
+constexpr std::int32_t backfill_holes_max = 256;
+constexpr std::size_t backfill_bytes_max = 1 << 20;
+
+bool is_markers(const Write& write) {
+  return write.kind == Write::Kind::markers;
+}
 
 RetriableError unexpected_end(std::int64_t end, std::int64_t expected) {
   return RetriableError(fmt::format("the destination's log ends at offset {}, not at {}", end, expected));
@@ -42,7 +50,8 @@ void sign_batch(std::span<std::byte> batch, OwnId& id) {
 }
 
 DestinationWriter::DestinationWriter(const PartitionLink& link, LogView destination, OwnId& id, std::int64_t end,
-                                     std::uint64_t era, Signal& changed, std::function<void(const Write&)> on_written)
+                                     std::uint64_t era, Signal& changed, WriteTotals& totals,
+                                     std::function<void(const Write&)> on_written)
     : link_(link),
       scheduler_(link.context.scheduler),
       destination_(destination),
@@ -50,7 +59,8 @@ DestinationWriter::DestinationWriter(const PartitionLink& link, LogView destinat
       sent_end_(end),
       era_(era),
       changed_(changed),
-      on_written_(std::move(on_written)) {}
+      on_written_(std::move(on_written)),
+      totals_(totals) {}
 
 // Stays false once it was false, so that no batch follows a withdrawn one.
 bool DestinationWriter::may_send() {
@@ -66,10 +76,25 @@ bool DestinationWriter::may_pipeline() {
          may_send();
 }
 
-bool DestinationWriter::has_room_to_hold(const Write& batch) const {
-  auto size = batch.batch.size();
-  for (const auto& held : held_) size += held.batch.size();
-  return held_.size() < batches_per_hole_max && size <= bytes_per_hole_max;
+bool DestinationWriter::may_hold(const Write& write) const {
+  if (is_markers(write)) return is_holding() && !is_markers(held_.back());
+  std::size_t batches = 0, size = write.batch.size();
+  for (auto held = held_.rbegin(); held != held_.rend() && !is_markers(*held); ++held, ++batches)
+    size += held->batch.size();
+  return write.kind == Write::Kind::records && batches < batches_per_hole_max && size <= bytes_per_hole_max;
+}
+
+bool DestinationWriter::holds_full_request(Path path) const {
+  if (!is_markers(held_.back())) return false;
+  std::int64_t holes = 0, markers = 0;
+  std::size_t size = 0;
+  for (const auto& held : held_) {
+    size += held.batch.size();
+    if (!is_markers(held)) continue;
+    ++holes;
+    markers += held.to - held.from;
+  }
+  return path != Path::backfill || holes >= backfill_holes_ || markers >= markers_max || size >= backfill_bytes_max;
 }
 
 WriteTotals DestinationWriter::totals() const {
@@ -79,30 +104,36 @@ WriteTotals DestinationWriter::totals() const {
 }
 
 Async<> DestinationWriter::send(Write write, Path path) {
-  if (path == Path::pipelined && write.kind == Write::Kind::records && has_room_to_hold(write)) {
+  if (path != Path::replicated && may_hold(write)) {
     held_.push_back(std::move(write));
+    if (holds_full_request(path)) co_await send_held();
     co_return;
-  }
-  if (path == Path::pipelined && write.kind == Write::Kind::markers && is_holding()) {
-    co_await wait_until_appended();
-    if (may_pipeline()) {
-      write.is_pipelined = true;
-      start(std::move(write), std::exchange(held_, {}));
-      co_return;
-    }
   }
   if (is_holding()) co_await send_held();
   co_await send_replicated(std::move(write));
 }
 
+// A pipelined write begins with a batch and ends with markers.
 Async<> DestinationWriter::send_held() {
-  auto batches = std::exchange(held_, {});
-  for (auto& batch : batches) co_await send_replicated(std::move(batch));
+  auto writes = std::exchange(held_, {});
+  const auto after_markers = std::find_if(writes.rbegin(), writes.rend(), is_markers).base();
+  for (auto next = writes.begin(); next != writes.end();) {
+    const bool can_begin = next < after_markers && !is_markers(*next);
+    if (can_begin) co_await wait_until_appended();
+    if (can_begin && may_pipeline()) {
+      for (auto one = next; one != after_markers; ++one) one->is_pipelined = is_markers(*one);
+      const auto last = std::prev(after_markers);
+      start(std::move(*last), {std::make_move_iterator(next), std::make_move_iterator(last)});
+      next = after_markers;
+    } else {
+      co_await send_replicated(std::move(*next++));
+    }
+  }
 }
 
 Async<> DestinationWriter::send_replicated(Write write) {
-  const bool is_markers = write.kind == Write::Kind::markers;
-  const std::size_t room = is_markers || is_writing_markers() || !id_.is_compared() ? 0 : batches_in_flight_max - 1;
+  const bool goes_alone = is_markers(write) || is_writing_markers() || !id_.is_compared();
+  const std::size_t room = goes_alone ? 0 : batches_in_flight_max - 1;
   co_await wait_for_room(room);
   if (is_idle() && written_at_ + 1s < scheduler_.now()) {
     id_.may_be_forgotten();
@@ -113,10 +144,10 @@ Async<> DestinationWriter::send_replicated(Write write) {
   start(std::move(write));
 }
 
-void DestinationWriter::start(Write write, std::vector<Write> batches) {
+void DestinationWriter::start(Write write, std::vector<Write> before) {
   if (is_idle()) busy_since_ = scheduler_.now();
   sent_end_ = write.to;
-  in_flight_.push_back({std::move(write), std::move(batches)});
+  in_flight_.push_back({std::move(write), std::move(before)});
   auto& sent = in_flight_.back();
   if (sent.write.is_pipelined)
     sent.response = write_pipelined(sent);
@@ -140,11 +171,11 @@ void DestinationWriter::report(const InFlight& sent) {
     totals_.offsets += write.to - write.from;
     totals_.bytes += std::ssize(write.batch);
     ++(write.kind == Write::Kind::markers ? totals_.holes : totals_.batches);
+    if (write.is_pipelined) ++totals_.pipelined_holes;
     on_written_(write);
   };
-  std::ranges::for_each(sent.batches, report_one);
+  std::ranges::for_each(sent.before, report_one);
   report_one(sent.write);
-  if (sent.write.is_pipelined) ++totals_.pipelined_holes;
 }
 
 Async<> DestinationWriter::wait_for_room(std::size_t in_flight_max) {
@@ -253,19 +284,30 @@ Async<> DestinationWriter::write_markers(const Write& write) {
 // The markers' response arrives when they are replicated, and with them the batches.
 Async<> DestinationWriter::write_pipelined(InFlight& sent) {
   const Finally notify([this] { changed_.notify(); });
-  kafka::PipelinedWrite request;
-  for (const auto& batch : sent.batches) {
-    sign_batch(batch.batch, id_);
-    request.batches.emplace_back(batch.batch);
+  kafka::PipelinedWrite request(1);
+  const auto take_markers = [this](const Write& hole) {
+    return id_.take_later_markers(static_cast<std::int32_t>(hole.to - hole.from));
+  };
+  for (const auto& write : sent.before) {
+    if (is_markers(write)) {
+      request.back().markers = take_markers(write);
+      request.emplace_back();
+    } else {
+      sign_batch(write.batch, id_);
+      request.back().batches.emplace_back(write.batch);
+    }
   }
-  request.markers = id_.take_later_markers(static_cast<std::int32_t>(sent.write.to - sent.write.from));
+  request.back().markers = take_markers(sent.write);
+  const bool has_several_holes = request.size() > 1;
   const kafka::SendGuard guard = [this, deadline = acknowledged_at_ + 2 * acknowledgement_interval] {
     return may_send() && scheduler_.now() < deadline;
   };
   auto response = link_.destination->write_pipelined(destination_.leader, std::move(request), guard);
   std::exception_ptr error;
   try {
-    co_await confirm_append(sent.write.to, response);
+    auto confirming =
+        has_several_holes ? confirm_holes(sent.write.to, response) : confirm_append(sent.write.to, response);
+    co_await confirming;
     id_.markers_written(sent.write.to);
     sent.is_appended = true;
     changed_.notify();
@@ -274,6 +316,19 @@ Async<> DestinationWriter::write_pipelined(InFlight& sent) {
   }
   co_await response;  // also after an error, so that the recovery does not race with the request
   if (error) std::rethrow_exception(error);
+}
+
+// A refused marker in the middle of the write shows only in the log end offset.
+Async<> DestinationWriter::confirm_holes(std::int64_t end, Async<>& response) {
+  const auto sent_at = scheduler_.now();
+  may_have_skipped_markers_ = true;
+  co_await response;
+  const auto duration = scheduler_.now() - sent_at;
+  const auto actual = co_await log_end_offset(destination_);
+  if (actual != end) throw unexpected_end(actual, end);
+  may_have_skipped_markers_ = false;
+  if (duration < backfill_write_time) backfill_holes_ = std::min(backfill_holes_ * 2, backfill_holes_max);
+  if (duration > 2 * backfill_write_time) backfill_holes_ = std::max(backfill_holes_ / 2, 2);
 }
 
 // The request for the log end offset has another connection, and can overtake the write. Each miss costs a round trip,

@@ -28,28 +28,33 @@ inline constexpr const char* forgotten_markers =
 // the markers behind them. Nothing protects a batch behind refused markers, so the next write waits until the leader's
 // log end offset shows that they are appended. The risk is a leader that loses the end of its log and leads again
 // before the next request arrives: writes carry no leader epoch, and markers have no sequence.
+//
+// A backfill's write has many holes, and does not wait between them. The partition has one replica then, so markers
+// wait for nobody and are hardly ever refused. If some are, the log ends too early, and the recovery finds the damage.
 class DestinationWriter {
  public:
   static constexpr std::int64_t markers_max = 10'000;  // in one write
 
-  enum class Path { replicated, pipelined };
+  enum class Path { replicated, pipelined, backfill };
 
   // Writes during the lease's `era`. Notifies `changed` when a response arrives, and calls `on_written` in offset
-  // order for the writes that are replicated.
+  // order for the writes that are replicated. Adds its work to `totals`.
   DestinationWriter(const PartitionLink& link, LogView destination, OwnId& id, std::int64_t end, std::uint64_t era,
-                    Signal& changed, std::function<void(const Write&)> on_written);
+                    Signal& changed, WriteTotals& totals, std::function<void(const Write&)> on_written);
 
   // The offset of the next write.
   std::int64_t end() const { return held_.empty() ? sent_end_ : held_.back().to; }
   bool is_idle() const { return in_flight_.empty(); }
   bool is_holding() const { return !held_.empty(); }
   bool is_writing_markers() const { return !is_idle() && in_flight_.back().write.kind == Write::Kind::markers; }
+  // Whether a write with several holes has failed, so that records may have taken the offsets of its markers.
+  bool may_have_skipped_markers() const { return may_have_skipped_markers_; }
   WriteTotals totals() const;
 
-  // Waits until the protocol allows the write, and sends it. On the pipelined path, batches are held back for the
-  // markers that follow them.
+  // Waits until the protocol allows the write, and sends it. On the other paths, writes are held back for the
+  // markers that end their request.
   Async<> send(Write write, Path path = Path::replicated);
-  // Sends the batches that are held back. Call it before waiting for the source.
+  // Sends the writes that are held back. Call it before waiting for the source.
   Async<> send_held();
   // Handles the responses that have arrived, and throws the first error.
   void poll();
@@ -62,23 +67,25 @@ class DestinationWriter {
  private:
   struct InFlight {
     Write write;
-    std::vector<Write> batches = {};  // pipelined before `write`
-    bool is_appended = false;         // at the leader; only pipelined writes find that out
+    std::vector<Write> before = {};  // pipelined with `write`
+    bool is_appended = false;        // at the leader; only pipelined writes find that out
     Async<> response = {};
   };
 
   bool may_send();
   bool may_pipeline();
-  bool has_room_to_hold(const Write& batch) const;
+  bool may_hold(const Write& write) const;
+  bool holds_full_request(Path path) const;
   Async<> wait_for_room(std::size_t in_flight_max);
   Async<> wait_until_appended();
   Async<> send_replicated(Write write);
-  void start(Write write, std::vector<Write> batches = {});
+  void start(Write write, std::vector<Write> before = {});
   void report(const InFlight& sent);
 
   Async<> produce(const Write& write);
   Async<> write_markers(const Write& write);
   Async<> write_pipelined(InFlight& sent);
+  Async<> confirm_holes(std::int64_t end, Async<>& response);
   Async<> confirm_append(std::int64_t end, const Async<>& response);
 
   const PartitionLink& link_;
@@ -93,7 +100,9 @@ class DestinationWriter {
   Scheduler::Time acknowledged_at_ = Scheduler::Time::min();  // a batch, with its offset and timestamp type
   Scheduler::Time busy_since_;
   Scheduler::Duration append_time_{};  // how long after a pipelined write the leader has appended it, most of the time
-  WriteTotals totals_;
+  std::int32_t backfill_holes_ = 8;    // in one write
+  bool may_have_skipped_markers_ = false;
+  WriteTotals& totals_;
   std::vector<Write> held_;
   std::list<InFlight> in_flight_;
 };

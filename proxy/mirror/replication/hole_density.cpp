@@ -5,6 +5,23 @@
 #include "proxy/mirror/replication/hole_pace.hpp"
 
 namespace proxy {
+namespace {
+
+double density_of(const kafka::Fetched& fetched) {
+  CommittedFilter filter(fetched.aborted);
+  std::int64_t holes = 0, offsets = 0;
+  bool is_in_hole = false;
+  auto rest = fetched.records;
+  for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
+    const bool is_hole = filter.classify(batch) != CommittedFilter::Kind::committed;
+    if (is_hole && !is_in_hole) ++holes;
+    is_in_hole = is_hole;
+    offsets += std::int64_t{codec::load<codec::RecordBatchHeader>(batch).last_offset_delta} + 1;
+  }
+  return static_cast<double>(holes) / static_cast<double>(std::max<std::int64_t>(offsets, 1));
+}
+
+}  // namespace
 
 Async<double> newest_hole_density(LogView source, std::int64_t offsets, Semaphore& memory) {
   constexpr std::int32_t sample_size = 2 * bytes_per_hole_max;
@@ -12,16 +29,20 @@ Async<double> newest_hole_density(LogView source, std::int64_t offsets, Semaphor
   const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::last_stable);
   const kafka::FetchRequest request{std::max<std::int64_t>(end - offsets, 0), kafka::FetchMode::lookup, sample_size};
   const auto slice = co_await read_slice(source, request);
-  CommittedFilter filter(slice.fetched.aborted);
-  std::int64_t holes = 0;
-  bool is_in_hole = false;
-  auto rest = slice.fetched.records;
-  for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
-    const bool is_hole = filter.classify(batch) != CommittedFilter::Kind::committed;
-    if (is_hole && !is_in_hole) ++holes;
-    is_in_hole = is_hole;
+  co_return density_of(slice.fetched);
+}
+
+Async<double> estimate_holes(LogView source, std::int64_t from, std::int64_t to, Semaphore& memory) {
+  constexpr std::int32_t sample_size = 64 << 10, samples = 3;
+  const auto permit = co_await memory.acquire(sample_size);
+  double holes = 0;
+  for (std::int32_t i = 0; i < samples; ++i) {
+    const auto middle = from + (to - from) / samples * i + (to - from) / samples / 2;
+    const kafka::FetchRequest request{middle, kafka::FetchMode::lookup, sample_size};
+    const auto fetched = co_await source.log.fetch(source.leader, request);
+    holes += density_of(fetched) * static_cast<double>(to - from) / samples;
   }
-  co_return static_cast<double>(holes) / static_cast<double>(std::max<std::int64_t>(slice.to - slice.from, 1));
+  co_return holes;
 }
 
 }  // namespace proxy

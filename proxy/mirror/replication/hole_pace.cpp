@@ -16,12 +16,6 @@ double to_seconds(Scheduler::Duration duration) {
 
 }  // namespace
 
-void HolePace::restart() {
-  window_start_.reset();
-  rates_.reset();
-  windows_behind_ = 0;
-}
-
 std::optional<HolePace::Window> HolePace::observe(const Sample& sample) {
   constexpr auto window_min = 1500ms, window_max = 15'000ms;
   const auto first = window_start_.value_or(sample);
@@ -38,16 +32,28 @@ std::optional<HolePace::Window> HolePace::observe(const Sample& sample) {
   if (since(&WriteTotals::throttled_batches) > 0) throttled_until_ = sample.time + 30s;
   const bool is_throttled = sample.time < throttled_until_;
   if (is_throttled || since(&WriteTotals::pipelined_holes) == 0) backlog_max_.reset();
-  if (!has_rate) restart();
   window_start_ = sample;
-  if (!has_rate) return std::nullopt;
+  if (!has_rate) {
+    rates_.reset();
+    windows_behind_ = 0;
+    return std::nullopt;
+  }
+
+  // With a backlog, the time between two writes is not spare: a busy machine takes it. A mirror that writes for less
+  // than half of the time waits for something else, such as a rate limit.
+  const bool had_backlog =
+      static_cast<double>(std::min(first.backlog, sample.backlog)) > since(&WriteTotals::offsets) / 4;
+  const auto needed = had_backlog && busy > elapsed / 2 ? elapsed : busy;
 
   const auto arrived = std::max<std::int64_t>(sample.source_end - first.source_end, 0);
   const auto arrival_time = std::max<Scheduler::Duration>(sample.source_end_time - first.source_end_time, elapsed / 4);
-  return Window{arrived, static_cast<double>(arrived) / to_seconds(arrival_time), holes / since(&WriteTotals::offsets),
-                holes / to_seconds(busy),
+  return Window{arrived,
+                static_cast<double>(arrived) / to_seconds(arrival_time),
+                holes / since(&WriteTotals::offsets),
+                holes / to_seconds(needed),
                 !is_throttled && since(&WriteTotals::batches) <= holes * batches_per_hole_max &&
-                    since(&WriteTotals::bytes) <= holes * bytes_per_hole_max};
+                    since(&WriteTotals::bytes) <= holes * bytes_per_hole_max,
+                sample.backlog};
 }
 
 void HolePace::judge(const Window& window, double holes_per_new_offset) {
@@ -55,7 +61,9 @@ void HolePace::judge(const Window& window, double holes_per_new_offset) {
   constexpr int windows_behind_min = 4;  // pipelining has had its chance by then
   const auto source = window.new_offsets_per_second * holes_per_new_offset;
   const auto destination = window.holes_per_busy_second;
-  if (window.is_limited_by_holes && source > destination * pipelining_load && !backlog_max_)
+  const bool has_long_backlog =
+      static_cast<double>(window.backlog) * window.holes_per_offset > destination * long_backlog_seconds;
+  if (window.is_limited_by_holes && (source > destination * pipelining_load || has_long_backlog) && !backlog_max_)
     backlog_max_ =
         std::llround(std::max(holes_per_window_min, destination * backlog_seconds) / window.holes_per_offset);
   const bool is_behind = window.is_limited_by_holes && source > destination;

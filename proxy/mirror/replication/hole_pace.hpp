@@ -9,7 +9,7 @@ namespace proxy {
 // With more between two holes, the records limit a partition rather than the holes.
 inline constexpr std::int32_t batches_per_hole_max = 10, bytes_per_hole_max = 256 << 10;
 
-// What one writer has done so far.
+// What a partition's writers have done so far.
 struct WriteTotals {
   std::int64_t offsets = 0;
   std::int64_t batches = 0;
@@ -21,8 +21,8 @@ struct WriteTotals {
 };
 
 // Compares the rate at which a partition's source makes holes with the rate at which the writer can fill them, and
-// decides when to pipeline. That carries a risk, so it only keeps a partition from falling behind: it does not hasten
-// a copy that would catch up anyway.
+// decides when to pipeline. That carries a risk, so it only keeps a partition from falling behind, and shortens a
+// long backlog. Its windows span recoveries, of which a busy machine causes many.
 class HolePace {
  public:
   struct Sample {
@@ -30,6 +30,7 @@ class HolePace {
     WriteTotals totals;
     std::int64_t source_end;
     Scheduler::Time source_end_time;
+    std::int64_t backlog;  // offsets that are ready to be copied
   };
   // What happened between two samples.
   struct Window {
@@ -38,6 +39,7 @@ class HolePace {
     double holes_per_offset;  // in what was written
     double holes_per_busy_second;
     bool is_limited_by_holes;
+    std::int64_t backlog;  // at its end
 
     // Whether the partition falls behind if the new offsets are like the written ones.
     bool is_strained() const {
@@ -48,8 +50,6 @@ class HolePace {
   // Returns a window once it has enough holes to judge by.
   std::optional<Window> observe(const Sample& sample);
   void judge(const Window& window, double holes_per_new_offset);
-  // The next sample is of another writer.
-  void restart();
 
   // `backlog` is the number of offsets that are ready to be copied.
   bool needs_pipelining(std::int64_t backlog) const { return backlog_max_ && backlog > *backlog_max_; }

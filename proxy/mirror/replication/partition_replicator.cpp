@@ -126,17 +126,21 @@ PartitionReplicator::State PartitionReplicator::handle(const std::exception_ptr&
   return State::stopped;
 }
 
-// A broker needs two elections to lose its leadership and regain it.
-bool PartitionReplicator::may_have_misplaced() const {
-  return last_pipelined_ && destination_epoch_ >= last_pipelined_->destination_epoch + 2 &&
-         scheduler_.now() < last_pipelined_->time + 10min;
+// Why a pipelined write may have landed at a wrong offset, as the beginning of a reason. Null if none can have.
+const char* PartitionReplicator::misplacement_risk() const {
+  if (!last_pipelined_) return nullptr;
+  if (last_pipelined_->may_have_skipped_markers)
+    return "a write failed during the backfill, which can misplace records (`backfill: never` prevents that), and ";
+  // A broker needs two elections to lose its leadership and regain it.
+  if (destination_epoch_ < last_pipelined_->destination_epoch + 2 || scheduler_.now() >= last_pipelined_->time + 10min)
+    return nullptr;
+  return "the destination's leader changed twice during pipelining, which can misplace a write (`pipelining: off` "
+         "prevents that), and ";
 }
 
 void PartitionReplicator::diverged(const DivergedError& error) {
-  constexpr auto suspicion =
-      "the destination's leader changed twice during pipelining, which can misplace a write (`pipelining: off` "
-      "prevents that), and ";
-  progress_.diverged(std::string(may_have_misplaced() ? suspicion : "") + error.what());
+  const auto* risk = misplacement_risk();
+  progress_.diverged(std::string(risk == nullptr ? "" : risk) + error.what());
 }
 
 // Partitions that failed together retry together, and so share their requests.
@@ -158,8 +162,13 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
   // A failover changes the record and then fences the producer id, so one of the two stops this replicator.
   const bool is_mirrored = co_await link_.destination->is_still_mirrored();
   if (!is_mirrored) throw RetriableError("the topic is no longer mirrored");
-  const auto uncompacted = may_have_misplaced() ? last_pipelined_->offsets : OffsetRange();
+  const auto uncompacted = misplacement_risk() != nullptr ? last_pipelined_->offsets : OffsetRange();
   tail_ = co_await compare_tails(link_, logs, end.offset, checkpoint, uncompacted);
+  if (last_pipelined_) {
+    last_pipelined_->may_have_skipped_markers = false;
+    // What was not written may be read again from a replica that has compacted it.
+    last_pipelined_->offsets.to = std::min(last_pipelined_->offsets.to, end.offset);
+  }
   if (tail_.ends_with_padding) {
     co_await link_.destination->delete_records(logs.destination.leader, end.offset);
     // An adopted copy has no initial offset that tells padding from lost records.
@@ -181,11 +190,12 @@ Async<PartitionReplicator::State> PartitionReplicator::await_lease() {
     if (scheduler_.now() > deadline) throw BlockedError("commits to the mirror's group at the source do not succeed");
     co_await scheduler_.sleep_until(scheduler_.next_tick(50ms));
   }
-  writer_.emplace(link_, logs_->destination, id_, status().position, *era, changed_, [this](const Write& write) {
-    invalid_count_ = 0;
-    refusals_.written(write.kind == Write::Kind::markers);
-    progress_.written(write);
-  });
+  writer_.emplace(link_, logs_->destination, id_, status().position, *era, changed_, totals_,
+                  [this](const Write& write) {
+                    invalid_count_ = 0;
+                    refusals_.written(write.kind == Write::Kind::markers);
+                    progress_.written(write);
+                  });
   co_return State::copying;
 }
 
@@ -227,16 +237,18 @@ Async<PartitionReplicator::State> PartitionReplicator::copy() {
 
 // A batch that is misplaced into a gap that compaction left would pass for a record that was removed since.
 DestinationWriter::Path PartitionReplicator::choose_path(const WritePlan& plan, const Write& write) {
-  if (!link_.context.may_pipeline || !pace_.needs_pipelining(status().source_stable - write.from) ||
-      plan.has_compaction_gaps() || write_limit() != INT64_MAX)
-    return DestinationWriter::Path::replicated;
-  if (!last_pipelined_)
+  using enum DestinationWriter::Path;
+  const bool is_backfilled = link_.settings->backfilled.contains(link_.name.partition);
+  const bool is_needed = is_backfilled || pace_.needs_pipelining(status().source_stable - write.from);
+  if (!link_.context.may_pipeline || !is_needed || plan.has_compaction_gaps() || write_limit() != INT64_MAX)
+    return replicated;
+  if (!last_pipelined_ && !is_backfilled)
     link_.context.log(log::Level::info, "pipelining holes, because the partition would fall behind",
                       {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}});
   const bool continues = last_pipelined_ && last_pipelined_->offsets.to == write.from;
   last_pipelined_ = {
       {continues ? last_pipelined_->offsets.from : write.from, write.to}, destination_epoch_, scheduler_.now()};
-  return DestinationWriter::Path::pipelined;
+  return is_backfilled ? backfill : pipelined;
 }
 
 // Ends early at the write limit or at a hole that takes several requests, and then returns the offset to resume at.
@@ -345,16 +357,17 @@ Async<> PartitionReplicator::close_writer() {
   } catch (const DivergedError& divergence) {
     diverged(divergence);
   }
+  if (last_pipelined_) last_pipelined_->may_have_skipped_markers = writer_->may_have_skipped_markers();
   writer_.reset();
   measuring_ = {};
-  pace_.restart();
   progress_.measured(std::nullopt);
 }
 
 Async<> PartitionReplicator::measure_pace() {
   const auto now = scheduler_.now();
+  const auto backlog = status().source_stable - status().position;
   if (const auto window =
-          pace_.observe({now, writer_->totals(), status().source_end, now - progress_.source_end_age()})) {
+          pace_.observe({now, writer_->totals(), status().source_end, now - progress_.source_end_age(), backlog})) {
     auto density = window->holes_per_offset;
     try {
       // A backlog can have more holes than what producers are writing now.

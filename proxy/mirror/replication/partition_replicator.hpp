@@ -48,7 +48,8 @@ class PartitionReplicator {
   struct Pipelined {
     OffsetRange offsets;
     std::int32_t destination_epoch;
-    Scheduler::Time time;  // of the last one
+    Scheduler::Time time;                   // of the last one
+    bool may_have_skipped_markers = false;  // until the next recovery has compared the logs
   };
 
   Async<> run();
@@ -64,7 +65,7 @@ class PartitionReplicator {
 
   std::int64_t write_limit() const { return link_.settings->write_limit(link_.name.partition); }
   DestinationWriter::Path choose_path(const WritePlan& plan, const Write& write);
-  bool may_have_misplaced() const;
+  const char* misplacement_risk() const;
   Async<std::optional<std::int64_t>> write_slice(LogSlice slice);
   Async<> check_idle_logs();
   Async<> close_writer();
@@ -84,6 +85,7 @@ class PartitionReplicator {
   int invalid_count_ = 0;  // how often the next batch was refused as invalid
   Refusals refusals_;
   std::int32_t destination_epoch_ = -1;
+  WriteTotals totals_;
   HolePace pace_;
   std::optional<Pipelined> last_pipelined_;
 

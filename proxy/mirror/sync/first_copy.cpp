@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/sync/backfill.hpp"
 #include "proxy/mirror/sync/seeding.hpp"
 
 namespace proxy {
@@ -128,7 +129,19 @@ Async<State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, co
   const auto finished = co_await gather(std::move(pending));
   if (std::ranges::count(finished, false) > 0) co_return record.state;
   if (record.state == State::seeding) co_return State::rolling;
-  co_return record.state == State::rolling ? State::cleaning : State::mirroring;
+  if (record.state == State::rolling) co_return State::cleaning;
+  co_return record.replicas ? State::backfilling : State::mirroring;
+}
+
+void log_first_copy(const MirrorClusters& clusters, const SelectedTopic& topic, std::optional<State> before,
+                    State after) {
+  const auto active = after == State::mirroring ? before.value_or(after) : after;
+  if (before == after || (seed_phase(active) == SeedPhase::none && !is_backfill(active))) return;
+  auto phase = to_string(after);
+  if (after == State::seeding || after == State::backfilling) phase = "writing";
+  if (after == State::mirroring) phase = "done";
+  log::info(is_backfill(active) ? "backfill" : "seeding",
+            {{"mirror", clusters.config.name}, {"topic", topic.name}, {"phase", std::string(phase)}});
 }
 
 }  // namespace proxy

@@ -3,8 +3,8 @@
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/model/selection.hpp"
 
-// The states that a new copy of a compacted topic passes through before `mirroring`. Each step follows from the logs
-// alone, so any instance can take it, and again after a crash.
+// The states that a new copy of a compacted topic passes through before `mirroring` or a backfill. Each step follows
+// from the logs alone, so any instance can take it, and again after a crash.
 namespace proxy {
 
 // By partition, the hole up to which the empty copy of a compacted topic is seeded. Empty: it gets markers.
@@ -24,5 +24,9 @@ Async<> await_rolling_config(MirrorClusters& clusters, const SelectedTopic& topi
 // finished and `is_overdue`.
 Async<TopicRecord::State> next_state(MirrorClusters& clusters, const SelectedTopic& topic, const TopicRecord& record,
                                      bool is_overdue);
+
+// Logs the beginning of a phase of seeding or of a backfill, and the end of the last.
+void log_first_copy(const MirrorClusters& clusters, const SelectedTopic& topic,
+                    std::optional<TopicRecord::State> before, TopicRecord::State after);
 
 }  // namespace proxy

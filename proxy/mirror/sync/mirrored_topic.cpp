@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/lineage.hpp"
+#include "proxy/mirror/lifecycle/replicas.hpp"
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
-#include "proxy/mirror/sync/opposite_mirror.hpp"
+#include "proxy/mirror/sync/ownership.hpp"
 
 namespace proxy {
 namespace {
@@ -16,7 +18,7 @@ using kafka::Code;
 constexpr auto cleaning_patience = 1min;
 
 std::string reason_for(MirroredTopic::State state) {
-  if (state == MirroredTopic::State::left_out) return "left out: another mirror copies it here from the destination";
+  if (state == MirroredTopic::State::left_out) return std::string("left out: ") + returning_reason;
   return state == MirroredTopic::State::promoted ? "no longer mirrored: it was promoted at the destination" : "";
 }
 
@@ -38,7 +40,8 @@ bool MirroredTopic::is_due(const SelectedTopic& topic, Scheduler::Duration inter
   if (state_ == State::pending)
     interval = phase_ == TopicRecord::State::mirroring
                    ? 0s
-                   : std::min<Scheduler::Duration>((clusters_.scheduler.now() - phase_began_at_) / 10, 10s);
+                   : std::min<Scheduler::Duration>(
+                         (clusters_.scheduler.now() - phase_began_at_) / (is_backfill(phase_) ? 40 : 10), 10s);
   return clusters_.scheduler.now() >= checked_at_ + interval || is_urgent() || topic.id != topic_.id ||
          topic.destination_id != topic_.destination_id || topic.partitions != topic_.partitions ||
          topic.destination_partitions != topic_.destination_partitions;
@@ -65,12 +68,7 @@ Async<> MirroredTopic::reconcile(SelectedTopic topic) {
   } catch (const OutdatedRecord&) {
     state_ = State::pending;
   } catch (const DivergedError& error) {
-    const bool is_of_other = keeper_.seen() && keeper_.seen()->destination_topic_id == topic_.destination_id &&
-                             keeper_.seen()->source_cluster_id != clusters_.source.metadata().cluster_id;
-    enter(State::frozen, fmt::format("its partitions and configuration at the destination stay as they are: {}{}. {}",
-                                     is_of_other ? "it is the copy of cluster " + keeper_.seen()->source_cluster_id +
-                                                       ", and the source is a new or another cluster: "
-                                                 : "",
+    enter(State::frozen, fmt::format("its partitions and configuration at the destination stay as they are: {}. {}",
                                      error.what(), text_of(Remedy::resolve_divergence, clusters_.config.origin)));
   } catch (const FatalError& error) {
     enter(State::refused, std::string("not copied: ") + error.what());
@@ -102,8 +100,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   const auto permissions = co_await probing;
   const auto features = co_await asking;
   if (topic_.destination_partitions == 0) {
-    const bool is_returning = co_await is_copy_of_destination(clusters_, topic_, state_ == State::left_out);
-    if (is_returning) co_return State::left_out;
+    const auto verdict = co_await loop_check_.run(source_record_, source);
+    if (verdict == LoopCheck::Verdict::returns) co_return State::left_out;
+    if (verdict == LoopCheck::Verdict::unknown) co_return State::pending;
     co_await create(source, retention_for(clusters_.config.follow_log_start.value_or(true), features, permissions, {}));
   }
   auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
@@ -117,6 +116,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     throw FatalError(
         "it is fenced at the destination, as `mirrorpid promote` leaves a source: run `mirrorpid reverse` to make it a "
         "copy");
+  if (!stored)
+    co_await require_right_to_copy(clusters_, topic_, keeper_.seen(), source_record_,
+                                   topic_settings(topic_, std::nullopt, source, destination));
   const bool is_new = !keeper_.current() || keeper_.current()->destination_topic_id != topic_.destination_id;
   if (stored)
     keeper_.settle(*stored);
@@ -145,7 +147,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   }
   // The permission to store the record may have been granted since, or the records deleted.
   if (!stored && !is_new) co_await keeper_.store(*keeper_.current());
-  co_return keeper_.current()->state == TopicRecord::State::mirroring ? State::in_sync : State::pending;
+  const bool is_complete =
+      keeper_.current()->state == TopicRecord::State::mirroring && topic_.destination_partitions == topic_.partitions;
+  co_return is_complete ? State::in_sync : State::pending;
 }
 
 Async<kafka::TopicConfig> MirroredTopic::describe_source() {
@@ -184,7 +188,8 @@ Async<MirroredTopic::State> MirroredTopic::follow_command(const TopicRecord& rec
 Async<> MirroredTopic::create(const kafka::TopicConfig& source, Retention retention) {
   auto& client = clusters_.destination;
   const ConfigPolicy policy{retention};
-  const auto original = co_await clusters_.source.topic(topic_.name, kafka::Freshness::cached);
+  const auto listed = co_await clusters_.source.topic(topic_.name, kafka::Freshness::cached);
+  const auto original = with_all_replicas(listed, source_record_);
   const auto adjustments = co_await create_copy(clusters_.config, client, topic_.destination_name, original, source,
                                                 policy, kafka::AdminMode::apply);
   configs_.keep(adjustments);
@@ -203,6 +208,7 @@ Async<> MirroredTopic::create(const kafka::TopicConfig& source, Retention retent
 
 Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
   auto& record = *keeper_.current();
+  if (is_backfill(record.state)) co_await advance_backfill(destination);
   if (is_source_recreated(record, topic_)) throw DivergedError("the source topic was deleted and recreated");
   if (seed_phase(record.state) != SeedPhase::none && !is_compacted(source))
     throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
@@ -210,28 +216,38 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
   keeper_.note_source(source, source_record_);
   co_await keeper_.note_history();
 
-  const bool lacks_partitions = topic_.destination_partitions < topic_.partitions;
+  // New partitions would get the replication factor of one that is being backfilled.
+  const bool lacks_partitions = topic_.destination_partitions < topic_.partitions && !is_backfill(record.state);
   const auto changes = configs_.changes(desired(source), destination);
   if (std::exchange(phase_, record.state) != record.state) phase_began_at_ = clusters_.scheduler.now();
   const bool is_overdue = clusters_.scheduler.now() > phase_began_at_ + cleaning_patience;
   // A phase's settings come first: looking for its end fails while a replica is offline.
   auto next = record.state;
-  if (has_phase_settings(seed_phase(next), changes)) next = co_await next_state(clusters_, topic_, record, is_overdue);
+  if (!is_backfill(next) && has_phase_settings(seed_phase(next), changes))
+    next = co_await next_state(clusters_, topic_, record, is_overdue);
   if (keeper_.is_settled(record) && next == record.state && !lacks_partitions && changes.empty())
     co_return co_await keeper_.note_retention(destination);
 
   const bool has_begun = co_await check_copy(clusters_, topic_, settings_for(source, destination), find_owned_);
   const auto updated = has_begun ? in_state(record, next) : record;
   if (!keeper_.is_settled(updated)) co_await keeper_.store(updated);
-  if (updated.state != record.state && !record.seed_ends.empty())
-    log::info("seeding", {{"mirror", clusters_.config.name},
-                          {"topic", topic_.name},
-                          {"phase", next == TopicRecord::State::mirroring ? "done" : std::string(to_string(next))}});
+  log_first_copy(clusters_, topic_, record.state, updated.state);
   if (updated.state != record.state) phase_began_at_ = clusters_.scheduler.now();
   keeper_.settle(updated);
   co_await alter(source, destination);
   if (lacks_partitions) co_await add_partitions();
   co_await keeper_.note_retention(destination);
+}
+
+// This needs no comparison with the source: a copy that has diverged needs its replicas most.
+Async<> MirroredTopic::advance_backfill(const kafka::TopicConfig& destination) {
+  const auto record = *keeper_.current();
+  const auto next = co_await backfill_.advance(record, destination, keeper_.guard());
+  if (next == record.state) co_return;
+  const auto updated = in_state(record, next);
+  co_await keeper_.store(updated);
+  log_first_copy(clusters_, topic_, record.state, next);
+  keeper_.settle(updated);
 }
 
 Async<> MirroredTopic::add_partitions() {
@@ -261,6 +277,7 @@ kafka::Configs MirroredTopic::desired(const kafka::TopicConfig& source) const {
 TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                           const kafka::TopicConfig& destination) const {
   auto settings = topic_settings(topic_, keeper_.current(), source, destination);
+  settings.backfilled = backfill_.open_partitions(*keeper_.current());
   settings.may_be_emptied = retention_ == Retention::none;
   settings.write_block = configs_.write_block(desired(source), destination, settings.seed_phase);
   // The source's retention may stand in for a refused -1, but means nothing where the source only compacts.

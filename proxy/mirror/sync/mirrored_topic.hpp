@@ -2,8 +2,10 @@
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/sync/backfill.hpp"
 #include "proxy/mirror/sync/config_sync.hpp"
 #include "proxy/mirror/sync/copy_check.hpp"
+#include "proxy/mirror/sync/opposite_mirror.hpp"
 #include "proxy/mirror/sync/record_keeper.hpp"
 
 namespace proxy {
@@ -16,7 +18,7 @@ class MirroredTopic {
   enum class State {
     pending,  // something remains to be done
     in_sync,
-    left_out,  // it is the copy of a destination topic
+    left_out,  // it is a copy that would return to a cluster that it has passed
     promoted,  // the destination topic is no longer a copy
     frozen,    // the destination topic cannot be changed; the partitions that are copies continue
     refused,   // nothing is copied
@@ -44,6 +46,7 @@ class MirroredTopic {
   Async<> create(const kafka::TopicConfig& source, Retention retention);
   Async<State> follow_command(const TopicRecord& record);
   Async<> add_partitions();
+  Async<> advance_backfill(const kafka::TopicConfig& destination);
   Async<> update(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
   Async<> alter(const kafka::TopicConfig& source, kafka::TopicConfig& destination);
 
@@ -67,6 +70,8 @@ class MirroredTopic {
   std::optional<TopicRecord> source_record_;
   RecordKeeper keeper_{clusters_, topic_};
   ConfigSync configs_{clusters_, topic_};
+  Backfill backfill_{clusters_, topic_};
+  LoopCheck loop_check_{clusters_, topic_};
   std::shared_ptr<TopicSettings> settings_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/lineage.hpp"
+#include "proxy/mirror/lifecycle/topic_config.hpp"
 #include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
@@ -23,21 +25,56 @@ Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedT
   co_return other && other->is_copied() && other->source_topic_id == topic.destination_id;
 }
 
-// The other mirror's group at the destination has this source's cluster id and the prefix in its name.
-Async<bool> is_copy_of_destination(MirrorClusters& clusters, const SelectedTopic& topic, bool was_copy) {
+// Another mirror creates its copy, then stores the topic record, and only then writes.
+Async<LoopCheck::Verdict> LoopCheck::run(std::optional<TopicRecord> record, const kafka::TopicConfig& config) {
+  constexpr auto record_patience = 30s;
+  if (!record && has_settings_of_copy(config)) {
+    const bool was_empty = co_await is_empty();
+    record = co_await clusters_.source_record(topic_, kafka::Freshness::refreshed);
+    if (!unknown_since_) unknown_since_ = clusters_.scheduler.now();
+    // The caller reads a record that is found only now in its next attempt.
+    if (record || (was_empty && clusters_.scheduler.now() < *unknown_since_ + record_patience))
+      co_return Verdict::unknown;
+  }
+  if (!record) {
+    const bool is_copy = co_await has_opposite_group();
+    co_return is_copy ? Verdict::returns : Verdict::passes;
+  }
+  if (returns_to(clusters_.destination.metadata().cluster_id, clusters_.config, topic_, record))
+    co_return Verdict::returns;
+  if (is_a_copy(record))
+    log::info("copying a topic that is itself a copy", {{"mirror", clusters_.config.name},
+                                                        {"topic", topic_.name},
+                                                        {"of_cluster", record->source_cluster_id},
+                                                        {"of_topic", record->source_topic}});
+  co_return Verdict::passes;
+}
+
+Async<bool> LoopCheck::is_empty() {
+  std::vector<Async<std::int64_t>> pending;
+  for (TopicPartition partition{topic_.name, 0}; partition.partition < topic_.partitions; ++partition.partition)
+    pending.push_back(clusters_.source.offset(partition, kafka::OffsetSpec::high_watermark));
+  const auto ends = co_await gather(std::move(pending));
+  co_return std::ranges::all_of(ends, [](std::int64_t end) { return end == 0; });
+}
+
+// Without a topic record, only the other mirror's group at the destination shows a prefixed copy. It has this source's
+// cluster id and the prefix in its name.
+Async<bool> LoopCheck::has_opposite_group() {
   std::set<std::string> groups;
-  for (std::size_t size = 1; size < topic.name.size(); ++size) {
-    const auto& topics = clusters.destination.metadata().topics;
-    if (const auto found = topics.find(topic.name.substr(size));
+  for (std::size_t size = 1; size < topic_.name.size(); ++size) {
+    const auto& topics = clusters_.destination.metadata().topics;
+    if (const auto found = topics.find(topic_.name.substr(size));
         found != topics.end() && found->second.partitions() > 0)
-      groups.insert(fmt::format("{}{}-{}", mirror_group_prefix, clusters.source.metadata().cluster_id,
-                                topic.name.substr(0, size)));
+      groups.insert(fmt::format("{}{}-{}", mirror_group_prefix, clusters_.source.metadata().cluster_id,
+                                topic_.name.substr(0, size)));
   }
   if (groups.empty()) co_return false;
-  if (was_copy) co_return true;
-  const auto listing = co_await clusters.destination.list_groups();
-  for (const auto& group : listing.groups)
-    if (groups.contains(group.id)) co_return true;
+  if (has_seen_opposite_group_) co_return true;
+  const auto listing = co_await clusters_.destination.list_groups();
+  has_seen_opposite_group_ =
+      std::ranges::any_of(listing.groups, [&](const kafka::Group& group) { return groups.contains(group.id); });
+  if (has_seen_opposite_group_) co_return true;
   for (const auto& error : listing.errors)
     if (error.is_retriable()) throw RetriableError(error.what());
   co_return false;

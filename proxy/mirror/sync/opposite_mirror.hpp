@@ -9,8 +9,27 @@ namespace proxy {
 // clusters, a mirror from a copy to its original is a failback by hand.
 Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic);
 
-// Whether the topic is the prefixed copy of one at the destination. Two mirrors that copied each other's copies would
-// never end. With `was_copy` from the last call, the other mirror need not be running.
-Async<bool> is_copy_of_destination(MirrorClusters& clusters, const SelectedTopic& topic, bool was_copy);
+// Keeps a topic from returning to a cluster that it has passed. Mirrors that copied each other's copies would never
+// end.
+class LoopCheck {
+ public:
+  enum class Verdict { passes, returns, unknown };
+
+  // `topic` is updated in place by its owner.
+  LoopCheck(MirrorClusters& clusters, const SelectedTopic& topic) : clusters_(clusters), topic_(topic) {}
+
+  // Before the topic is created at the destination. `record` and `config` are the source topic's. `unknown` ends by
+  // itself within half a minute.
+  Async<Verdict> run(std::optional<TopicRecord> record, const kafka::TopicConfig& config);
+
+ private:
+  Async<bool> is_empty();
+  Async<bool> has_opposite_group();
+
+  MirrorClusters& clusters_;
+  const SelectedTopic& topic_;
+  std::optional<Scheduler::Time> unknown_since_;
+  bool has_seen_opposite_group_ = false;  // that mirror need not keep running
+};
 
 }  // namespace proxy

@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/lineage.hpp"
+#include "proxy/mirror/lifecycle/replicas.hpp"
 #include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/sync/backfill.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/late_start.hpp"
 
@@ -80,6 +83,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     record.generation = seen_record_->generation;
   if (source_record && source_record->is_promoted()) record.generation = source_record->generation + 1;
   record.is_chained = is_a_copy(source_record);
+  record.upstream = lineage_of(source_record);
   record.initial_offsets = co_await gather(std::move(starts));
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
@@ -95,12 +99,18 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     const bool can_pad = co_await can_pad_compacted(clusters_, topic_);
     if (can_pad) record.state = TopicRecord::State::padding;
   }
+  // A copy that is taken over during its backfill still lacks replicas.
+  if (seen_record_ && seen_record_->destination_topic_id == topic_.destination_id && seen_record_->replicas) {
+    record.replicas = seen_record_->replicas;
+    if (record.state == TopicRecord::State::mirroring) record.state = TopicRecord::State::replicating;
+  }
   auto planned = record;
-  if (is_compacted(source) && !record.is_adopted) {
+  if (is_compacted(source) && !record.is_adopted && !record.replicas) {
     planned.seed_ends = co_await plan_seeding(clusters_, topic_, kafka::AdminMode::apply, guard());
     destination = co_await clusters_.destination.describe_config(topic_.destination_name);  // settings were tried on it
   }
   if (!planned.seed_ends.empty()) planned.state = TopicRecord::State::seeding;
+  if (planned.seed_ends.empty() && !record.is_adopted && !record.replicas) co_await note_backfill(planned, destination);
   note_source_config(planned, source);
 
   co_await records_.refresh();  // another instance stores its record before it writes
@@ -113,10 +123,20 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
                        ". Allow the record, or start at `earliest`");
     record.is_adopted = true;  // without a stored record, seeding could not be resumed either
     settled_record_ = is_stored ? planned : record;
-    if (settled_record_->state == TopicRecord::State::seeding)
-      log::info("seeding", {{"mirror", clusters_.config.name}, {"topic", topic_.name}, {"phase", "writing"}});
+    log_first_copy(clusters_, topic_, std::nullopt, settled_record_->state);
   }
   record_ = settled_record_.value_or(record);
+}
+
+// Partitions that are still to be added would get the replication factor of one that is being backfilled.
+Async<> RecordKeeper::note_backfill(TopicRecord& planned, const kafka::TopicConfig& destination) {
+  if (topic_.destination_partitions < topic_.partitions) co_return;
+  const auto copy = co_await clusters_.destination.topic(topic_.destination_name, kafka::Freshness::cached);
+  const bool has_followers = replication_factor_of(copy) > 1;
+  const auto partitions = co_await plan_backfill(clusters_, topic_, planned.initial_offsets, has_followers);
+  if (partitions.empty()) co_return;
+  planned.replicas = replicas_of(copy, destination, partitions);
+  if (planned.state != TopicRecord::State::padding) planned.state = TopicRecord::State::backfilling;
 }
 
 Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& source,
@@ -154,6 +174,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   record.is_chained = is_a_copy(source_record);
+  record.upstream = lineage_of(source_record);
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

@@ -48,6 +48,7 @@ class RecordKeeper {
   Async<> note_retention(const kafka::TopicConfig& destination);
 
  private:
+  Async<> note_backfill(TopicRecord& planned, const kafka::TopicConfig& destination);
   Async<> plan_start(TopicRecord& record, const kafka::TopicConfig& source,
                      const std::optional<TopicRecord>& source_record);
 

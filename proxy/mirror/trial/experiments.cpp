@@ -5,6 +5,7 @@
 #include "codec/frame.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
+#include "proxy/mirror/lifecycle/replicas.hpp"
 #include "proxy/mirror/lifecycle/topic_admin.hpp"
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/replication/padding.hpp"
@@ -294,6 +295,30 @@ Experiments::Restriction Experiments::change_settings() {
   const auto restrictions = describe_restrictions(refused, ignored);
   if (!values.contains("retention.ms") || ignored.contains("retention.ms")) throw FatalError(restrictions);
   co_return restrictions;
+}
+
+Async<> Experiments::shrink(TopicRecord::Replicas replicas) {
+  const auto metadata = co_await client_.topic(topic_, Freshness::refreshed);
+  const auto config = co_await client_.describe_config(topic_);
+  if (is_shrunk(replicas, metadata, config)) co_return;
+  co_await shrink_replicas(client_, topic_, replicas, metadata, config, nullptr);
+  throw RetriableError("the destination accepts the reassignment or min.insync.replicas=1, but does not apply it");
+}
+
+Async<> Experiments::restore(TopicRecord::Replicas replicas) {
+  const auto missing = co_await restore_replicas(client_, topic_, replicas, nullptr);
+  if (!missing.empty()) throw RetriableError(missing);
+}
+
+Experiments::Restriction Experiments::backfill() {
+  const auto metadata = co_await client_.topic(topic_, Freshness::refreshed);
+  const auto config = co_await client_.describe_config(topic_);
+  const auto replicas = replicas_of(metadata, config, {holes_.partition().partition});
+  auto shrinking = repeat([&] { return shrink(replicas); });
+  co_await shrinking;
+  auto restoring = repeat([&] { return restore(replicas); });
+  co_await restoring;
+  co_return "";
 }
 
 }  // namespace proxy::trial

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/lifecycle/topic_record.hpp"
 #include "proxy/mirror/trial/scratch_log.hpp"
 
 namespace proxy::trial {
@@ -23,10 +24,13 @@ class Experiments {
   Restriction fence();
   Restriction seal();
   Restriction change_settings();
+  Restriction backfill();
 
  private:
   ScratchLog::Batch records() const;
   Async<> set(kafka::Configs values);
+  Async<> shrink(TopicRecord::Replicas replicas);
+  Async<> restore(TopicRecord::Replicas replicas);
   Async<> repeat(std::function<Async<>()> attempt);
 
   const config::Mirror& config_;

@@ -38,6 +38,7 @@ const std::vector<Experiment>& experiments() {
       {fence, &Experiments::fence, {resume}},
       {seal, &Experiments::seal, {resume}},
       {settings, &Experiments::change_settings, {create}},
+      {backfill, &Experiments::backfill, {create}},
   };
   return all;
 }

@@ -30,6 +30,8 @@ constexpr std::array steps{
              false},
     StepInfo{"settings", "change settings, as a promotion does",
              "following the source's settings, and restoring them at a promotion", false},
+    StepInfo{"backfill", "take a partition's followers away, and give them back",
+             "a fast first copy of topics with many transactions. Their holes are pipelined", false},
     StepInfo{"remove", "delete the topic", "`reverse --recopy` to this cluster", true},
 };
 static_assert(steps.size() == static_cast<std::size_t>(Step::remove) + 1);
@@ -82,6 +84,7 @@ void restrict_abilities(const Verdict& verdict, preflight::MirrorReport& report)
   auto& abilities = report.abilities;
   abilities.has_padding &= !verdict.has_failed(Step::padding);
   abilities.has_policy_changes &= !verdict.has_failed(Step::policy);
+  abilities.has_backfill &= !verdict.has_failed(Step::markers) && !verdict.has_failed(Step::backfill);
   for (const auto step : {Step::markers, Step::policy, Step::seeding})
     abilities.has_seeding &= !verdict.has_failed(step);
 }

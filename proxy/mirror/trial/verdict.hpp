@@ -25,6 +25,7 @@ enum class Step {
   fence,
   seal,
   settings,
+  backfill,
   remove,
 };
 

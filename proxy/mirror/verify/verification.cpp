@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/verify/discovery.hpp"
 
@@ -12,9 +13,16 @@ namespace {
 using Topics = std::map<std::string, ComparedTopic>;
 
 Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                              const std::vector<SelectedTopic>& selected) {
+                              std::vector<SelectedTopic> selected) {
   const auto records = co_await load_records(destination, config.name);
   const auto source_records = co_await load_records(source, config.name);
+  std::erase_if(selected, [&](const SelectedTopic& topic) {
+    const bool returns =
+        topic.destination_partitions == 0 && returns_to(destination.metadata().cluster_id, config, topic,
+                                                        record_about(source_records, topic.name, topic.id));
+    if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason));
+    return returns;
+  });
   const auto recorded = select_recorded(config, records, destination.metadata());
   const auto record_of = [&](const SelectedTopic& topic) {
     const auto record = record_about(records, topic.destination_name, topic.destination_id);
@@ -74,9 +82,10 @@ Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka
   for (const auto& name : selection.left_out) log::warn(fmt::format("topic {} is left out: {}", name, left_out_reason));
   const auto topics = co_await describe_topics(config, source, destination, selection.topics);
   std::vector<TopicPartition> partitions;
-  for (const auto& topic : selection.topics)
-    for (std::int32_t index = 0; index < std::max(topic.partitions, topic.destination_partitions); ++index)
-      partitions.push_back({topic.name, index});
+  for (const auto& [name, topic] : topics)
+    for (std::int32_t index = 0; index < std::max(topic.selected.partitions, topic.selected.destination_partitions);
+         ++index)
+      partitions.push_back({name, index});
 
   ReadBudget budget(source.scheduler());
   JobPool<Comparison> comparisons(source.scheduler(), partitions.size(), [&](std::size_t i) {

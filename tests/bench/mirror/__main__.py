@@ -7,7 +7,15 @@ import sys
 import time
 from functools import partial
 
-from tests.bench.mirror import cutover_load, hole_loads, merge_load, partition_loads, record_loads, small_batch_load
+from tests.bench.mirror import (
+    cutover_load,
+    history_loads,
+    hole_loads,
+    merge_load,
+    partition_loads,
+    record_loads,
+    small_batch_load,
+)
 from tests.bench.mirror.cluster import VERSION, DistantCluster
 from tests.bench.mirror.harness import HEADER, Copy, Harness
 from tests.bench.mirror.mirrors import MIRROR_MAKER_VERSION, MirrorMaker
@@ -30,6 +38,8 @@ LOADS = {
     "transactions": record_loads.transactions,
     "holes-1": partial(hole_loads.shared_partitions, producers=30, partitions=1),
     "holes-12": partial(hole_loads.shared_partitions, producers=100, partitions=12),
+    "history-1": partial(history_loads.history, partitions=1),
+    "history-12": partial(history_loads.history, partitions=12),
     "partitions-500": partial(partition_loads.scaling, partitions=500),
     "cluster": partition_loads.whole_cluster,
     "promote": cutover_load.promote,

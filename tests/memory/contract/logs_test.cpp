@@ -129,7 +129,7 @@ TEST_CASE_METHOD(Contract, "a producer's sequence must continue, and its last fi
 TEST_CASE_METHOD(Contract, "pipelined markers follow their batches, and are dropped behind a refused one") {
   const auto partition = create("pipelined", {{"max.message.bytes", "1000"}});
   const auto write = [&](const std::vector<Bytes>& batches, std::int32_t coordinator_epoch) {
-    const kafka::PipelinedWrite request{{batches.begin(), batches.end()}, {7, 0, coordinator_epoch, 8, 2}};
+    const kafka::PipelinedWrite request{{{batches.begin(), batches.end()}, {7, 0, coordinator_epoch, 8, 2}}};
     return error_of(admin.write_pipelined(partition, leader(partition), request, nullptr));
   };
   CHECK(write({batch(2, {7, 0, 0}), batch(1, {7, 0, 2})}, 8) == Code::none);
@@ -144,6 +144,19 @@ TEST_CASE_METHOD(Contract, "pipelined markers follow their batches, and are drop
   CHECK(write({batch(1, {7, 0, 3})}, 0) == code::coordinator_fenced);
   CHECK(write({batch(1, {7, 0, 3})}, 24) == Code::none);
   CHECK(offsets(partition) == Offsets{0, 1, 2, 5});
+  CHECK(offset(partition, OffsetSpec::log_end) == 8);
+}
+
+TEST_CASE_METHOD(Contract, "the steps of a pipelined write keep their order, and go on behind refused markers") {
+  const auto partition = create("backfilled");
+  const std::array batches{batch(2, {7, 0, 0}), batch(1, {7, 0, 2}), batch(1, {7, 0, 3}), batch(1, {7, 0, 4})};
+  const auto step = [&](std::size_t index, std::int32_t coordinator_epoch) {
+    return kafka::PipelinedStep{{batches.at(index)}, {7, 0, coordinator_epoch, 8, 1}};
+  };
+  await(admin.write_pipelined(partition, leader(partition), {step(0, 8), step(1, 16)}, nullptr));
+  CHECK(offsets(partition) == Offsets{0, 1, 3});
+  await(admin.write_pipelined(partition, leader(partition), {step(2, 0), step(3, 24)}, nullptr));
+  CHECK(offsets(partition) == Offsets{0, 1, 3, 5, 6});
   CHECK(offset(partition, OffsetSpec::log_end) == 8);
 }
 

@@ -51,6 +51,24 @@ TEST_CASE_METHOD(Contract, "CreatePartitions only adds") {
   CHECK(admin.metadata().topics.at("growing").replicas.at(2).size() == 2);
 }
 
+TEST_CASE_METHOD(Contract,
+                 "a reassignment takes the followers away and gives them back, if the cluster may be altered") {
+  const auto partition = create("reassigned", {}, {1, 2});
+  const auto listed = [&] { return await(admin.topic(partition.topic, Freshness::refreshed)); };
+  const auto all = listed().replicas.at(0);
+  const std::vector alone{leader(partition).node};
+  CHECK(error_of(admin.reassign({"absent", -1}, alone, nullptr)) == Code::unknown_topic_or_partition);
+  CHECK(error_of(alice.reassign({"absent", -1}, alone, nullptr)) == Code::cluster_authorization_failed);
+  CHECK(error_of(admin.reassign(partition, {alone.front(), 99}, nullptr)) == Code::invalid_replica_assignment);
+  await(admin.reassign(partition, alone, nullptr));
+  REQUIRE(eventually([&] { return listed().replicas.at(0) == alone; }));
+  for (int repetition = 0; repetition < 2; ++repetition) await(admin.reassign(partition, all, nullptr));
+  CHECK(eventually([&] {
+    const auto topic = listed();
+    return topic.replicas.at(0) == all && topic.in_sync_counts.at(0) == 2;
+  }));
+}
+
 TEST_CASE("a topic's id keeps requests away from its successor") {
   Contract test(GENERATE(from_range(releases())));
   auto& admin = test.admin;

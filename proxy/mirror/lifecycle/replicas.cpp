@@ -1,0 +1,140 @@
+#include "proxy/mirror/lifecycle/replicas.hpp"
+
+#include <fmt/ranges.h>
+
+#include "proxy/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/mirror/model/errors.hpp"
+
+namespace proxy {
+namespace {
+
+using Nodes = std::vector<std::int32_t>;
+
+// A broker that has just started may list fewer partitions than the topic has.
+std::size_t index_in(const kafka::TopicMetadata& topic, std::int32_t partition) {
+  if (partition < 0 || partition >= topic.partitions())
+    throw RetriableError(fmt::format("the destination does not list partition {}", partition));
+  return static_cast<std::size_t>(partition);
+}
+
+bool has_followers(const TopicRecord::Replicas& replicas) {
+  return std::ranges::any_of(replicas.assignment, [](const auto& entry) { return entry.second.size() > 1; });
+}
+
+bool needs_lower_min_in_sync(const TopicRecord::Replicas& replicas, const kafka::TopicConfig& config) {
+  return has_followers(replicas) && number_of(config, min_in_sync_key, 1) > 1;
+}
+
+std::string own_min_in_sync(const kafka::TopicConfig& config) {
+  return config.overrides.contains(min_in_sync_key) ? config.value(min_in_sync_key) : "";
+}
+
+// The value that applies once the backfill has ended. 0: unknown.
+Async<std::int64_t> real_min_in_sync(kafka::Client& client, std::string topic, std::string own) {
+  kafka::TopicConfig real{{{min_in_sync_key, own}}};
+  if (own.empty()) real.values = co_await client.describe_defaults_at(client.metadata().controller, topic);
+  co_return number_of(real, min_in_sync_key, 0);
+}
+
+Async<> reassign_back(kafka::Client& client, TopicPartition partition, Nodes wanted, std::size_t present,
+                      kafka::SendGuard guard) {
+  try {
+    co_await client.reassign(partition, wanted, guard);
+  } catch (const kafka::Error& error) {
+    const bool is_refused = !error.is_retriable() || error.code() == kafka::Code::invalid_replica_assignment;
+    if (!is_refused) throw;
+    if (present >= wanted.size()) co_return;  // it never lost them, or the operator has given it others
+    throw BlockedError(fmt::format(
+        "{} has too few replicas after its backfill, and cannot get brokers {} back ({}). Remove the cause, or give it "
+        "{} replicas with kafka-reassign-partitions.sh",
+        to_string(partition), fmt::join(wanted, ", "), error.what(), wanted.size()));
+  }
+}
+
+}  // namespace
+
+TopicRecord::Replicas replicas_of(const kafka::TopicMetadata& topic, const kafka::TopicConfig& config,
+                                  const std::set<std::int32_t>& partitions) {
+  TopicRecord::Replicas replicas{{}, own_min_in_sync(config)};
+  for (const auto partition : partitions) replicas.assignment[partition] = topic.replicas[index_in(topic, partition)];
+  return replicas;
+}
+
+kafka::TopicMetadata with_all_replicas(kafka::TopicMetadata topic, const std::optional<TopicRecord>& record) {
+  if (!record || !record->replicas) return topic;
+  for (const auto& [partition, nodes] : record->replicas->assignment)
+    if (partition >= 0 && partition < topic.partitions()) topic.replicas[index_in(topic, partition)] = nodes;
+  return topic;
+}
+
+bool is_shrunk(const TopicRecord::Replicas& replicas, const kafka::TopicMetadata& topic,
+               const kafka::TopicConfig& config) {
+  const auto is_alone = [&](const auto& entry) { return topic.replicas[index_in(topic, entry.first)].size() == 1; };
+  return std::ranges::all_of(replicas.assignment, is_alone) && !needs_lower_min_in_sync(replicas, config);
+}
+
+// Partition -1 cannot exist, and the controller checks the permission first.
+Async<std::string> reassignment_refusal(kafka::Client& client, std::string topic) {
+  const TopicPartition nowhere{topic, -1};
+  const Nodes anybody{client.metadata().controller};
+  try {
+    co_await client.reassign(nowhere, anybody, nullptr);
+  } catch (const kafka::Error& error) {
+    if (!error.is_retriable()) co_return error.what();
+  }
+  co_return "";
+}
+
+Async<> shrink_replicas(kafka::Client& client, std::string topic, TopicRecord::Replicas replicas,
+                        kafka::TopicMetadata metadata, kafka::TopicConfig config, kafka::SendGuard guard) {
+  if (needs_lower_min_in_sync(replicas, config)) {
+    const kafka::ConfigChanges lowered{{{min_in_sync_key, "1"}}};
+    co_await client.alter_config(topic, lowered, kafka::AdminMode::apply, guard);
+  }
+  std::vector<Async<>> pending;
+  for (const auto& entry : replicas.assignment) {
+    const auto index = index_in(metadata, entry.first);
+    const auto leader = metadata.leaders[index].node;
+    if (leader >= 0 && metadata.replicas[index].size() > 1)
+      pending.push_back(client.reassign({topic, entry.first}, {leader}, guard));
+  }
+  for (auto& request : pending) co_await request;
+}
+
+Async<std::string> restore_replicas(kafka::Client& client, std::string topic, TopicRecord::Replicas replicas,
+                                    kafka::SendGuard guard) {
+  if (!has_followers(replicas)) co_return "";
+  const auto metadata = co_await client.topic(topic, kafka::Freshness::refreshed);
+  std::vector<Async<>> pending;
+  std::string lagging;
+  std::int64_t fewest = INT64_MAX;  // replicas in sync, of the partitions that lack some
+  for (const auto& [partition, nodes] : replicas.assignment) {
+    const auto index = index_in(metadata, partition);
+    const auto& present = metadata.replicas[index];
+    // The same replicas may be from before they were removed. Enough others are the operator's choice.
+    if (present.size() < nodes.size() || present == nodes)
+      pending.push_back(reassign_back(client, {topic, partition}, nodes, present.size(), guard));
+    const auto in_sync = metadata.in_sync_counts[index];
+    if (in_sync >= std::ssize(nodes)) continue;
+    fewest = std::min<std::int64_t>(fewest, in_sync);
+    lagging =
+        fmt::format("{}-{} has {} of {} replicas in sync after its backfill", topic, partition, in_sync, nodes.size());
+  }
+  for (auto& request : pending) co_await request;
+
+  const auto config = co_await client.describe_config(topic);
+  if (own_min_in_sync(config) != "1" || replicas.min_in_sync == "1") co_return lagging;
+  if (!lagging.empty()) {
+    const auto needed = co_await real_min_in_sync(client, topic, replicas.min_in_sync);
+    if (needed == 0 || fewest < needed) co_return lagging + ", and min.insync.replicas is still 1";
+  }
+  kafka::ConfigChanges changes;
+  if (replicas.min_in_sync.empty())
+    changes.resets.insert(min_in_sync_key);
+  else
+    changes.values[min_in_sync_key] = replicas.min_in_sync;
+  co_await client.alter_config(topic, changes, kafka::AdminMode::apply, guard);
+  co_return topic + " still has the min.insync.replicas=1 of its backfill";
+}
+
+}  // namespace proxy

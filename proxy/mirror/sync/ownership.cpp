@@ -1,0 +1,51 @@
+#include "proxy/mirror/sync/ownership.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/lifecycle/lineage.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/mirror/model/remedies.hpp"
+#include "proxy/mirror/replication/recovery.hpp"
+
+namespace proxy {
+namespace {
+
+// Throws DivergedError if the logs differ.
+Async<bool> shares_offsets(MirrorClusters& clusters, TopicPartition partition,
+                           std::shared_ptr<const TopicSettings> settings) {
+  const auto link = clusters.link(partition, std::move(settings));
+  auto pending = clusters.source.retry([&link](kafka::Freshness) { return inspect_copy(link); });
+  const auto end = co_await pending;
+  const auto copy = clusters.at_destination(partition);
+  const auto source_start = co_await clusters.source.offset(partition, kafka::OffsetSpec::log_start);
+  const auto copy_start = co_await clusters.destination.offset(copy, kafka::OffsetSpec::log_start);
+  co_return end > std::max(source_start, copy_start);
+}
+
+}  // namespace
+
+Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& topic, std::optional<TopicRecord> stored,
+                              std::optional<TopicRecord> source_record, TopicSettings settings) {
+  const auto source_id = clusters.source.metadata().cluster_id;
+  if (!stored || stored->destination_topic_id != topic.destination_id || stored->source_cluster_id == source_id)
+    co_return;
+  const auto shared = std::make_shared<const TopicSettings>(std::move(settings));
+  std::vector<Async<bool>> pending;
+  for (TopicPartition partition{topic.name, 0}; partition.partition < topic.destination_partitions;
+       ++partition.partition)
+    pending.push_back(shares_offsets(clusters, partition, shared));
+  std::vector<bool> overlaps;
+  try {
+    overlaps = co_await gather(std::move(pending));
+  } catch (const DivergedError&) {
+    throw FatalError(fmt::format(
+        "it is the copy of cluster {}, and the source is a new or another cluster, {}, with other records. {}",
+        stored->source_cluster_id, source_id, text_of(Remedy::check_replaced_source, clusters.config.origin)));
+  }
+  const bool has_records = std::count(overlaps.begin(), overlaps.end(), true) > 0;
+  if (has_records || is_in_chain(*stored, {source_id, topic.name}, source_record)) co_return;
+  throw FatalError(fmt::format("it is the copy of cluster {}, and has no record that the source has. {}",
+                               stored->source_cluster_id, text_of(Remedy::leave_to_owner, clusters.config.origin)));
+}
+
+}  // namespace proxy

@@ -1,0 +1,12 @@
+#pragma once
+#include "proxy/mirror/lifecycle/clusters.hpp"
+
+namespace proxy {
+
+// Throws FatalError if `stored`, the record under the copy's name, gives the topic to the mirror of another cluster.
+// A mirror takes such a copy over only if both sources are in one chain, or if the logs overlap and agree:
+// an empty partition would pass for the copy of anything. `settings` are those of a copy without a record.
+Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& topic, std::optional<TopicRecord> stored,
+                              std::optional<TopicRecord> source_record, TopicSettings settings);
+
+}  // namespace proxy
