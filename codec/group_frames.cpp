@@ -96,6 +96,16 @@ std::optional<std::vector<std::byte>> join_as_new_member(std::span<std::byte> re
   return in.good() ? std::optional(out.frame()) : std::nullopt;
 }
 
+Result<std::span<std::byte>> join_error_field(std::span<std::byte> response, Version version) {
+  auto in = behind_head<ResponseHead>(response);
+  skip_tags(in, join_group::response.is_flexible(version));
+  if (version >= 2) in.integer<std::int32_t>();  // ThrottleTimeMs
+  const auto position = in.position();
+  in.integer<std::int16_t>();
+  if (!in.good()) return make_error_code(Error::truncated);
+  return response.subspan(position, sizeof(std::int16_t));
+}
+
 Result<std::vector<std::byte>> convert_join_response(std::span<std::byte> response, Version to) {
   auto in = behind_head<ResponseHead>(response);
   const auto read = read_message(join_group::response, immediate_join_version, in);

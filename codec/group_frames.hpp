@@ -19,6 +19,8 @@ inline constexpr Version immediate_join_version = 3;
 // The JoinGroup request of a new member with the same protocols. Unless that is a static one, the version is at most
 // immediate_join_version. Nothing if the request is malformed.
 std::optional<std::vector<std::byte>> join_as_new_member(std::span<std::byte> request);
+// The two bytes of its ErrorCode.
+Result<std::span<std::byte>> join_error_field(std::span<std::byte> response, Version version);
 // From immediate_join_version to a later one.
 Result<std::vector<std::byte>> convert_join_response(std::span<std::byte> response, Version to);
 // A TxnOffsetCommit request of version 3 or later, without its generation and member. Nothing if it is malformed.

@@ -27,6 +27,8 @@ struct GroupOrders {
   std::set<std::uint64_t> deferred_groups = {};
   // These members keep their partitions at the new cluster, where no generation forms without them.
   std::set<std::uint64_t> carried_members = {};
+  // These were carried, and may not have rejoined in time.
+  std::set<std::uint64_t> late_members = {};
 
   bool operator==(const GroupOrders&) const = default;
 };

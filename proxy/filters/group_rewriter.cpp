@@ -18,6 +18,7 @@ bool is_modern_heartbeat(std::int16_t api_key) {
 groups::Standing GroupRewriter::standing_of(std::uint64_t group, std::uint64_t member) const {
   if (setup_.groups == nullptr) return groups::Standing::ordinary;
   if (setup_.groups->carried_members.contains(member)) return groups::Standing::carried;
+  if (setup_.groups->late_members.contains(member)) return groups::Standing::late;
   return setup_.groups->deferred_groups.contains(group) ? groups::Standing::deferred : groups::Standing::ordinary;
 }
 
@@ -35,7 +36,7 @@ bool GroupRewriter::holds_join() const {
 
 bool GroupRewriter::edits_request(std::int16_t api_key) const {
   if (api_key == groups::heartbeat || is_modern_heartbeat(api_key)) return true;
-  return setup_.groups != nullptr && !setup_.groups->carried_members.empty() &&
+  return setup_.groups != nullptr && !(setup_.groups->carried_members.empty() && setup_.groups->late_members.empty()) &&
          (api_key == groups::join_group || api_key == groups::offset_commit || api_key == groups::txn_offset_commit);
 }
 
@@ -89,6 +90,12 @@ codec::ErrorCode GroupRewriter::edit(const codec::Api& api, const PendingRespons
   if (is_modern_heartbeat(api.key)) return edit_heartbeat(pending, response);
   if (api.key != groups::join_group) return {};
   usage_.note_held(ConnectionUsage::nobody);
+  if (pending.group.standing == groups::Standing::late) {
+    const auto field = codec::join_error_field(response.frame(), pending.version);
+    if (!field) return field.error();
+    const std::int16_t code = codec::load<boost::endian::big_int16_t>(*field);
+    codec::store(*field, boost::endian::big_int16_t(groups::member_error(groups::Standing::late, code)));
+  }
   if (pending.group.client_version < 0) return {};
   auto converted = codec::convert_join_response(response.frame(), pending.group.client_version);
   if (!converted) return converted.error();

@@ -22,7 +22,7 @@ inline constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinato
 inline constexpr std::int32_t emptied_endpoint_epoch = INT32_MIN;
 inline constexpr std::int32_t alert_heartbeat_interval_ms = 500;
 
-enum class Standing : std::uint8_t { ordinary, deferred, carried };  // see GroupOrders
+enum class Standing : std::uint8_t { ordinary, deferred, carried, late };  // see GroupOrders
 
 // What the response to a member's request depends on.
 struct Request {
@@ -42,16 +42,23 @@ constexpr bool is_stale(std::int16_t code) {
   return code == error::unknown_member_id || code == error::illegal_generation || code == error::fenced_instance_id;
 }
 
+// A late static member may have joined without getting the response. It has to join again, and would give up at
+// FENCED_INSTANCE_ID.
+constexpr std::int16_t member_error(Standing standing, std::int16_t code) {
+  if (standing == Standing::late && code == error::fenced_instance_id) return error::unknown_member_id;
+  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
+}
+
 constexpr std::int16_t heartbeat_error(Gate gate, Standing standing, std::int16_t code) {
   if (code == error::none && is_rebalancing(gate, standing)) return error::rebalance_in_progress;
-  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
+  return member_error(standing, code);
 }
 
 // After a switch. A carried member must not conclude that it has lost its partitions. Any other one has to rejoin, and
 // would give up at GROUP_ID_NOT_FOUND.
 constexpr std::int16_t commit_error(Standing standing, std::int16_t code) {
   if (code == error::group_id_not_found) code = error::unknown_member_id;
-  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
+  return member_error(standing, code);
 }
 
 // ---- The consumer and streams protocols

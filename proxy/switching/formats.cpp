@@ -65,6 +65,7 @@ void add_groups(json::object& object, const Attempt& attempt) {
   if (const auto& groups = attempt.groups)
     object["groups"] = {{"deferred", json::value_from(groups->deferred_groups)},
                         {"carried", json::value_from(groups->carried_members)}};
+  if (!attempt.late_members.empty()) object["late"] = json::value_from(attempt.late_members);
   if (const auto& tally = attempt.handover)
     object["handover"] = {
         {"clean", tally->clean}, {"unclean", tally->unclean}, {"names", json::value_from(tally->unclean_names)}};
@@ -73,6 +74,7 @@ void add_groups(json::object& object, const Attempt& attempt) {
 void read_groups(const json::object& object, Attempt& attempt) {
   if (const auto* groups = object.if_contains("groups"))
     attempt.groups = {set_in<std::uint64_t>(*groups, "deferred"), set_in<std::uint64_t>(*groups, "carried")};
+  if (object.contains("late")) attempt.late_members = set_in<std::uint64_t>(object, "late");
   if (const auto* tally = object.if_contains("handover"))
     attempt.handover = {field<std::int32_t>(*tally, "clean"), field<std::int32_t>(*tally, "unclean"),
                         set_in<std::string>(*tally, "names")};

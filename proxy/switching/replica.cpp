@@ -146,7 +146,7 @@ void Replica::follow() {
                       view_of(*state, *serving),
                       has_waited ? Gate::open : gate_of(*state),
                       state->attempt.paused,
-                      has_waited ? GroupOrders() : group_orders_of(*state),
+                      group_orders_of(*state, has_waited),
                       (orders_ ? orders_->tenure : 0) + (ends_tenure ? 1 : 0),
                       lease_end};
   ordered_ = state->rank;

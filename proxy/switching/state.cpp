@@ -70,6 +70,8 @@ State opened(const State& state) {
 
 State rejoined(const State& state, std::optional<GroupTally> handover) {
   auto next = successor(state);
+  if (state.attempt.groups && (!handover || handover->unclean > 0))
+    next.attempt.late_members = state.attempt.groups->carried_members;
   next.attempt.groups.reset();
   next.attempt.handover = std::move(handover);
   return next;
@@ -117,9 +119,10 @@ Gate gate_of(const State& state) {
   }
 }
 
-GroupOrders group_orders_of(const State& state) {
+GroupOrders group_orders_of(const State& state, bool is_overdue) {
   const auto& groups = state.attempt.groups;
-  if (!groups) return {};
+  if (!groups) return {.late_members = state.attempt.late_members};
+  if (is_overdue) return {.late_members = groups->carried_members};
   return state.phase == Phase::open ? *groups : GroupOrders{groups->deferred_groups};
 }
 

@@ -76,14 +76,15 @@ struct Attempt {
   std::int64_t began_at = 0;       // milliseconds since 1970
   bool is_failover = false;
   bool may_be_fenced = false;
-  std::optional<Blob> fence = {};           // what lifting it has to restore; in the journal of `from`
-  std::optional<Blob> tables = {};          // from `commit` on; in the journal of `to`
-  std::string cancelled = {};               // why
-  PausedProducers paused = {};              // they could not end their transactions while Fetch responses were empty
-  std::optional<Blob> earlier_fence = {};   // the `fence` of `to`, if a failover has taken the clients back there
-  std::set<std::uint32_t> unmoved = {};     // the CRC32C of the transactional ids that a producer uses at `to`
-  std::optional<GroupOrders> groups = {};   // from `settle` until they have rejoined
-  std::optional<GroupTally> handover = {};  // from `commit` on
+  std::optional<Blob> fence = {};             // what lifting it has to restore; in the journal of `from`
+  std::optional<Blob> tables = {};            // from `commit` on; in the journal of `to`
+  std::string cancelled = {};                 // why
+  PausedProducers paused = {};                // they could not end their transactions while Fetch responses were empty
+  std::optional<Blob> earlier_fence = {};     // the `fence` of `to`, if a failover has taken the clients back there
+  std::set<std::uint32_t> unmoved = {};       // the CRC32C of the transactional ids that a producer uses at `to`
+  std::optional<GroupOrders> groups = {};     // from `settle` until they have rejoined
+  std::optional<GroupTally> handover = {};    // from `commit` on
+  std::set<std::uint64_t> late_members = {};  // the carried ones, once a group has not rejoined in time
 
   bool operator==(const Attempt&) const = default;
 };
@@ -170,7 +171,8 @@ State failed_over(const State& state, Attempt attempt);
 // ---- What follows from a state
 
 Gate gate_of(const State& state);
-GroupOrders group_orders_of(const State& state);
+// `is_overdue`: the time to rejoin has passed, whatever the state says.
+GroupOrders group_orders_of(const State& state, bool is_overdue);
 // Whether a heartbeat in this cluster's journal renews a replica's lease.
 bool renews_lease(const State& state, const std::string& cluster_id);
 // The cluster whose journal says who is alive to do the next step.

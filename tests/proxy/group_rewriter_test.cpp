@@ -112,6 +112,21 @@ TEST_CASE("a carried static member is not fenced by its own JoinGroup") {
   CHECK(groups::commit_error(Standing::ordinary, fenced_instance_id) == fenced_instance_id);
 }
 
+TEST_CASE("a late static member that has joined without knowing it is told to join again") {
+  const Version version = GENERATE(as<Version>(), 5, 6);
+  const auto join_response = [version](std::int16_t error) {
+    auto out = Writer(version >= 6).integer(7).no_tags().integer(0).integer(error).integer(-1);
+    return out.string("").string("").string("").array(0).no_tags().frame();
+  };
+  const auto fenced = join_response(groups::error::fenced_instance_id);
+  Member member;
+  member.groups.late_members = only_m;
+  CHECK(member.exchange(join(version, "m", true), fenced) == join_response(groups::error::unknown_member_id));
+  CHECK(member.exchange(join(version, "other", true), fenced) == fenced);
+  CHECK(member.exchange(heartbeat(), heartbeat_response(groups::error::fenced_instance_id)) ==
+        heartbeat_response(groups::error::unknown_member_id));
+}
+
 TEST_CASE("from settle on, a classic member is told to rebalance, and its JoinGroup is held") {
   Member member;
   member.gate = Gate::quiet;
