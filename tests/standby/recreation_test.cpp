@@ -127,4 +127,18 @@ TEST_CASE("the promotion of a deleted topic does not let reverse run in the wron
   CHECK(pair.a.topic_id("orders") == at_a);
 }
 
+TEST_CASE("discarding a promotion waits for a transaction whose marker would land in the new copy") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  pair.expect(0, Verb::failover, pair.forth);
+  const std::vector<codec::Record> records{{pair.clock.timestamp(), "key", "value"}};
+  REQUIRE(pair.b.produce_in_transaction(app, "left-open", orders, records));
+  pair.b.delete_topic("orders");
+  pair.expect(0, Verb::cancel, pair.forth);
+  CHECK_FALSE(pair.b.has_open_transaction("left-open"));
+  pair.run_for(2min);
+  pair.expect_status({});
+}
+
 }  // namespace standby

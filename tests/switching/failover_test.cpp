@@ -71,6 +71,7 @@ TEST_CASE("a failover to the former cluster is possible until reverse, and resto
 
   world.b.start();
   world.b.delete_topic(topic_name);
+  world.run_for(45s);  // `cancel` waits 20 s at most here for a transaction, which times out after 60 s
   expect_command(world, 0, SwitchVerb::cancel);
   world.run_for(3min);
   expect_command(world, 0, SwitchVerb::move, 1);

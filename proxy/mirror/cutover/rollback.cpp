@@ -138,13 +138,16 @@ class Cancellation final : public Operation {
     const Finally describe([this] { report_records(report_, records_, topics_); });
     co_await read_records(records_);
     Claim::Changes changes;
+    FenceTargets deleted;
     for (const auto& topic : cancelled_) {
       const auto record = find(topic);
       if (!record || record->is_synced()) continue;
       const bool is_final = co_await is_past_commit(topic, *record);
       if (is_final) throw FatalError("topic " + topic.name + " has been promoted or recreated meanwhile");
       changes[topic.destination_name] = {record, in_state(*record, State::cancelling)};
+      if (record->is_promoted()) deleted.push_back({topic.destination_name, 0, {}, {}, {}});
     }
+    if (!deleted.empty()) co_await await_transactions(std::move(deleted));
     Claim claim(context_.source.scheduler(), records_);
     auto step = context_.run.final_step("claim", "recording the cancellation", [&] { return claim.take(changes); });
     co_await step;
@@ -159,6 +162,18 @@ class Cancellation final : public Operation {
   }
 
  private:
+  // A coordinator writes its markers by the topic's name, so those for a deleted topic would land in its new copy.
+  Async<> await_transactions(FenceTargets deleted) {
+    TransactionWatch watch(context_.destination);
+    auto step = context_.run.step("transactions", "waiting for the transactions of the deleted topics",
+                                  [&] { return require_ended(watch, deleted); });
+    co_await step;
+  }
+
+  static Async<> require_ended(TransactionWatch& watch, const FenceTargets& targets) {
+    co_await watch.require_no_transactions(targets);
+  }
+
   // A deleted source topic leaves the ACLs of its fence behind.
   Async<> select() {
     auto connecting = context_.destination.connect(kafka::Use::write);
