@@ -2,9 +2,9 @@
 # The tests, with all that they need installed and built:
 #   ./test.sh          one build, the quick linters, unit tests, short simulations, and each job once on real Kafka
 #   ./test.sh --quick  the same without Kafka
-#   ./test.sh --rest   what CI runs after that: sanitizers, clang-tidy, planted bugs and the other tests on real Kafka
-#   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, the thread
-#                      sanitizer, and fuzzing (FUZZ_SECONDS a target, 120 by default)
+#   ./test.sh --rest   what CI runs after that: sanitizers, clang-tidy and the other tests on real Kafka
+#   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, planted
+#                      bugs, the thread sanitizer, and fuzzing (FUZZ_SECONDS a target, 120 by default)
 # Each step's output is in build/test-logs/SIZE/STEP.log. A step that fails does not stop the next ones. The last lines
 # name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
@@ -124,7 +124,6 @@ first_part() {
 # These steps only compute, so they use the time in which the tests on real Kafka wait.
 checks_without_waits() {
   build build-dev dev
-  step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
   # It uses the dev build's precompiled headers.
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
 }
@@ -157,6 +156,7 @@ long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
   step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
+  step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
   step merge-planted-bugs check 7200 tests/simulation/planted_bugs.py merge build/release
   step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
   step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
@@ -179,7 +179,7 @@ case $size in
   default | quick)
     install_packages build test lint
     first_part
-    left_out="sanitizers, clang-tidy, planted bugs and most tests on real Kafka (--rest), and the long tests (--all)"
+    left_out="sanitizers, clang-tidy and most tests on real Kafka (--rest), and the long tests (--all)"
     [ "$size" = default ] || left_out="Kafka (./test.sh), $left_out"
     ;;
   rest)
