@@ -32,6 +32,7 @@ void print_switch_text(const switching::Overview& view) {
   for (const auto& replica : view.replicas)
     line("replica", replica.name + (replica.confirmed < state.rank ? ", has not confirmed this phase" : ""));
   for (const auto& problem : view.problems.all()) line("problem", problem.text());
+  for (const auto& note : view.notes) line("note", note.text());
 }
 
 void print_switch_json(const switching::Overview& view) {
@@ -41,6 +42,8 @@ void print_switch_json(const switching::Overview& view) {
     replicas.push_back({{"name", replica.name},
                         {"confirmed", replica.confirmed >= state.rank},
                         {"problems", boost::json::value_from(replica.problems)}});
+  auto findings = view.problems.all();
+  findings.insert(findings.end(), view.notes.begin(), view.notes.end());
   print(boost::json::serialize(boost::json::object{{"active", view.active},
                                                    {"active_cluster", state.active},
                                                    {"standby", view.standby},
@@ -51,7 +54,7 @@ void print_switch_json(const switching::Overview& view) {
                                                    {"cancelled", state.attempt.cancelled},
                                                    {"replicas", std::move(replicas)},
                                                    {"problems", boost::json::value_from(texts_of(view.problems.all()))},
-                                                   {"findings", findings_json(view.problems.all())}}));
+                                                   {"findings", findings_json(findings)}}));
 }
 
 }  // namespace

@@ -209,6 +209,8 @@ void Service::follow_switch() {
   std::vector<config::Mirror> wanted;
   if (site) wanted.push_back(config::switch_mirror(config(), *clusters[*site]));
   if (site) wanted.back().fingerprint += *site + std::hash<std::string>()(status.standby);
+  // `start` is about the history from before the deployment. A topic that was created since a switch is copied whole.
+  if (site && status.state && status.state->rank.term.value > 0) wanted.back().start = {};
   if (wanted.size() == switch_mirror_.size() && changed(switch_mirror_, wanted).empty()) return;
 
   Mirrors begun;

@@ -106,7 +106,12 @@ Async<Overview> look_at_switch(Command& command) {
   } catch (const std::runtime_error& error) {
     report.refuse(found::unanswered, {}, std::string("the topics cannot be checked: ") + error.what());
   }
-  view.problems = std::move(report.findings);
+  for (const auto& finding : report.findings.all()) {
+    if (finding.is(type_of(assessment::Kind::late_start)))
+      view.notes.push_back(finding);
+    else
+      view.problems.add(finding);
+  }
   co_return view;
 }
 

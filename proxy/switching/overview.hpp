@@ -14,6 +14,7 @@ struct Overview {
   std::vector<Member> replicas = {};
   std::string activity = {};
   Findings problems = {};
+  std::vector<Finding> notes = {};  // true of a healthy deployment too
 };
 
 // Takes a few seconds, and changes nothing.

@@ -44,6 +44,15 @@ TEST_CASE("seeding is auto unless it is set") {
   CHECK(mirror_with("seeding: Never").seeding == Seeding::never);
 }
 
+TEST_CASE("a mirror starts at the earliest offset and backfills by the estimate, unless its keys say otherwise") {
+  CHECK(mirror_with("").start.kind == Start::Kind::earliest);
+  CHECK(mirror_with("").backfill == Backfill::automatic);
+  CHECK(mirror_with("start: latest").start.kind == Start::Kind::latest);
+  CHECK(mirror_with("start: 2026-12-01").start.timestamp == 1'796'083'200'000);
+  CHECK(mirror_with("backfill: never").backfill == Backfill::never);
+  for (const auto* wrong : {"start: now", "backfill: off"}) CHECK(problems(with_mirror(wrong)).size() == 1);
+}
+
 TEST_CASE("log_start_delay and replication_factor are unset, or within their limits") {
   CHECK_FALSE(mirror_with("").log_start_delay.has_value());
   CHECK_FALSE(mirror_with("").replication_factor.has_value());

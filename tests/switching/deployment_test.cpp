@@ -107,6 +107,24 @@ TEST_CASE("the journal of a retired cluster does not displace that of the next d
   CHECK_THAT(replica.status().problem, mentions("a-1:9092 has the"));
 }
 
+TEST_CASE("a standby that began late is healthy, and the history stays through a switch and back") {
+  Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
+  const kafka::TopicPartition events{"events", 0};
+  stop_replicas(world);
+  world.a.create_topic("events", 1, 3);
+  REQUIRE(world.a.produce("User:admin", events, {{world.clock.timestamp(), "key", "old"}}));
+  world.file.start.kind = config::Start::Kind::latest;
+  for (std::size_t i = 0; i < world.replicas.size(); ++i) world.start_replica(i);
+  world.run_for(1min);
+  REQUIRE(world.b.log_start(events) == 1);
+  expect_command(world, 0, SwitchVerb::status);
+  CHECK_THAT(expect_command(world, 0, SwitchVerb::move, 1), mentions("began late"));
+  expect_command(world, 0, SwitchVerb::reverse);
+  world.run_for(2min);
+  expect_command(world, 0, SwitchVerb::move, 0);
+  CHECK(world.a.read(events).size() == 1);
+}
+
 TEST_CASE("after switch end, a new deployment has to begin at the active cluster, and reverse gives it its standby") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);

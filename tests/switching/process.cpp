@@ -20,6 +20,7 @@ standby::Route SiteProcess::route_from(std::size_t site) const {
   path.config.name = "switch";
   path.config.topics = file_.topics;
   path.config.exclude = file_.exclude;
+  path.config.start = file_.start;
   return path;
 }
 

@@ -16,6 +16,7 @@ using Sites = std::array<Cluster*, 2>;  // the destination, and the peer or null
 struct SwitchFile {
   Sites clusters;
   std::vector<std::string> topics = {".*"}, exclude = {};
+  config::Start start = {};
 };
 
 // A process with connections to both clusters.
