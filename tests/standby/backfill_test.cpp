@@ -168,6 +168,7 @@ TEST_CASE("a backfill ends early if it is refused, ignored, undone or turned off
 }
 
 TEST_CASE("a backfill gives the replicas back to a copy that cannot finish") {
+  const bool is_once = GENERATE(false, true);
   History pair;
   pair.start_backfill();
   pair.mirror.reset();
@@ -179,10 +180,40 @@ TEST_CASE("a backfill gives the replicas back to a copy that cannot finish") {
     pair.a.delete_topic("orders");
     pair.create_orders({}, 2, 3);
   }
-  pair.mirror = start_mirror(pair, pair.forth);
-  pair.run_for(10min);
+  SECTION("the source was recreated with fewer partitions") {
+    pair.a.delete_topic("orders");
+    pair.create_orders({}, 1, 3);
+  }
+  if (is_once) {
+    CHECK(pair.copy_once(pair.forth) != 0);
+  } else {
+    pair.mirror = start_mirror(pair, pair.forth);
+    pair.run_for(2min);
+  }
   pair.check_restored();
   CHECK_FALSE(pair.status(pair.forth).is_ready());
+}
+
+TEST_CASE("a backfill gives the replicas back when its source topic is deleted") {
+  History pair;
+  pair.start_backfill();
+  pair.a.delete_topic("orders");
+  if (GENERATE(false, true)) {
+    pair.mirror.reset();
+    pair.mirror = start_mirror(pair, pair.forth);
+  }
+  pair.run_for(4min);
+  pair.check_restored();
+  CHECK(pair.has_logged("the source topic was deleted"));
+}
+
+TEST_CASE("no backfill begins while a broker of the copy is down") {
+  History pair;
+  pair.b.create_topic("orders", 2, 3);
+  pair.b.stop_broker(3);
+  pair.run_for(30s);
+  CHECK(pair.copy_once(pair.forth) == 0);
+  CHECK_FALSE(pair.has_logged("backfill"));
 }
 
 TEST_CASE("a mirror that takes over the end of a chain finishes its backfill") {

@@ -43,6 +43,44 @@ TEST_CASE("a time starts a copy at a batch, and before the holes that precede it
   CHECK(pair.b.read(orders).size() == 10);
 }
 
+TEST_CASE("a start in the future fails the dry run, and creates no topic") {
+  Pair pair;
+  pair.create_orders();
+  pair.forth.config.start = {config::Start::Kind::time, pair.clock.timestamp() + 86'400'000};
+  const auto findings = pair.dry_run(pair.forth);
+  CHECK_THAT(findings.text(), mentions("in the future"));
+  CHECK(pair.copy_once(pair.forth) != 0);
+  CHECK_FALSE(pair.b.has_topic("orders"));
+}
+
+TEST_CASE("the first source of a chain keeps the history that a late start in the middle has left out") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders();
+  auto first = route(pair.a, c);
+  first.config.start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.copy_once(first) == 0);
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.copy_once(first) == 0);
+  REQUIRE(pair.copy_once(route(c, pair.b)) == 0);
+  pair.mirror = start_mirror(pair, pair.forth);
+  pair.run_for(2min);
+  CHECK_THAT(pair.expect_status({}), mentions("began late"));
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.back.config.follow_log_start = true;
+  pair.mirror = start_mirror(pair, pair.back);
+  pair.run_for(2min);
+  CHECK(pair.a.read(orders).size() == 20);
+}
+
+TEST_CASE("status says that a late copy lacks keys once its source is compacted") {
+  Pair pair;
+  start_late(pair);
+  pair.a.alter_config("orders", {{{"cleanup.policy", "compact,delete"}}});
+  CHECK_THAT(pair.status(pair.forth).text, mentions("lacks keys"));
+}
+
 TEST_CASE("compacted topics and those that appear later keep their history") {
   Pair pair;
   pair.create_orders({{"cleanup.policy", "compact"}});

@@ -44,7 +44,7 @@ struct PartitionFacts {
   std::string divergence = {};                   // why the destination's log is not a copy
   std::optional<std::int64_t> lost_offset = {};  // of a record that only the source still has
   bool overlaps = true;                          // false: the two logs were found to have no offset in common
-  bool has_history = false;      // reverse: the former source, from before the promoted topic's late start
+  bool has_history = false;      // the former source keeps records from before the promoted topic's late start
   bool lacks_beginning = false;  // reverse: the former source, of the promoted topic's records
   std::optional<DivergedRange> diverged = {};  // reverse: what only the former source has
 

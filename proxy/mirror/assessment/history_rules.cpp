@@ -15,13 +15,15 @@ void assess_new_copy(const Facts& facts, const TopicFacts& topic, Collector& fin
   for (const auto& line : describe_replaced_retention(source, topic.destination.config))
     findings.add(Kind::config_adjusted, name, line, keep_longer_remedy);
   if (start.kind == config::Start::Kind::earliest) return;
-  if (begins_late(start, source, topic.source.record, topic.stored, facts.destination.id))
+  if (const auto problem = start_problem(start, facts.timestamp))
+    findings.add(Kind::config_refused, name, *problem);
+  else if (begins_late(start, source, topic.source.record, topic.stored, facts.destination.id))
     findings.add(Kind::late_start, name,
-                 "a new copy begins late, without the source's history, and a group that is before its start blocks a "
-                 "promotion");
+                 "a new copy begins late, without the records from before `start`, and a group that has not read those "
+                 "blocks a promotion");
   else
     findings.add(Kind::late_start, name,
-                 is_compacted(source) ? "it is compacted, so it is copied with its history in spite of `start`"
+                 is_compacted(source) ? compacted_ignores_start
                                       : "it returns to a former source, so it is copied whole in spite of `start`");
 }
 
@@ -34,7 +36,7 @@ void assess_held_records(const TopicFacts& topic, Collector& findings) {
     findings.add(Kind::held_records, topic.topic.name,
                  fmt::format("the copy holds {} offsets from before the source's log start, {}", held, reason), remedy);
   };
-  if (!record.history_ends.empty())
+  if (std::ranges::any_of(topic.partitions, &PartitionFacts::has_history))
     add("because the source began late", "They go when the source deletes later records.");
   else if (!has_delete_policy(topic.destination.config))
     add("because brokers delete nothing from a topic that is only compacted",
@@ -76,15 +78,21 @@ void assess_history(const Facts& facts, Collector& findings) {
       assess_new_copy(facts, topic, findings);
     if (!record || !record->is_copied()) continue;
     if (!record->start_offsets.empty())
-      findings.add(Kind::late_start, topic.topic.name,
-                   "the copy began late, so only the source has the earlier records, and a consumer that has not read "
-                   "them is reset at the destination");
+      findings.add(
+          Kind::late_start, topic.topic.name,
+          "the copy began late, so only the source has the earlier records, and a consumer that has not read "
+          "them is reset at the destination",
+          topic.source.exists() && is_compacted(topic.source.config)
+              ? "The source is compacted now, so the copy lacks keys. To copy them, delete the copy and mirror "
+                "the topic again."
+              : "To copy the history too, delete the copy and mirror the topic with the start `earliest`.");
     assess_held_records(topic, findings);
   }
   for (const auto& one : facts.groups.before_start)
     findings.add(Kind::group_before_start, one.group,
-                 "the group has not read all records of topic " + one.partition.topic +
-                     " from before its copy's late start, and would skip them",
+                 fmt::format("the group is at offset {} of {}, whose copy began late at offset {}, and would skip the "
+                             "records in between",
+                             one.source, to_string(one.partition), one.destination),
                  "Let it catch up, reset its offsets at the source, or delete it there.");
 }
 

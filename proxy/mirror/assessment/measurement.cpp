@@ -57,6 +57,8 @@ Async<> LogMeter::inspect(MirrorClusters& clusters, TopicFacts& topic, std::int3
   const auto source_start = co_await pending;
   partition_of(topic, index).overlaps = copy_end > std::max(source_start, copy_start);
   partition_of(topic, index).held = settings->held_offsets(index, source_start, copy_start, copy_end);
+  partition_of(topic, index).has_history =
+      copy_start < source_start && source_start <= offset_of(settings->history_ends, index);
   const auto permit = co_await readers_.acquire(1);
   const verification::Log log{source_, partition, "source", settings->is_source_compacted};
   const auto lost = co_await verification::find_lost_record(log, budget_, settings->retention, copy_start);

@@ -157,9 +157,13 @@ class TopicRules {
   void assess_state() {
     const auto* lack =
         record_->replicas ? "partitions that are backfilled lack replicas" : "a compacted topic can have padding";
-    if (record_->phase() == Phase::first_copy)
-      add(Kind::first_copy, std::string("the first copy is unfinished: records are missing, and ") + lack,
-          Remedy::finish_first_copy);
+    const auto unfinished = std::string("the first copy is unfinished: records are missing, and ") + lack;
+    if (record_->phase() == Phase::first_copy && facts_.request.purpose != Purpose::failover)
+      add(Kind::first_copy, unfinished, Remedy::finish_first_copy);
+    else if (record_->phase() == Phase::first_copy)
+      add(Kind::first_copy, unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
+                                                              "acks=all means one replica"
+                                                            : ""));
     if (record_->state == State::cancelling)
       add(Kind::promoting, "a promotion is being cancelled, and the source may refuse writes",
           Remedy::finish_cancellation);

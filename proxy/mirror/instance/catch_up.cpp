@@ -26,9 +26,10 @@ CatchUp::CatchUp(MirrorClusters& clusters, const TopicSync& topics, const Assign
 
 Async<CatchUp::Result> CatchUp::run() {
   auto& scheduler = clusters_.scheduler;
-  // The phases of a first copy wait for all partitions, so with one that has failed they never end.
+  // Padding and seeding wait for all partitions, so with one that has failed they never end.
   const auto is_pending = [this](const auto& entry) {
-    return entry.second.state() == TopicState::pending && !failed_topics_.contains(entry.first);
+    return entry.second.is_in_backfill() ||
+           (entry.second.state() == TopicState::pending && !failed_topics_.contains(entry.first));
   };
   for (;;) {
     follow_topics();

@@ -172,7 +172,8 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
                                  status.refused_topics);
   const auto seeding = std::ranges::count(status.topics, TopicStatus::State::seeding, &TopicStatus::state);
   // An outage of the source ends the assignment, and with it the partitions' states, just when a failover is decided.
-  if (seeding > 0 && !status.problem.empty()) status.problem += fmt::format("; {} topics are still seeding", seeding);
+  if (seeding > 0 && !status.problem.empty())
+    status.problem += fmt::format("; {} topics are still seeding or backfilling", seeding);
   return status;
 }
 

@@ -8,6 +8,8 @@
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/hole_rates.hpp"
 #include "proxy/mirror/replication/hole_density.hpp"
+#include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/sync/record_keeper.hpp"
 
 namespace proxy {
 namespace {
@@ -41,6 +43,10 @@ bool is_backfill_allowed(const config::Mirror& config) {
   return config.pipelining && config.backfill != config::Backfill::never;
 }
 
+void warn_of_early_end(MirrorClusters& clusters, const SelectedTopic& topic, const std::string& reason) {
+  clusters.warn(fmt::format("topic {}: the backfill ends early, because {}", topic.name, reason));
+}
+
 }  // namespace
 
 Async<std::set<std::int32_t>> plan_backfill(MirrorClusters& clusters, const SelectedTopic& topic,
@@ -66,6 +72,33 @@ Async<std::set<std::int32_t>> plan_backfill(MirrorClusters& clusters, const Sele
   co_return std::set<std::int32_t>();
 }
 
+Async<> abandon_backfill(MirrorClusters& clusters, SelectedTopic topic, std::string reason) {
+  RecordKeeper keeper(clusters, topic);
+  Backfill backfill(clusters, topic, [](const TopicPartition&) { return nullptr; });
+  for (;;) {
+    const auto record = co_await keeper.load();
+    if (!record || !is_backfill(record->state)) co_return;
+    auto next = TopicRecord::State::replicating;
+    if (record->state == next) {
+      const auto copy = co_await clusters.destination.describe_config(topic.destination_name);
+      next = co_await backfill.advance(*record, copy, keeper.guard());
+    } else {
+      warn_of_early_end(clusters, topic, reason);
+    }
+    if (next == record->state) {
+      co_await clusters.scheduler.sleep(std::chrono::seconds(1));
+      continue;
+    }
+    try {
+      const bool is_stored = co_await keeper.store(in_state(*record, next));
+      if (!is_stored) throw RetriableError("its topic record is refused: " + clusters.records.refusal());
+      log_first_copy(clusters, topic, record->state, next);
+    } catch (const OutdatedRecord&) {
+      continue;  // another instance was faster
+    }
+  }
+}
+
 Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kafka::TopicConfig& copy,
                                             kafka::SendGuard guard) {
   using enum TopicRecord::State;
@@ -80,7 +113,6 @@ Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kaf
     co_return is_done ? mirroring : replicating;
   }
   std::string obstacle = is_backfill_allowed(clusters_.config) ? "" : "it is turned off";
-  if (is_source_recreated(record, topic_)) obstacle = "the source topic was recreated";
   if (obstacle.empty()) obstacle = co_await shrink(replicas, copy, guard);
   if (obstacle.empty() && !progress_->closed_since) {
     std::vector<Async<bool>> pending;
@@ -88,11 +120,11 @@ Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kaf
     for (const auto& entry : replicas.assignment) pending.push_back(has_caught_up(entry.first));
     const auto caught_up = co_await gather(std::move(pending));
     if (std::ranges::count(caught_up, false) == 0) co_return replicating;
-    // A partition that has stopped must not keep the others at one replica.
+    // The state of a partition that another instance owns is unknown here.
     if (scheduler.now() > progress_->advanced_at + stall_patience) obstacle = "a partition does not advance";
   }
   if (obstacle.empty()) co_return backfilling;
-  clusters_.warn(fmt::format("topic {}: the backfill ends early, because {}", topic_.name, obstacle));
+  warn_of_early_end(clusters_, topic_, obstacle);
   co_return replicating;
 }
 
@@ -135,9 +167,14 @@ Async<std::string> Backfill::shrink(const TopicRecord::Replicas& replicas, const
   co_return "";
 }
 
-// A copy that has what the source had at the previous look is as near to a moving end as it gets.
+// A copy that has what the source had at the previous look is as near to a moving end as it gets. One that has
+// stopped gets no further, and must not keep the others at one replica.
 Async<bool> Backfill::has_caught_up(std::int32_t partition) {
   const TopicPartition original{topic_.name, partition}, copy{topic_.destination_name, partition};
+  const auto* owned = find_owned_(original);
+  if (owned != nullptr && owned->copy == topic_.destination_id &&
+      (owned->state == PartitionStatus::State::stopped || owned->is_stuck))
+    co_return true;
   const auto end = co_await clusters_.source.offset(original, kafka::OffsetSpec::last_stable);
   const auto copied = co_await clusters_.destination.offset(copy, kafka::OffsetSpec::high_watermark);
   const auto target = std::exchange(progress_->source_ends.try_emplace(partition, end).first->second, end);

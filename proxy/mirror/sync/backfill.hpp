@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/sync/copy_check.hpp"
 
 // The first copy of a history with many holes. A marker waits for the followers, so the partition has none until it has
 // caught up: the states `backfilling` and `replicating`.
@@ -14,12 +15,17 @@ inline bool is_backfill(TopicRecord::State state) {
   return state == TopicRecord::State::backfilling || state == TopicRecord::State::replicating;
 }
 
+// Gives the replicas back to a copy that the mirror no longer writes to, and that may be the only one. Needs only the
+// destination. Returns when they are in sync, and at once if the topic has no backfill.
+Async<> abandon_backfill(MirrorClusters& clusters, SelectedTopic topic, std::string reason);
+
 // Takes one topic through the two states. Each step follows from the record and the clusters, so any instance can take
 // it, and again after a crash.
 class Backfill {
  public:
   // `topic` is updated in place by its owner.
-  Backfill(MirrorClusters& clusters, const SelectedTopic& topic) : clusters_(clusters), topic_(topic) {}
+  Backfill(MirrorClusters& clusters, const SelectedTopic& topic, FindOwned find_owned)
+      : clusters_(clusters), topic_(topic), find_owned_(std::move(find_owned)) {}
 
   // Does what the record's state asks for, and returns the state that the topic is ready for. `copy` is the topic's
   // configuration at the destination. `guard` holds while the record is unchanged.
@@ -48,6 +54,7 @@ class Backfill {
 
   MirrorClusters& clusters_;
   const SelectedTopic& topic_;
+  FindOwned find_owned_;
   std::optional<Progress> progress_;
 };
 

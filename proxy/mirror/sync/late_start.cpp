@@ -64,6 +64,11 @@ bool begins_late(config::Start start, const kafka::TopicConfig& source, const st
   return start.kind != config::Start::Kind::earliest && !is_compacted(source) && !is_way_back;
 }
 
+std::optional<std::string> start_problem(config::Start start, std::int64_t now) {
+  if (start.timestamp <= now) return std::nullopt;
+  return "its start is in the future: give an earlier time, or `latest`";
+}
+
 Async<std::vector<std::int64_t>> find_start_offsets(kafka::Client& source, SelectedTopic topic, config::Start start) {
   verification::ReadBudget budget(source.scheduler());
   std::vector<Async<std::int64_t>> pending;

@@ -4,10 +4,16 @@
 // Copies that leave out their source's history, as the option `start` asks.
 namespace proxy {
 
+inline constexpr const char* compacted_ignores_start =
+    "it is compacted, so it is copied with its history in spite of `start`";
+
 // Whether a new copy in the cluster `destination_id` follows `start`. A compacted topic needs its history, and so does
 // a former source that is filled again. `stored` is the record under the copy's name, whichever topic it is about.
 bool begins_late(config::Start start, const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record,
                  const std::optional<TopicRecord>& stored, const std::string& destination_id);
+
+// Why no copy can begin at `start`.
+std::optional<std::string> start_problem(config::Start start, std::int64_t now);
 
 // By partition, the offset at which a copy would begin now: that after the last record which it leaves out, or 0 if
 // there is none. Empty if it leaves out nothing.

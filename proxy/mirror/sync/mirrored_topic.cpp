@@ -7,6 +7,7 @@
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
+#include "proxy/mirror/sync/late_start.hpp"
 #include "proxy/mirror/sync/ownership.hpp"
 
 namespace proxy {
@@ -90,7 +91,13 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   auto stored = co_await keeper_.load();
   if (stored && !stored->is_synced()) co_return co_await follow_command(*stored);
   if (topic_.partitions == 0) throw RetriableError("the source does not list its partitions");
-  if (topic_.destination_partitions > topic_.partitions)
+  const bool has_more_partitions = topic_.destination_partitions > topic_.partitions;
+  if (stored && is_backfill(stored->state) && (has_more_partitions || is_source_recreated(*stored, topic_))) {
+    if (settings_) settings_->backfilled.clear();
+    co_await abandon_backfill(clusters_, topic_, "the source topic was recreated");
+    phase_ = TopicRecord::State::mirroring;
+  }
+  if (has_more_partitions)
     throw FatalError(fmt::format("it has {} partitions at the destination and {} at the source. {}",
                                  topic_.destination_partitions, topic_.partitions,
                                  text_of(Remedy::resolve_divergence, clusters_.config.origin)));
@@ -103,6 +110,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     const auto verdict = co_await loop_check_.run(source_record_, source);
     if (verdict == LoopCheck::Verdict::returns) co_return State::left_out;
     if (verdict == LoopCheck::Verdict::unknown) co_return State::pending;
+    if (const auto problem = start_problem(clusters_.config.start, clusters_.scheduler.timestamp());
+        problem && clusters_.late_topics.contains(topic_.name))
+      throw FatalError(*problem);
     co_await create(source, retention_for(clusters_.config.follow_log_start.value_or(true), features, permissions, {}));
   }
   auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
@@ -209,6 +219,7 @@ Async<> MirroredTopic::create(const kafka::TopicConfig& source, Retention retent
 Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConfig& destination) {
   auto& record = *keeper_.current();
   if (is_backfill(record.state)) co_await advance_backfill(destination);
+  if (std::exchange(phase_, record.state) != record.state) phase_began_at_ = clusters_.scheduler.now();
   if (is_source_recreated(record, topic_)) throw DivergedError("the source topic was deleted and recreated");
   if (seed_phase(record.state) != SeedPhase::none && !is_compacted(source))
     throw DivergedError("the source stopped being compacted during seeding, so the padding cannot be removed");
@@ -219,7 +230,6 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
   // New partitions would get the replication factor of one that is being backfilled.
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions && !is_backfill(record.state);
   const auto changes = configs_.changes(desired(source), destination);
-  if (std::exchange(phase_, record.state) != record.state) phase_began_at_ = clusters_.scheduler.now();
   const bool is_overdue = clusters_.scheduler.now() > phase_began_at_ + cleaning_patience;
   // A phase's settings come first: looking for its end fails while a replica is offline.
   auto next = record.state;

@@ -36,6 +36,7 @@ class MirroredTopic {
   Async<> reconcile(SelectedTopic topic);
 
   State state() const { return state_; }
+  bool is_in_backfill() const { return settings() && is_backfill(phase_); }
   const SelectedTopic& topic() const { return topic_; }
   // Null while the topic must have no replicators.
   std::shared_ptr<const TopicSettings> settings() const;
@@ -70,7 +71,7 @@ class MirroredTopic {
   std::optional<TopicRecord> source_record_;
   RecordKeeper keeper_{clusters_, topic_};
   ConfigSync configs_{clusters_, topic_};
-  Backfill backfill_{clusters_, topic_};
+  Backfill backfill_{clusters_, topic_, find_owned_};
   LoopCheck loop_check_{clusters_, topic_};
   std::shared_ptr<TopicSettings> settings_;
 };

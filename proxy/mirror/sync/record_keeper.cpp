@@ -133,6 +133,9 @@ Async<> RecordKeeper::note_backfill(TopicRecord& planned, const kafka::TopicConf
   if (topic_.destination_partitions < topic_.partitions) co_return;
   const auto copy = co_await clusters_.destination.topic(topic_.destination_name, kafka::Freshness::cached);
   const bool has_followers = replication_factor_of(copy) > 1;
+  // With a broker down, the copy could not become ready until that returns.
+  if (std::ranges::any_of(copy.in_sync_counts, [&](auto count) { return count < replication_factor_of(copy); }))
+    co_return;
   const auto partitions = co_await plan_backfill(clusters_, topic_, planned.initial_offsets, has_followers);
   if (partitions.empty()) co_return;
   planned.replicas = replicas_of(copy, destination, partitions);
@@ -146,17 +149,21 @@ Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& 
     if (source_record && source_record->source_topic_id == topic_.destination_id)
       record.history_ends = source_record->start_offsets;
     if (seen_record_ && seen_record_->destination_topic_id == topic_.destination_id) {
+      // The new source may have records from before the copy's beginning, as the first cluster of a chain does.
       record.start_offsets = seen_record_->start_offsets;
+      if (record.start_offsets.empty() && seen_record_->is_chained)
+        record.start_offsets = seen_record_->initial_offsets;
       if (record.history_ends.empty()) record.history_ends = seen_record_->history_ends;
     }
     co_return;
   }
   const auto start = clusters_.config.start;
-  if (!clusters_.late_topics.contains(topic_.name) ||
-      !begins_late(start, source, source_record, seen_record_, clusters_.destination.metadata().cluster_id))
+  if (!clusters_.late_topics.contains(topic_.name)) co_return;
+  if (!begins_late(start, source, source_record, seen_record_, clusters_.destination.metadata().cluster_id)) {
+    if (is_compacted(source)) clusters_.warn("topic " + topic_.name + ": " + compacted_ignores_start);
     co_return;
-  if (start.timestamp > clusters_.scheduler.timestamp())
-    throw FatalError("its start is in the future: give an earlier time, or `latest`");
+  }
+  if (const auto problem = start_problem(start, clusters_.scheduler.timestamp())) throw FatalError(*problem);
   record.start_offsets = co_await find_start_offsets(clusters_.source, topic_, start);
   for (std::size_t i = 0; i < record.start_offsets.size(); ++i)
     record.initial_offsets[i] = std::max(record.initial_offsets[i], record.start_offsets[i]);

@@ -6,6 +6,9 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
+// A broker that has just started may not list a topic yet, so one listing without it is no proof of its deletion.
+constexpr int listings_to_confirm = 3;
+
 TopicSync::TopicSync(MirrorClusters& clusters, FindOwned find_owned)
     : clusters_(clusters), find_owned_(std::move(find_owned)), tasks_(clusters.scheduler, clusters.config.name) {}
 
@@ -55,6 +58,10 @@ Async<> TopicSync::start_round() {
     start_due(selected);
   }
   forget_deleted_topics();
+  // Without a topic, nothing else reads the records.
+  if (topics_.empty() && clusters_.destination.metadata().topics.contains(records_topic_name))
+    co_await clusters_.records.refresh();
+  abandon_backfills_without_source();
 }
 
 void TopicSync::start_due(const SelectedTopic& selected) {
@@ -65,10 +72,9 @@ void TopicSync::start_due(const SelectedTopic& selected) {
     tasks_.start("topic " + selected.name, [&] { return topic.reconcile(selected); });
 }
 
-// A broker that has just started may not list a topic yet, so one listing without it is no proof.
 void TopicSync::forget_deleted_topics() {
   std::erase_if(missed_listings_, [this](const auto& entry) {
-    if (entry.second < 3) return false;
+    if (entry.second < listings_to_confirm) return false;
     clusters_.warn("topic " + entry.first +
                    " is no longer mirrored: it was deleted at the source, or may not be "
                    "described. Its copy stays");
@@ -76,6 +82,32 @@ void TopicSync::forget_deleted_topics() {
     topics_.erase(entry.first);
     return true;
   });
+}
+
+// The topic records are searched, because the topic may have been deleted while no instance was running.
+void TopicSync::abandon_backfills_without_source() {
+  const auto& config = clusters_.config;
+  std::map<std::string, int> orphans;
+  const auto& copies = clusters_.destination.metadata().topics;
+  for (const auto& [name, record] : clusters_.records.all()) {
+    if (!record || !is_backfill(record->state) || record->source_cluster_id != clusters_.source.metadata().cluster_id)
+      continue;
+    const auto& original = record->source_topic;
+    const auto listed = missed_listings_.find(original);
+    if ((listed != missed_listings_.end() && listed->second == 0) || name != config.topic_prefix + original ||
+        !matches(config.topics, original) || matches(config.exclude, original, true))
+      continue;
+    const auto copy = copies.find(name);
+    if (copy == copies.end() || copy->second.id != record->destination_topic_id) continue;
+    orphans[name] = orphaned_backfills_[name] + 1;
+    if (orphans[name] < listings_to_confirm) continue;
+    const SelectedTopic topic{original, name, 0, copy->second.partitions(), record->source_topic_id, copy->second.id};
+    tasks_.start("the backfill of " + name,
+                 [&] { return abandon_backfill(clusters_, topic, "the source topic was deleted"); });
+  }
+  for (const auto& entry : orphaned_backfills_)
+    if (!orphans.contains(entry.first)) tasks_.cancel("the backfill of " + entry.first);
+  orphaned_backfills_ = std::move(orphans);
 }
 
 std::shared_ptr<const TopicSettings> TopicSync::settings(const std::string& topic) const {
