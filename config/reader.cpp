@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <numeric>
 #include <span>
 #include <tuple>
+#include "config/spelling.hpp"
 
 namespace config {
 
@@ -27,34 +27,8 @@ std::string shown_key(std::string_view key) {
   return good && !key.empty() && key.size() <= size_max ? fmt::format("key '{}'", key) : "key";
 }
 
-// Edits (insert, remove, replace, swap neighbours) from one text to the other.
-std::size_t edit_distance(std::string_view from, std::string_view to) {
-  std::vector<std::size_t> before_previous;
-  std::vector<std::size_t> previous;
-  std::vector<std::size_t> row(to.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (std::size_t i = 1; i <= from.size(); ++i) {
-    before_previous = std::exchange(previous, row);
-    row[0] = i;
-    for (std::size_t j = 1; j <= to.size(); ++j) {
-      const bool same = from[i - 1] == to[j - 1];
-      row[j] = std::min({previous[j] + 1, row[j - 1] + 1, previous[j - 1] + (same ? 0 : 1)});
-      const bool swapped = i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1];
-      if (swapped) row[j] = std::min(row[j], before_previous[j - 2] + 1);
-    }
-  }
-  return row.back();
-}
-
 std::string suggestion(std::string_view key, std::span<const std::string_view> keys) {
-  constexpr std::size_t key_size_max = 64;
-  if (key.size() <= key_size_max) {
-    const auto distance = [key](std::string_view other) { return edit_distance(key, other); };
-    const std::string_view nearest = *std::ranges::min_element(keys, {}, distance);
-    if (distance(nearest) <= std::max<std::size_t>(1, nearest.size() / 3)) {
-      return fmt::format("did you mean '{}'?", nearest);
-    }
-  }
+  if (const auto meant = closest_spelling(key, keys)) return fmt::format("did you mean '{}'?", *meant);
   std::string list;
   for (const std::string_view each : keys) list += (list.empty() ? "" : ", ") + std::string(each);
   return "known here: " + list;

@@ -20,9 +20,9 @@ int main(int argc, char** argv) {
                        .usages = {"SUBCOMMAND [OPTIONS]"},
                        .options = {{"--version", "", "Print the version"}},
                        .examples = {"mirror --from a:9092 --to b:9092 orders", "promote --help"},
-                       .subcommands = cli::mirror_commands()};
+                       .subcommands = cli::service_commands()};
+  for (auto& command : cli::mirror_commands()) program.subcommands.push_back(std::move(command));
   program.subcommands.push_back(cli::switch_command());
-  for (auto& command : cli::service_commands()) program.subcommands.push_back(std::move(command));
 
   int result = cli::dispatch(program, {argv + std::min(argc, 1), argv + argc});
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {

@@ -29,6 +29,12 @@ class Help(unittest.TestCase):
                 for word in (command, *re.findall(r"--[a-z-]+", out)):
                     self.assertIn(f"`{word}", manual)
 
+    def test_the_commands_are_grouped_by_task(self):
+        groups = run("--help")[1].partition("Subcommands:\n\n")[2].split("\n\n")
+        listed = {group.split()[0]: re.findall(r"(?m)^  (\w+) ", group) for group in groups}
+        self.assertEqual(list(listed), ["Merge", "Mirror", "Move", "Inspect"])
+        self.assertEqual(listed["Move"], ["promote", "failover", "reverse", "switch"])
+
 
 class Mistakes(CommandCase):
     def setUp(self):
@@ -53,6 +59,23 @@ class Mistakes(CommandCase):
     def assert_accepted(self, line, *phrases):
         """The properties file is read after the whole command line has been accepted, and before any connection."""
         self.assert_usage(f"{line} --destination-config {self.directory}/absent", "cannot be read", *phrases)
+
+    def test_a_mistyped_word_gets_a_suggestion(self):
+        self.assert_usage(f"promot {self.clusters} orders", "unknown command 'promot': did you mean 'promote'?")
+        self.assert_usage("switch stauts", "did you mean 'status'?", "mirrorpid switch --help")
+        self.assert_usage(f"mirror {self.clusters} --dryrun orders", "did you mean '--dry-run'?")
+        self.assert_usage("state list --confg=file", "unknown option '--confg': did you mean '--config'?")
+        self.assert_usage("decode --fromat json 5", "did you mean '--format'?")
+        self.assertNotIn("did you mean", run("xylophone")[2])
+
+    def test_mirror_and_merge_point_to_serve_for_a_file(self):
+        self.assert_usage(f"mirror --config {self.file('eu')}", "mirrorpid serve --config")
+        self.assert_usage(f"merge -c {self.file('eu')}", "mirrorpid serve --config")
+
+    def test_the_instances_group_has_two_names(self):
+        for name in ("--instance-group", "--group"):
+            self.assert_accepted(f"mirror {self.clusters} {name} ours orders")
+            self.assert_usage(f"status --config {self.file('eu')} {name} ours", "cannot be combined with --config")
 
     def test_the_examples_in_the_help_are_accepted(self):
         for command in MIRROR_COMMANDS:

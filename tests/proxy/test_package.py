@@ -46,7 +46,7 @@ class Descriptions(unittest.TestCase):
         self.assertIn(("state", "list"), self.commands)
         for command in self.commands:
             with self.subTest(command):
-                options = set(re.findall(r"^  (?:-\w,)?(--[\w-]+)", help_of(*command), re.MULTILINE))
+                options = set(re.findall(r"^  (?:-[\w-]+,)?(--[\w-]+)", help_of(*command), re.MULTILINE))
                 self.assertIn("--help", options)
                 self.assertEqual(self.complete(*command, ""), options | set(below(*command)))
 
@@ -61,7 +61,7 @@ class Descriptions(unittest.TestCase):
         for command in self.commands[1:]:
             section = page.partition(f"\n.SH {' '.join(command).upper()}\n")[2].partition("\n.SH ")[0]
             completions = zsh.partition(f"\n    '{' '.join(command)}')\n")[2].partition(";;")[0]
-            for option in re.findall(r"^  (?:-\w,)?(--[\w-]+)", help_of(*command), re.MULTILINE):
+            for option in re.findall(r"^  (?:-[\w-]+,)?(--[\w-]+)", help_of(*command), re.MULTILINE):
                 with self.subTest(command=command, option=option):
                     self.assertTrue(option == "--help" or option in section)
                     self.assertIn(f"'{option}[", completions)

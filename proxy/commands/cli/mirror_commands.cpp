@@ -19,7 +19,8 @@ Options options_with(std::initializer_list<Options> parts) {
       {"--prefix", "TEXT", "Prefix of the topic names at the destination"},
       {"--groups", "PATTERN,...",
        "Consumer groups whose offsets are included (default: none; status and the cutover commands use the mirror's)"},
-      {"--group", "NAME", "The mirror's own consumer group at the source (default: named after the destination)"}};
+      {"--group,--instance-group", "NAME",
+       "The consumer group in which the mirror's instances share partitions (default: named after the destination)"}};
   for (const auto& part : parts) all.insert(all.end(), part.begin(), part.end());
   all.push_back(log_level_option());
   all.push_back(format_option());
@@ -59,8 +60,9 @@ Options merge_options() {
       {"--chained", "auto|copy|skip",
        "Records that were merged into the source (default: auto, which skips the destination's)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
-      {"--group", "NAME",
-       "The consumer group at the source, for one --into only (default: named after the destination and --into)"}};
+      {"--group,--instance-group", "NAME",
+       "The instances' consumer group at the source, for one --into only (default: named after the destination and "
+       "--into)"}};
   std::ranges::copy(copy_options(), std::back_inserter(all));
   all.push_back(log_level_option());
   all.push_back(format_option());
@@ -183,35 +185,43 @@ std::vector<Command> mirror_commands() {
   return {
       {.name = "mirror",
        .summary = "Replicate topics, with the same records at the same offsets",
+       .task = Task::mirror,
        .usages = {direct},
        .options = options_with({sync_options(), copy_options(), mirror_options()}),
        .operands = Operands::topics,
        .examples = {"mirror --from a:9092 --to b:9092 --groups '.*' orders 'payments-.*'",
                     "mirror --from a:9092 --to b:9092 --dry-run '.*'"},
-       .run = run_mirror},
+       .run = run_mirror,
+       .instead_of_config = "`mirrorpid serve --config FILE` runs the mirrors of a file, and `mirrorpid check --config "
+                            "FILE --connect` is their dry run"},
       {.name = "merge",
        .summary = "Copy topics through the proxy, keeping their batches",
+       .task = Task::merge,
        .usages = {direct},
        .options = merge_options(),
        .operands = Operands::topics,
        .examples = {"merge --from eu:9092 --to mirrorpid:19092 orders --into all-orders"},
-       .run = run_merge},
+       .run = run_merge,
+       .instead_of_config = "`mirrorpid serve --config FILE` runs the merges of a file"},
       {.name = "verify",
        .summary = "Compare topics record by record, and group offsets with --groups",
+       .task = Task::mirror,
        .usages = {direct, from_file},
        .options = options_with({file_options()}),
        .operands = Operands::topics,
        .examples = {"verify --from a:9092 --to b:9092 --groups billing orders"},
        .run = [](const Arguments& arguments) { return verify(from_active_cluster(read_mirror_options(arguments))); }},
       {.name = "status",
-       .summary = "Show whether topics are ready for failover, and what would be lost",
+       .summary = "Show whether the copies are ready for a move, and what would be lost",
+       .task = Task::mirror,
        .usages = {direct, from_file},
        .options = options_with({sync_options(), file_options()}),
        .operands = Operands::topics,
        .examples = {"status --from a:9092 --to b:9092 --groups '.*' orders", "status --config mirrorpid.yaml"},
        .run = [](const Arguments& arguments) { return status(from_active_cluster(read_mirror_options(arguments))); }},
       {.name = "promote",
-       .summary = "Switch to the destination without loss: fence the source and drain",
+       .summary = "Planned: make the copies writable without loss; applications restart",
+       .task = Task::move,
        .usages = {direct, from_file},
        .options = cutover_options({{"--prepare", "", "Only the reversible half: fence and drain"},
                                    {"--commit", "", "Only the irreversible half, after --prepare"},
@@ -221,14 +231,16 @@ std::vector<Command> mirror_commands() {
        .examples = {"promote --from a:9092 --to b:9092 --groups '.*' orders"},
        .run = run_promote},
       {.name = "failover",
-       .summary = "Switch to the destination when the source is unavailable",
+       .summary = "Emergency: the source is lost; make the copies writable as they are",
+       .task = Task::move,
        .usages = {"--to HOST:PORT [OPTIONS] TOPIC...", from_file},
        .options = cutover_options({{"--force", "", "Proceed although an instance of an older release was last seen"}}),
        .operands = Operands::topics,
        .examples = {"failover --to b:9092 orders"},
        .run = run_failover},
       {.name = "reverse",
-       .summary = "Make the old source (--to) a copy of the promoted cluster (--from)",
+       .summary = "After a move: make the old cluster (--to) a copy of the new (--from)",
+       .task = Task::move,
        .usages = {direct, from_file},
        .options = cutover_options({{"--save-diverged", "FILE", "Save the records that only the old source has"},
                                    {"--recopy", "", "Delete diverged topics at the old source, to copy them again"}}),

@@ -42,7 +42,7 @@ void read_clusters(const Arguments& arguments, SourceServers source, MirrorComma
   command.destination.client_key = "--destination-config";
   arguments.read("--source-config", command.source_properties, config::parse_not_empty);
   arguments.read("--destination-config", command.destination_properties, config::parse_not_empty);
-  mirror.group = arguments.value("--group");
+  mirror.group = arguments.value("--instance-group");
   arguments.read("--prefix", mirror.topic_prefix, config::parse_topic_part);
 }
 
@@ -61,7 +61,7 @@ const config::Mirror& choose_mirror(const Arguments& arguments, const std::vecto
 }
 
 void read_file(const Arguments& arguments, MirrorCommand& command) {
-  for (const auto* name : {"--from", "--to", "--source-config", "--destination-config", "--prefix", "--group"})
+  for (const auto* name : {"--from", "--to", "--source-config", "--destination-config", "--prefix", "--instance-group"})
     if (arguments.has(name)) throw UsageError(fmt::format("{} cannot be combined with --config, which sets it", name));
   const auto file = load_configuration(arguments.value("--config"));
   if (!file) throw UsageError("--config: " + arguments.value("--config") + " is not a valid configuration");

@@ -43,7 +43,7 @@ int run(const CLI::App& app, const Command& command, Arguments arguments = {}) {
     if (app.get_option_no_throw(entry.first) == nullptr)
       throw UsageError(entry.first + " is not an option of `" + command.name + "`");
   for (const auto& option : command.options) {
-    const auto name = option.names.substr(option.names.find("--"));
+    const auto name = option.long_name();
     const auto* given = app.get_option(name);
     if (given->empty() || (option.value.empty() && !given->as<bool>())) continue;  // as in --yes=false
     arguments.options[name] = without_guards(given->results());
@@ -53,8 +53,20 @@ int run(const CLI::App& app, const Command& command, Arguments arguments = {}) {
       return run(*app.get_subcommand(subcommand.name), subcommand, std::move(arguments));
   if (!command.run) throw UsageError("a subcommand is required");
   if (command.operands == Operands::producer_ids) arguments.operands = without_guards(app.remaining());
+  for (const auto& operand : arguments.operands)
+    if (operand.size() > 2 && operand.starts_with("--")) throw UsageError(unknown_word_message(command, operand));
   if (command.operands == Operands::topics) arguments.operands = without_guards(app.get_option("topics")->results());
   return command.run(arguments);
+}
+
+// The message for the first word that no command has taken.
+std::string describe_extras(const CLI::App& app, const Command& command) {
+  auto extras = without_guards(app.remaining());
+  std::erase(extras, "--");
+  if (!extras.empty()) return unknown_word_message(command, extras.front());
+  for (const auto& subcommand : command.subcommands)
+    if (app.got_subcommand(subcommand.name)) return describe_extras(*app.get_subcommand(subcommand.name), subcommand);
+  return unknown_word_message(command, "--");
 }
 
 int report_mistake(const CLI::App& app, const std::string& message) {
@@ -78,6 +90,8 @@ int dispatch(const Command& program, std::vector<std::string> arguments) {
   try {
     app.parse(arguments);
     return run(app, program);
+  } catch (const CLI::ExtrasError&) {
+    return report_mistake(app, describe_extras(app, program));
   } catch (const CLI::ParseError& error) {
     return error.get_exit_code() == 0 ? app.exit(error) : report_mistake(app, error.what());
   } catch (const UsageError& error) {

@@ -85,11 +85,11 @@ int run_switch_command(const Arguments& arguments) {
 }  // namespace
 
 Command switch_command() {
-  const Option file{"-c,--config", "FILE", "The replicas' YAML file, with `switch`"};
+  const Option file{"-c,--config", "FILE", "The instances' YAML file, with `switch`"};
   const Option yes{"-y,--yes", "", "Do not ask for confirmation"};
   const Option dry_run{"--dry-run", "", "Print the plan and change nothing"};
   const Command status{.name = "status",
-                       .summary = "Show the active cluster, the phase and the replicas",
+                       .summary = "Show the active cluster, the phase and the instances",
                        .usages = {"--config FILE [OPTIONS]"},
                        .options = {file, log_level_option(), format_option()},
                        .examples = {"switch status --config mirrorpid.yaml"},
@@ -109,7 +109,7 @@ Command switch_command() {
                          return cancel_switch(std::move(command));
                        }};
   const Command end{.name = "end",
-                    .summary = "Remove the journals of a deployment whose replicas have stopped",
+                    .summary = "Remove the journals of a deployment whose instances have stopped",
                     .usages = {"--config FILE [OPTIONS]"},
                     .options = {file, dry_run, yes, log_level_option(), format_option()},
                     .examples = {"switch end --config mirrorpid.yaml"},
@@ -120,13 +120,14 @@ Command switch_command() {
                     }};
   return {
       .name = "switch",
-      .summary = "Move the proxy's running clients to the other cluster",
+      .summary = "Planned or emergency: move the proxy's clients while they keep running",
+      .task = Task::move,
       .usages = {"--config FILE --to HOST:PORT [OPTIONS]", "SUBCOMMAND --config FILE [OPTIONS]"},
       .options = {file,
                   {"--to", "HOST:PORT", "A bootstrap server of the file's `destination` or `switch.peer`"},
                   dry_run,
                   yes,
-                  {"--replicas", "N", "Refuse unless exactly this many replicas report"},
+                  {"--replicas", "N", "Refuse unless exactly this many instances report"},
                   {"--settle", "DURATION", "Longest wait for group members to commit and rebalance (default: 6s)"},
                   {"--timeout", "DURATION", "Cancel if clients are held for longer, after --settle (default: 30s)"},
                   {"--client-config", "FILE,...", "Client properties of applications, to test their logins at --to"},

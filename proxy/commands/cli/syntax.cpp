@@ -1,11 +1,22 @@
 #include "proxy/commands/cli/syntax.hpp"
 
+#include <fmt/format.h>
 #include <strings.h>
 
 #include <sstream>
 
+#include "config/spelling.hpp"
+
 namespace proxy::cli {
 namespace {
+
+constexpr std::pair<Task, const char*> task_headings[] = {
+    {Task::none, ""},
+    {Task::merge, "\nMerge clusters into one:\n"},
+    {Task::mirror, "\nMirror a cluster:\n"},
+    {Task::move, "\nMove applications to the copy:\n"},
+    {Task::inspect, "\nInspect and diagnose:\n"},
+};
 
 // An enumerator's number is part of the released syntax too.
 template <typename Enum>
@@ -85,9 +96,31 @@ std::string help_text(const Command& command, const std::string& path) {
   text += "\nExamples:\n";
   for (const auto& example : command.examples) text += "  mirrorpid " + example + "\n";
   if (!command.subcommands.empty()) text += "\nSubcommands:\n";
-  for (const auto& subcommand : command.subcommands)
-    text += help_entry(subcommand.name, subcommand.summary, command_indent);
+  for (const auto& [task, heading] : task_headings) {
+    std::string entries;
+    for (const auto& subcommand : command.subcommands)
+      if (subcommand.task == task) entries += help_entry(subcommand.name, subcommand.summary, command_indent);
+    if (!entries.empty()) text += heading + entries;
+  }
   return text;
+}
+
+std::string unknown_word_message(const Command& command, const std::string& word) {
+  const bool is_option = word.starts_with('-');
+  const auto typed = is_option ? word.substr(0, word.find('=')) : word;
+  if (!command.instead_of_config.empty() && (typed == "--config" || typed == "-c"))
+    return fmt::format("`{}` takes no {}: {}", command.name, typed, command.instead_of_config);
+  std::vector<std::string> names;
+  names.reserve(command.subcommands.size() + command.options.size() + 1);
+  for (const auto& subcommand : command.subcommands) names.push_back(subcommand.name);
+  for (const auto& option : command.options) names.push_back(option.long_name());
+  names.emplace_back("--help");
+  const std::vector<std::string_view> known(names.begin(), names.end());
+  const auto* kind = is_option                     ? "unknown option"
+                     : command.subcommands.empty() ? "unexpected argument"
+                                                   : "unknown command";
+  const auto meant = config::closest_spelling(typed, known);
+  return fmt::format("{} '{}'{}", kind, typed, meant ? fmt::format(": did you mean '{}'?", *meant) : "");
 }
 
 }  // namespace proxy::cli

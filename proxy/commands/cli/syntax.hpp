@@ -43,24 +43,30 @@ struct Arguments {
 };
 
 struct Option {
-  std::string names;  // "-c,--config"
+  std::string names;  // "-c,--config"; `Arguments` knows it by the last one
   std::string value;  // its placeholder in the help; empty: a flag
   std::string description;
 
   bool is_list() const { return value.ends_with(",..."); }  // a list may be given more than once
+  std::string long_name() const { return names.substr(names.rfind("--")); }
 };
 
 enum class Operands { none, topics, producer_ids };
 
+// The heading under which the program's help lists a command.
+enum class Task { none, merge, mirror, move, inspect };
+
 struct Command {
   std::string name;
   std::string summary;
+  Task task = Task::none;
   std::vector<std::string> usages = {""};  // what follows the name
   std::vector<Option> options = {};
   Operands operands = Operands::none;
   std::vector<std::string> examples = {};         // without the program's name
   std::function<int(const Arguments&)> run = {};  // returns the exit code; empty: a subcommand is required
   std::vector<Command> subcommands = {};
+  std::string instead_of_config = {};  // advice for a --config that this command does not take
 };
 
 Option format_option();
@@ -72,6 +78,9 @@ std::vector<Command> service_commands();
 
 // `path` is the command's full name, as in "mirrorpid state list".
 std::string help_text(const Command& command, const std::string& path);
+
+// The error message for a word that is neither an option nor a subcommand of `command`.
+std::string unknown_word_message(const Command& command, const std::string& word);
 
 // Runs the command that the arguments name, and returns the exit code.
 int dispatch(const Command& program, std::vector<std::string> arguments);
