@@ -7,7 +7,7 @@
 
 namespace codec {
 
-// Decompresses the payload of a batch piece by piece. docs/architecture.md lists its variants and memory use.
+// Decompresses the payload of a batch piece by piece. docs/internals/architecture.md lists its variants and memory use.
 class Decompressor {
  public:
   Decompressor() = default;

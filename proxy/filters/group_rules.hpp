@@ -5,8 +5,8 @@
 #include "proxy/filters/gate.hpp"
 
 // How a switch becomes a rebalance that begins at the old cluster and ends at the new one. No rule needs a memory of
-// earlier requests, so a member may change its connection or its replica at any time. docs/architecture.md has the
-// reasons.
+// earlier requests, so a member may change its connection or its replica at any time. docs/internals/architecture.md
+// has the reasons.
 namespace proxy::groups {
 
 inline constexpr std::int16_t offset_commit = 8, join_group = 11, heartbeat = 12, txn_offset_commit = 28,

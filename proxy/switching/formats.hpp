@@ -8,8 +8,8 @@
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/switching/state.hpp"
 
-// The values in the switch's journal; docs/formats.md describes them. A parser returns nothing if the value is
-// malformed or from a later release.
+// The values in the switch's journal; docs/internals/formats.md describes them. A parser returns nothing if the value
+// is malformed or from a later release.
 namespace proxy::switching {
 
 std::string serialize(const State& state);

@@ -13,7 +13,7 @@
 #include "proxy/filters/gate.hpp"
 
 // The switch: moving the proxy's clients to another cluster while they run. docs/switch.md describes it, and
-// docs/architecture.md why it is safe. This file is its state machine, without I/O.
+// docs/internals/architecture.md why it is safe. This file is its state machine, without I/O.
 namespace proxy::switching {
 
 // A replica may forward for this long after it has sent a heartbeat that it then read back.

@@ -6,8 +6,8 @@
 
 namespace proxy::cutover {
 
-// A file of whole records, one JSON object a line; docs/formats.md has the keys. Every call throws FatalError if it
-// fails. The file appears only when it is complete, and is readable only by its owner.
+// A file of whole records, one JSON object a line; docs/internals/formats.md has the keys. Every call throws FatalError
+// if it fails. The file appears only when it is complete, and is readable only by its owner.
 class RecordFile {
  public:
   explicit RecordFile(std::string path);

@@ -60,7 +60,7 @@ class InternalTopic {
 // A gzip batch of records with keys. Empty values become tombstones, so that compaction removes their keys.
 std::vector<std::byte> encode_entries(std::span<const codec::Record> records, const codec::BatchOptions& options);
 
-// The mirror's own topics at the destination; docs/formats.md describes them.
+// The mirror's own topics at the destination; docs/internals/formats.md describes them.
 inline constexpr const char* records_topic_name = "__mirrorpid_topics";
 inline constexpr const char* ledger_topic_name = "__mirrorpid_access";
 InternalTopic records_topic(kafka::Client& client, std::string mirror);

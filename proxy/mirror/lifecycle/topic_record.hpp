@@ -5,8 +5,8 @@
 
 namespace proxy {
 
-// What a destination topic is a copy of, and how it is to be treated. Never the position. docs/formats.md has the
-// stored form.
+// What a destination topic is a copy of, and how it is to be treated. Never the position. docs/internals/formats.md has
+// the stored form.
 struct TopicRecord {
   enum class State {
     padding,  // a compacted topic has the delete policy until every partition reaches its initial offset

@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/mirror/replication/context.hpp"
 
-// The commits of a merge's group; docs/formats.md describes their metadata.
+// The commits of a merge's group; docs/internals/formats.md describes their metadata.
 namespace proxy {
 
 // What the next owner of a partition needs to find the batches that were sent after the commit.
