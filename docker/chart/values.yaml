@@ -1,4 +1,4 @@
-# The contents of mirrorpid.yaml (docs/configuration.md): merges, mirrors, a proxy, or the replicas of a switch. The
+# The contents of mirrorpid.yaml (docs/configuration.md): merges, mirrors, a proxy, or a switch. The
 # chart adds `version`, `admin`, `log.format`, and the Service's name as each source's `nodes.advertise`, unless set.
 # Quote names that look like numbers or like `on` and `no`, because Helm would change them.
 config: {}
@@ -13,7 +13,7 @@ image:
 # Names of Secrets that exist in the namespace.
 secrets:
   env: []    # their keys are the variables that ${NAME} stands for in `config`
-  files: []  # each is mounted at /etc/mirrorpid-secrets/NAME, for certificates and client files
+  files: []  # each is mounted at /etc/mirrorpid-secrets/NAME, for certificates and client files, which are reloaded
 
 serviceAccount:
   create: true
@@ -24,6 +24,8 @@ serviceAccount:
 service:
   name: ""  # empty: the Deployment's
   type: ClusterIP  # or LoadBalancer, whose name each source then needs in `nodes.advertise`
+  # With networkPolicy, ranges give the Service `externalTrafficPolicy: Local`, which keeps the clients' addresses.
+  # If the load balancer connects from its own addresses, add those.
   loadBalancerSourceRanges: []  # empty: every address, which networkPolicy then admits too
   annotations: {}
 
@@ -43,10 +45,11 @@ networkPolicy:
   clientNamespaces: []  # whoever is let in can write whatever the destination allows a producer
   monitoringNamespaces: [monitoring]
   # The ports of the bootstrap servers in `config` are open. Add those of brokers that use others, 443 for AWS STS or an
-  # OAuth endpoint, and 80 for EKS Pod Identity.
+  # OAuth endpoint, 80 for EKS Pod Identity, and the node ports of a merge's `listener`.
   egressPorts: []
 
-# OpenShift assigns the user and group ids itself: set `fsGroup: null` there.
+# OpenShift assigns the user and group ids itself: set `fsGroup: null` there. Elsewhere you can add
+# `runAsUser` and `runAsGroup`.
 podSecurityContext:
   runAsNonRoot: true
   fsGroup: 10001  # lets the image's user read secrets and the token of an IAM role

@@ -15,9 +15,8 @@ def sources(*folders):
 
 def documented_codes():
     """The first cells of the tables of codes."""
-    reasons = (REPOSITORY / "docs/status.md").read_text().partition("## Reasons")[2].partition("## JSON")[0]
-    others = (REPOSITORY / "docs/findings.md").read_text().partition("## Codes")[2]
-    rows = re.findall(r"(?m)^\| (`[^|]*) \|.*\n(?!\|---)", reasons + others)
+    tables = (REPOSITORY / "docs/findings.md").read_text().partition("## Codes")[2]
+    rows = re.findall(r"(?m)^\| (`[^|]*) \|.*\n(?!\|---)", tables)
     return {code for row in rows for code in re.findall(r"`(\w+)`", row)}
 
 
