@@ -13,6 +13,7 @@ CODE = re.compile(r"`([^`]+)`")
 # A word of inline code that names a file: it has a folder in front or one of our endings.
 NAMED_PATH = re.compile(r"(?:\./)?((?:[\w.*-]+/)+[\w.*-]*|[\w*-]+\.(?:cpp|hpp|java|json|md|mjs|mod|py|sh|tsv|txt|yaml))")
 NOT_OURS = ("build/", "clients/src/", "kafka-", "mirrorpid.yaml")
+MANUAL_WORDS_MAX = 22_000
 
 
 def prose(path):
@@ -53,6 +54,18 @@ class Documents(unittest.TestCase):
     def test_the_readme_links_to_every_page_of_the_manual(self):
         pages = {f"docs/{page.name}" for page in (REPOSITORY / "docs").glob("*.md")}
         self.assertEqual(pages - set(LINK.findall(prose(REPOSITORY / "README.md"))), set())
+
+    def test_the_index_of_the_internals_links_to_each_of_their_pages(self):
+        index = REPOSITORY / "docs/internals/README.md"
+        self.assertIn("docs/internals/README.md", LINK.findall(prose(REPOSITORY / "README.md")))
+        pages = {page.name for page in index.parent.glob("*.md")} - {index.name}
+        self.assertEqual(pages - set(LINK.findall(prose(index))), set())
+
+    def test_the_manual_stays_within_its_word_limit(self):
+        """The README and the pages for users, counted as `wc -w` does."""
+        pages = [REPOSITORY / "README.md", *(REPOSITORY / "docs").glob("*.md")]
+        words = {page.name: len(page.read_text().split()) for page in pages}
+        self.assertLessEqual(sum(words.values()), MANUAL_WORDS_MAX, words)
 
     def test_every_file_that_is_named_is_there(self):
         self.assertIn("demo.sh", named_paths(REPOSITORY / "docs/install.md"))
