@@ -1,6 +1,6 @@
 """Runs docs/migrate.md between two clusters with TLS, SCRAM and ACLs. Only addresses and paths are changed.
 
-The page's output must be what the commands print, except for numbers and for what it leaves out with "...".
+The page's output must be what the commands print, except for times and end offsets, and for what "..." leaves out.
 """
 
 import contextlib
@@ -31,6 +31,7 @@ NODE_PORTS = 10
 COMMON_SECTIONS = ("Grant access", "Try the destination", "Mirror and verify")
 # A command with its indented continuation lines, and its output.
 CONSOLE = re.compile(r"^\$ (.*\n(?: {4}--.*\n)*)((?:(?!\$ ).*\n)*)", re.MULTILINE)
+VARYING = re.compile(r"(?<=ends at offset )\d+|[\d.]+(?= s[.,]( on brokers|$))", re.MULTILINE)
 # The reader repeats these until they succeed.
 POLLED = ("mirrorpid status", "mirrorpid switch status")
 
@@ -45,7 +46,7 @@ def wording(sample: str) -> str:
     def line_pattern(line: str) -> str:
         if line == "...":
             return r"(?:.*\n)*"
-        return re.sub(r"(?<![\d:.])\d+(?![\d\\])", r"\\d+", re.escape(line)).replace(r"\.\.\.", ".*") + r"\n"
+        return re.escape(VARYING.sub("...", line)).replace(r"\.\.\.", ".*") + r"\n"
 
     return "".join(map(line_pattern, sample.splitlines()))
 
@@ -146,7 +147,8 @@ class Walkthrough(unittest.TestCase):
         self.authority.issue("broker")
         self.authority.issue("proxy")
         self.a, self.b = (secured.SecuredCluster(VERSION, self.authority, 0, extra=secured.AUTHORIZER) for _ in "ab")
-        self.a.format_arguments = [*self.a.format_arguments, "--add-scram", "SCRAM-SHA-512=[name=shop,password=shop-secret]"]
+        shop = "SCRAM-SHA-512=[name=shop,password=shop-secret]"
+        self.a.format_arguments = [*self.a.format_arguments, "--add-scram", shop]
         kafka.start_all([self.a, self.b])
         self.addCleanup(self.a.close)
         self.addCleanup(self.b.close)
@@ -214,10 +216,17 @@ class Walkthrough(unittest.TestCase):
         return str(cluster.login_bootstrap("secure")[0])
 
     def expect(self, command: str, sample: str = "...") -> None:
-        if command.startswith(POLLED):
-            with contextlib.suppress(TimeoutError):  # the run below shows why
-                wait_until(lambda: self.shell.run(command)[0] == 0, TIMEOUT, command)
-        exit_code, output, errors = self.shell.run(command)
+        results = []
+
+        def is_done() -> bool:
+            results.append(self.shell.run(command))
+            return results[-1][0] == 0 or not command.startswith(POLLED)
+
+        try:
+            wait_until(is_done, TIMEOUT, command)
+        except TimeoutError as error:
+            raise TimeoutError(f"{error}\nthe last result: {results[-1:]}") from None
+        exit_code, output, errors = results[-1]
         transcript = f"$ {command}{output}--- standard error\n{errors}"
         self.assertEqual(exit_code, 0, transcript)
         self.assertTrue(re.fullmatch(wording(sample), output), f"the page has:\n{sample}\n{transcript}")
