@@ -80,11 +80,14 @@ class Faults(unittest.TestCase):
         # An instance does not log a phase if it loses the response to the write of the topic record.
         lines = [f"topic={topic} phase={later}" for later in (*phases[phases.index(phase) :], "done")]
 
-        def has_entered():
-            log = "".join(instance.log() for instance in self.instances)
-            return any(line in log for line in lines)
+        def log():
+            return "".join(instance.log() for instance in self.instances)
 
-        wait_until(has_entered, TIMEOUT, lines[0])
+        try:
+            wait_until(lambda: any(line in log() for line in lines), TIMEOUT, lines[0])
+        except TimeoutError:
+            print(*sorted(line for line in log().splitlines() if topic in line)[-60:], sep="\n", flush=True)
+            raise
         print(f"{time.strftime('%H:%M:%S')} {topic} is {phase}", flush=True)
 
     def is_seeded(self, topic):
