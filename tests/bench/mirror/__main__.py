@@ -1,4 +1,4 @@
-"""Measures `mirror` and `merge` beside MirrorMaker 2. docs/benchmarks.md describes the loads and the method."""
+"""Measures `mirror` and `merge` beside MirrorMaker 2. docs/internals/benchmarks.md has the loads and the method."""
 
 import argparse
 import contextlib

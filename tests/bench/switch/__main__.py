@@ -1,4 +1,4 @@
-"""Measures the switch. docs/benchmarks.md describes the loads and the method."""
+"""Measures the switch. docs/internals/benchmarks.md has the loads and the method."""
 
 import argparse
 import contextlib
