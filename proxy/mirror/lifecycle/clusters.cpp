@@ -153,25 +153,25 @@ Async<std::shared_ptr<const kafka::Subscription>> MirrorClusters::fetch_subscrip
   co_return all;
 }
 
-Async<> require_own_group(kafka::Client& source, const config::Mirror& config) {
-  if (config.group.empty() || config.group.starts_with(mirror_group_prefix)) co_return;
+Async<std::string> foreign_group_problem(kafka::Client& source, const config::Mirror& config) {
+  if (config.group.empty() || config.group.starts_with(mirror_group_prefix)) co_return "";
   const kafka::Group group{config.group};
   std::shared_ptr<const kafka::GroupOffsets> commits;
   try {
     commits = co_await source.group_offsets(group);
   } catch (const kafka::Error& error) {
     if (!error.is_authorization_failure()) throw;
-    co_return;  // it cannot be joined either, and the membership says what to grant
+    co_return "";  // it cannot be joined either, and the membership says what to grant
   }
   const auto is_ours = [](const auto& entry) {
     return parse_checkpoint(entry.second.offset, entry.second.metadata).has_value();
   };
-  if (commits->empty() || std::ranges::any_of(*commits, is_ours)) co_return;
+  if (commits->empty() || std::ranges::any_of(*commits, is_ours)) co_return "";
   const bool is_file = config.is_from_file();
-  throw FatalError(fmt::format(
+  co_return fmt::format(
       "the group {} has an application's offsets at the source, which the mirror would overwrite. {} names the "
       "mirror's own group: leave it out, or choose an unused name. {} selects the groups whose offsets are synced",
-      config.group, is_file ? "`group`" : "--group", is_file ? "`groups`" : "--groups"));
+      config.group, is_file ? "`group`" : "--group", is_file ? "`groups`" : "--groups");
 }
 
 }  // namespace proxy

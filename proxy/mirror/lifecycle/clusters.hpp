@@ -80,8 +80,8 @@ class MirrorClusters {
   Coalesced<std::shared_ptr<const kafka::Subscription>> subscriptions_;  // of all groups at the destination
 };
 
-// Throws FatalError if the mirror was given a group that has only somebody else's commits, as when `--group` is typed
-// for `--groups`. The instances would commit their positions in it, and that application would skip records.
-Async<> require_own_group(kafka::Client& source, const config::Mirror& config);
+// Not empty if the mirror was given a group that has only somebody else's commits, as when `--group` is typed for
+// `--groups`. The instances would commit their positions in it, and that application would skip records.
+Async<std::string> foreign_group_problem(kafka::Client& source, const config::Mirror& config);
 
 }  // namespace proxy

@@ -211,6 +211,8 @@ class MirrorCheck {
     const bool denied = co_await source_.acls.is_denied(source_.client.probe_group(group, Permission::read));
     if (denied)
       source_.acls.add({problem, "for the mirror's own consumer group", {Permission::read}}, group_resource(group));
+    const auto foreign = co_await foreign_group_problem(source_.client, config_);
+    if (!foreign.empty()) report_.add(found::foreign_group, problem, {}, foreign);
   }
 
   Async<> check_group(kafka::Group group) {

@@ -15,6 +15,7 @@ inline constexpr FindingType cannot_forward{"cannot_forward"};
 inline constexpr FindingType no_port{"no_port", "{}: ", ": "};
 inline constexpr FindingType journal_damaged{"journal_damaged"};
 inline constexpr FindingType same_cluster{"same_cluster"};
+inline constexpr FindingType foreign_group{"foreign_group"};
 inline constexpr FindingType unmatched{"unmatched"};
 inline constexpr FindingType reserved{"missing"};
 inline constexpr FindingType unavailable{"unavailable"};

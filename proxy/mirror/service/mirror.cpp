@@ -132,7 +132,9 @@ class Mirror::Runner {
     co_await topics;
     if (config_.merge) destination = destination_.refresh_metadata();
     co_await destination;
-    if (!config_.merge) co_await require_own_group(source_, config_);
+    if (config_.merge) co_return;
+    const auto problem = co_await foreign_group_problem(source_, config_);
+    if (!problem.empty()) throw FatalError(problem);
   }
 
   void start_instance() {

@@ -105,6 +105,7 @@ class Cases(Case):
     def test_an_applications_group_is_refused_as_the_instances_group(self):
         self.create_source()
         admin.commit(self.source, self.mirror_group, self.topic, {0: 40})
+        self.assertIn("--groups selects", self.finish(self.start("--dry-run"), exit_code=3))
         self.assertIn("--groups selects", self.once(exit_code=1))
         self.assertEqual(admin.committed(self.source, self.mirror_group, self.topic), {0: 40})
         self.assertEqual(self.destination.leaders(self.topic), {})
