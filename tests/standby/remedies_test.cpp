@@ -62,7 +62,7 @@ TEST_CASE("a mirror's run remedies what it has not copied yet") {
   }
   SECTION("a topic record") {
     pair.b.delete_topic(proxy::records_topic_name);
-    pair.expect_reason("unrecorded", "Run `mirrorpid mirror`");
+    pair.expect_reason("unrecorded", "run `mirrorpid mirror`");
   }
   SECTION("a setting") {
     pair.b.alter_config("orders", {{{"retention.ms", "3600000"}}});

@@ -37,10 +37,12 @@ constexpr std::array remedies{
         replicas_mirror_it},
     RemedyTexts{Remedy::finish_first_copy, "Keep `mirrorpid mirror` running until the state is mirroring.",
                 "Wait until the instances have brought it to the state mirroring."},
-    RemedyTexts{Remedy::record_copy,
-                "Run `mirrorpid mirror` of this release with access to __mirrorpid_topics, or `mirrorpid reverse` "
-                "after a failover.",
-                "Give the instances access to __mirrorpid_topics, or run `mirrorpid reverse` after a failover."},
+    RemedyTexts{
+        Remedy::record_copy,
+        "If the mirror has just started, wait for it. Otherwise run `mirrorpid mirror` of this release with access to "
+        "__mirrorpid_topics, or `mirrorpid reverse` after a failover.",
+        "If the instances have just started, wait for them. Otherwise give them access to __mirrorpid_topics, or run "
+        "`mirrorpid reverse` after a failover."},
     RemedyTexts{Remedy::try_destination, "`mirrorpid mirror --dry-run --trial` shows what the destination supports",
                 "`mirrorpid check --trial` shows what the destination supports"},
     RemedyTexts{Remedy::resolve_divergence,
@@ -73,7 +75,7 @@ constexpr std::array remedies{
                 "both with --from and --to."},
     RemedyTexts{Remedy::make_copy, "To make it a copy, run `mirrorpid reverse` to this destination.",
                 "To make it a copy, run `mirrorpid reverse`: with this file if a switch has fenced it, and otherwise "
-                "for this topic alone, with --from and --to."},
+                "for this topic alone, with --to this destination and --from the other cluster."},
     RemedyTexts{
         Remedy::prepare_failback,
         "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.",
