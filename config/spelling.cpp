@@ -33,7 +33,9 @@ std::optional<std::string_view> closest_spelling(std::string_view typed, std::sp
   constexpr std::size_t size_max = 64;
   if (known.empty() || typed.size() > size_max) return std::nullopt;
   const auto distance = [typed](std::string_view other) { return edit_distance(typed, other); };
-  const auto nearest = *std::ranges::min_element(known, {}, distance);
+  // Of equally near names the longer one keeps more of what was typed: `stats` is `status` rather than `state`.
+  const auto rank = [&](std::string_view other) { return std::pair(distance(other), -std::ssize(other)); };
+  const auto nearest = *std::ranges::min_element(known, {}, rank);
   if (distance(nearest) > std::max<std::size_t>(1, nearest.size() / 3)) return std::nullopt;
   return nearest;
 }

@@ -68,11 +68,15 @@ class Mistakes(CommandCase):
         self.assert_usage("decode --fromat json 5", "did you mean '--format'?")
         self.assert_usage("swich status", "did you mean 'switch'?", "`mirrorpid --help`")
         self.assert_usage("mirorr --help", "did you mean 'mirror'?")
+        self.assert_usage("stats", "did you mean 'status'?")
         self.assertNotIn("did you mean", run("xylophone")[2])
 
     def test_an_option_without_its_value_is_named_as_it_was_typed(self):
         self.assert_usage("mirror --instance-group", "--instance-group needs a value", "mirrorpid mirror --help")
         self.assert_usage("state list -c", "-c needs a value")
+
+    def test_a_repeated_option_is_named(self):
+        self.assert_usage("mirror --group a --instance-group b", "--group is given more than once")
 
     def test_mirror_and_merge_point_to_serve_for_a_file(self):
         self.assert_usage(f"mirror --config {self.file('eu')}", "mirrorpid serve --config")

@@ -73,6 +73,14 @@ std::string describe_extras(const CLI::App& app, const Command& command) {
   return unknown_word_message(command, "--");
 }
 
+// Rewords CLI11's message about an option's number of values, which begins with the option's name and a colon.
+std::string describe_mismatch(const std::string& message, const std::string& last_word) {
+  // An option takes whatever follows it, so only the last word can lack its value.
+  if (message.ends_with(" missing")) return last_word + " needs a value";
+  const auto end_of_name = message.find(": At ");
+  return end_of_name == std::string::npos ? message : message.substr(0, end_of_name) + " is given more than once";
+}
+
 // Points to the help of the last command before a word that was not understood: `swich status` is not about `status`.
 int report_mistake(const CLI::App& app, const std::string& message) {
   auto path = app.get_name();
@@ -103,9 +111,7 @@ int dispatch(const Command& program, std::vector<std::string> arguments) {
   } catch (const CLI::CallForHelp& request) {
     return extras_of(app).empty() ? app.exit(request) : report_mistake(app, describe_extras(app, program));
   } catch (const CLI::ArgumentMismatch& error) {
-    // An option takes whatever follows it, so only the last word can lack its value.
-    const std::string message = error.what();
-    return report_mistake(app, message.ends_with(" missing") ? last_word + " needs a value" : message);
+    return report_mistake(app, describe_mismatch(error.what(), last_word));
   } catch (const CLI::ParseError& error) {
     return error.get_exit_code() == 0 ? app.exit(error) : report_mistake(app, error.what());
   } catch (const UsageError& error) {
