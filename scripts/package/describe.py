@@ -145,6 +145,8 @@ def bash(commands):
         "_mirrorpid() {",
         '  local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]} command="" words="" word',
         "  COMPREPLY=()",
+        "  # bash splits --name=value into three words.",
+        '  if [[ $current == = ]]; then current=""; elif [[ $previous == = ]]; then previous=${COMP_WORDS[COMP_CWORD - 2]}; fi',
         "  case $previous in",
         f"    {'|'.join(files)})",
         "      compopt -o filenames",
@@ -192,13 +194,15 @@ def zsh(commands):
             elif option.value:
                 value = ":file:_files" if option.takes_file else ":value: "
             for name in option.names:
-                yield in_quotes(f"{name}[{text}]{value}")
+                equals = "=" if value and name.startswith("--") else ""  # allows --name=value too
+                yield in_quotes(f"{name}{equals}[{text}]{value}")
 
     lines = ["#compdef mirrorpid", "# zsh completion of mirrorpid", "_mirrorpid_below() {"]
     lines += ["  local state line curcontext=$curcontext", "  case $1 in"]
     for command in commands:
         lines += [f"    {in_quotes(command.name)})"]
-        more = [in_quotes("*:argument: ")] if command.arguments else []
+        # An empty list of matches. With no action at all, zsh shows a message and completes no option.
+        more = [in_quotes("*:argument:()")] if command.arguments else []
         if command.commands:
             more = [in_quotes(f"1:command:({' '.join(command.commands)})"), in_quotes("*:: :->below")]
         lines += ["      _arguments -C " + " ".join([*arguments(command), *more])]

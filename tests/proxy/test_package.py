@@ -1,8 +1,10 @@
 """What the package says of the program: its man page and completions name all that `--help` does."""
 
 import json
+import os
 import pathlib
 import re
+import select
 import shutil
 import subprocess
 import sys
@@ -42,6 +44,43 @@ class Descriptions(unittest.TestCase):
         command = ["bash", "-c", script, "bash", self.folder / "mirrorpid.bash", "mirrorpid", *words]
         return set(subprocess.run(command, capture_output=True, text=True, check=True).stdout.split())
 
+    def complete_in_zsh(self, line):
+        """The line after one Tab. zsh completes only on a terminal."""
+        (self.folder / ".zshrc").write_text("""
+            fpath=($ZDOTDIR $fpath); autoload compinit; compinit -u -D; PS1=ready
+            tab() { zle complete-word; print -r "<$BUFFER>done" }; zle -N tab; bindkey '^I' tab
+        """)
+        ours, theirs = os.openpty()
+        self.addCleanup(os.close, ours)
+        environment = {"PATH": os.environ["PATH"], "TERM": "xterm", "ZDOTDIR": str(self.folder)}
+        terminal = dict.fromkeys(("stdin", "stdout", "stderr"), theirs)
+        shell = subprocess.Popen(["zsh", "-di"], **terminal, env=environment, start_new_session=True)
+        os.close(theirs)
+        self.addCleanup(shell.wait)
+        self.addCleanup(shell.kill)
+
+        def read_until(pattern):
+            output = ""
+            while not (match := re.search(pattern, output)):
+                self.assertTrue(select.select([ours], [], [], 60)[0], f"zsh does not respond after {output!r}")
+                output += os.read(ours, 4096).decode()
+            return match
+
+        read_until("ready")
+        os.write(ours, f"mirrorpid {line}\t".encode())
+        return read_until(r"<mirrorpid (.*?) ?>done")[1]
+
+    @unittest.skipUnless(shutil.which("zsh"), "zsh is not installed")
+    def test_zsh_completes_commands_options_and_values(self):
+        for line, rest in (
+            ("switch sta", "tus"),
+            ("mirror orders --dry", "-run"),
+            ("state list --format j", "son"),
+            (f"serve --config={self.folder}/_", "mirrorpid"),
+        ):
+            with self.subTest(line):
+                self.assertEqual(self.complete_in_zsh(line), line + rest)
+
     def test_bash_completes_each_command_and_option(self):
         self.assertIn(("state", "list"), self.commands)
         for command in self.commands:
@@ -57,6 +96,10 @@ class Descriptions(unittest.TestCase):
         self.assertEqual(self.complete("mirror", "--start", ""), {"earliest", "latest"})
         self.assertEqual(self.complete("switch", "--client-config", f"{self.folder}/_"), {f"{self.folder}/_mirrorpid"})
 
+    def test_bash_completes_a_value_after_an_equals_sign(self):
+        self.assertEqual(self.complete("check", "--format", "="), {"text", "json"})
+        self.assertEqual(self.complete("check", "--config", "=", f"{self.folder}/_"), {f"{self.folder}/_mirrorpid"})
+
     def test_the_man_page_and_the_other_shells_name_each_option_of_each_command(self):
         page = self.read("mirrorpid.1").replace(r"\-", "-")
         zsh, fish = self.read("_mirrorpid"), self.read("mirrorpid.fish")
@@ -66,16 +109,12 @@ class Descriptions(unittest.TestCase):
             for option in re.findall(r"^  (?:-[\w-]+,)?(--[\w-]+)", help_of(*command), re.MULTILINE):
                 with self.subTest(command=command, option=option):
                     self.assertTrue(option == "--help" or option in section)
-                    self.assertIn(f"'{option}[", completions)
+                    self.assertRegex(completions, rf"'{option}=?\[")
                     self.assertRegex(fish, rf"from {command[-1]}' .*-l {option[2:]} ")
 
-    def test_other_shells_can_read_theirs(self):
-        shells = [(shell, name) for shell, name in (("zsh", "_mirrorpid"), ("fish", "mirrorpid.fish")) if shutil.which(shell)]
-        if not shells:
-            self.skipTest("neither zsh nor fish is here")
-        for shell, name in shells:
-            with self.subTest(shell):
-                subprocess.run([shell, "-n", self.folder / name], check=True)
+    @unittest.skipUnless(shutil.which("fish"), "fish is not installed")
+    def test_fish_can_read_its_completion(self):
+        subprocess.run(["fish", "-n", self.folder / "mirrorpid.fish"], check=True)
 
 
 class Contents(unittest.TestCase):
