@@ -1,4 +1,5 @@
-# An example to begin with. It works nowhere as it is: put the names of your machines here, then run
+# An example to begin with. It works nowhere as it is: put the names of your machines here, keep `merges`, `sources` or
+# both, then run
 #   mirrorpid check --connect --config FILE
 
 version: 1
@@ -7,7 +8,14 @@ version: 1
 destination:
   bootstrap_servers: [kafka-1.dest.example:9092, kafka-2.dest.example:9092]
 
-# A cluster that is copied from. Its copying tool connects to `listen` instead of to the destination.
+# A cluster that mirrorpid itself copies from.
+merges:
+  - name: us-east
+    source: {bootstrap_servers: [kafka-1.us-east.example:9092]}
+    topics: [orders]
+    into: all-orders
+
+# A cluster that another tool copies from. That tool connects to `listen` instead of to the destination.
 sources:
   - name: eu-west
     cluster_id: MkU3OEVBNTcwNTJENDM2Qg  # what kafka-cluster.sh cluster-id prints for this source
