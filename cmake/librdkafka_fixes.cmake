@@ -36,4 +36,11 @@ function(fix_librdkafka source)
   # addresses. The proxy must go on reporting those when they are wrong or have all changed.
   replace_in_file(${source}/src/rdkafka_metadata.c "if (rkb->rkb_source == RD_KAFKA_LOGICAL)"
                   "if (rkb->rkb_source != RD_KAFKA_LEARNED)")
+  # An idempotent producer sends nothing while a partition has five records in flight, or any at its former leader. It
+  # still wakes up at once for the next batch, and so takes a whole core until the broker responds. It now sleeps, but
+  # only for 10 ms, because the former leader's response does not wake it.
+  replace_in_file(${source}/src/rdkafka_broker.c "inflight = rd_atomic32_get(&rktp->rktp_msgs_inflight);"
+                  "inflight = rd_atomic32_get(&rktp->rktp_msgs_inflight);
+                if (inflight >= (rktp->rktp_eos.wait_drain ? 1 : RD_KAFKA_IDEMP_MAX_INFLIGHT))
+                        *next_wakeup = RD_MAX(*next_wakeup, now + 10 * 1000);")
 endfunction()
