@@ -7,6 +7,7 @@
 #include "proxy/clusters/broker_connection.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/configuration.hpp"
+#include "proxy/commands/output.hpp"
 #include "proxy/net/connect.hpp"
 #include "proxy/net/run.hpp"
 #include "proxy/net/tls.hpp"
@@ -58,8 +59,10 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
     all.push_back(
         {{"source", source.name}, {"address", to_string(address)}, {"ok", reason.empty()}, {"reason", reason}});
   }
-  // Merges alone have no listener to ask.
-  if (config->sources.empty() && !config->merges.empty() && config->admin) {
+  // Merges and mirrors have no listener to ask.
+  if (config->sources.empty() && !config->admin) {
+    complain("nothing was checked: without a listener, `health` needs `admin.listen`");
+  } else if (config->sources.empty()) {
     const auto address = own_address(config->admin->listen);
     const auto reason = ask_readiness(address);
     is_healthy = reason.empty();

@@ -2,13 +2,14 @@
 offsets. With MIRRORPID_LONG=1 between more versions."""
 
 import json
+import subprocess
 import unittest
 import urllib.request
 
 from tests.end_to_end import copying, kafka
 from tests.end_to_end.versions import IS_LONG, long_only
 from tests.support import kafka_batch, ports
-from tests.support.mirrorpid import Mirrorpid
+from tests.support.mirrorpid import Mirrorpid, program
 from tests.support.process import wait_until
 
 PAIRS = [("4.4.0", "3.9.2")]
@@ -483,6 +484,8 @@ class Copying:
             self.assertIn('mirrorpid_mirror_records_total{mirror="other"} 5', ask("/metrics"))
             self.assertIn('mirrorpid_mirror_partitions{mirror="other",state="copying"} 1', ask("/metrics"))
             self.assertEqual(ask("/readyz"), "ok\n")
+            health = [program(), "health", "--config", service.directory / "mirrorpid.yaml"]
+            self.assertEqual(subprocess.check_output(health, text=True), f"admin 127.0.0.1:{port}: ok\n")
             with start(port + 1) as spare:  # for which there is no partition
                 wait_until(lambda: " serving " in spare.log(), TIMEOUT, "another instance")
                 wait_until(lambda: not status(port + 1)["idle"], TIMEOUT, "its group's answer")

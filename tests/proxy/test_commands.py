@@ -249,7 +249,26 @@ class FirstConfiguration(CommandCase):
             with self.subTest(arguments):
                 code, out, err = run("serve", *arguments)
                 self.assertEqual((code, out), (2, ""))
-                self.assertIn("mirrorpid check --config /dev/null > mirrorpid.yaml", err)
+                self.assertIn("`mirrorpid check --config /dev/null` prints an example", err)
+
+
+class HealthWithoutListeners(CommandCase):
+    def health(self, kind, **more):
+        copy = {"name": "eu", "source": {"bootstrap_servers": ["127.0.0.1:8"]}, "topics": ["orders"]}
+        config = {"version": 1, "destination": {"bootstrap_servers": ["127.0.0.1:9"]}, kind: [copy], **more}
+        return run("health", "--config", self.write(json.dumps(config)))
+
+    def test_it_fails_if_the_admin_endpoint_does_not_respond(self):
+        for kind in ("merges", "mirrors"):
+            with self.subTest(kind):
+                code, out, err = self.health(kind, admin={"listen": f"127.0.0.1:{ports.free_ports()}"})
+                self.assertEqual(code, 1, err)
+                self.assertIn("admin 127.0.0.1", out)
+
+    def test_it_says_if_it_has_nothing_to_ask(self):
+        code, out, err = self.health("mirrors")
+        self.assertEqual((code, out), (0, ""))
+        self.assertIn("`admin.listen`", err)
 
 
 class Check(CommandCase):
