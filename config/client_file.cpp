@@ -44,12 +44,11 @@ ClientFile unreadable(const std::string& path, const std::string& problem) {
 }  // namespace
 
 Parsed<std::string> read_small_file(const std::string& path) {
-  const auto problem = [] { return "cannot be read: " + std::generic_category().message(errno); };
   std::ifstream file(path, std::ios::binary);
-  if (!file) return {{}, problem()};
+  if (!file) return {{}, unreadable_file_problem(errno)};
   std::string text(properties_size_max + 1, '\0');
   const auto size = static_cast<std::size_t>(file.read(text.data(), std::ssize(text)).gcount());
-  if (file.bad()) return {{}, problem()};
+  if (file.bad()) return {{}, unreadable_file_problem(errno)};
   if (size > properties_size_max) return {{}, "is larger than 1 MiB"};
   return {text.substr(0, size), {}};
 }

@@ -200,7 +200,9 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
   if (section.find("switch"))
     read_switch(reader, section, config,
                 [&](const Entry& peer) { return read_destination(reader, peer, "switch.peer"); });
-  const Entry* sources = copies_of(config).empty() ? section.require("sources") : section.find("sources");
+  const Entry* sources = copies_of(config).empty()
+                             ? section.require("sources", ": a file needs `merges`, `mirrors` or `sources`")
+                             : section.find("sources");
   if (sources) warn_of_half_tls(reader, config.destination, "destination");
   if (config.switching && config.switching->peer) warn_of_half_tls(reader, *config.switching->peer, "switch.peer");
   if (sources)
@@ -220,9 +222,8 @@ struct FileText {
 };
 
 FileText read_whole_file(const std::string& path) {
-  const auto failure = [] { return "cannot be read: " + std::generic_category().message(errno); };
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"), std::fclose);
-  if (!file) return {{}, failure()};
+  if (!file) return {{}, unreadable_file_problem(errno)};
   // In pieces, because a service reads the file every second.
   std::string text;
   std::array<char, 4096> piece{};
@@ -230,7 +231,7 @@ FileText read_whole_file(const std::string& path) {
     size = std::fread(piece.data(), 1, piece.size(), file.get());
     text.append(piece.data(), size);
   }
-  if (std::ferror(file.get()) != 0) return {{}, failure()};
+  if (std::ferror(file.get()) != 0) return {{}, unreadable_file_problem(errno)};
   if (text.size() > file_size_max) return {{}, "is larger than 1 MiB: not a configuration"};
   return {std::move(text), {}};
 }

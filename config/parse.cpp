@@ -194,14 +194,17 @@ Parsed<std::string> parse_name(std::string_view text, std::size_t size_max) {
   return {std::string(text), {}};
 }
 
+std::string unreadable_file_problem(int error) {
+  const auto problem = "cannot be read: " + std::generic_category().message(error);
+  return error == EACCES ? fmt::format("{} to user {}, group {}", problem, geteuid(), getegid()) : problem;
+}
+
 Parsed<std::string> parse_readable_file(std::string_view text) {
   std::string path(text);
   if (path.empty()) return {{}, "is empty"};
   std::error_code ignored;  // access() below reports the same
   if (std::filesystem::is_directory(path, ignored)) return {{}, "cannot be read: it is a directory"};
-  if (access(path.c_str(), R_OK) != 0) {
-    return {{}, "cannot be read: " + std::generic_category().message(errno)};
-  }
+  if (access(path.c_str(), R_OK) != 0) return {{}, unreadable_file_problem(errno)};
   return {std::move(path), {}};
 }
 

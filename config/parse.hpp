@@ -24,6 +24,10 @@ struct Parsed {
   std::string problem;
 };
 
+// The problem of a file that failed with this `errno`. A refusal names the user, which in a container or a service is
+// not the one who wrote the file.
+std::string unreadable_file_problem(int error);
+
 // Each refuses what lies outside its bounds, both included.
 Parsed<std::int64_t> parse_number(std::string_view text, std::int64_t low, std::int64_t high);
 Parsed<std::chrono::milliseconds> parse_duration(std::string_view text, std::chrono::milliseconds low,

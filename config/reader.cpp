@@ -172,9 +172,9 @@ const Entry* Section::find(std::string_view key) const {
   return entry == entries_.end() ? nullptr : &*entry;
 }
 
-const Entry* Section::require(std::string_view key) const {
+const Entry* Section::require(std::string_view key, std::string_view hint) const {
   const Entry* entry = find(key);
-  if (!entry && is_mapping_) reader_.complain(place_, fmt::format("required key '{}' is missing", key));
+  if (!entry && is_mapping_) reader_.complain(place_, fmt::format("required key '{}' is missing{}", key, hint));
   return entry;
 }
 

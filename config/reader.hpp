@@ -85,7 +85,7 @@ class Section {
   const std::vector<Entry>& entries() const { return entries_; }
 
   const Entry* find(std::string_view key) const;
-  const Entry* require(std::string_view key) const;
+  const Entry* require(std::string_view key, std::string_view hint = {}) const;
 
   // Sets `out` to the value, and gives its text. Leaves `out` alone where the key is absent or the value wrong.
   template <class T, class Parse>

@@ -78,7 +78,8 @@ std::optional<config::Config> load_configuration(const std::string& path, bool* 
   for (const auto& problem : judged.problems) std::fprintf(stderr, "%s\n", problem.c_str());
   if (is_empty) *is_empty = judged.is_empty;
   std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored) || (judged.is_empty && !is_empty)) complain(where_to_begin);
+  const bool is_missing = std::filesystem::status(path, ignored).type() == std::filesystem::file_type::not_found;
+  if (is_missing || (judged.is_empty && !is_empty)) complain(where_to_begin);
   if (!judged.problems.empty()) return std::nullopt;
   return std::move(judged.config);
 }

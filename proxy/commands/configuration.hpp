@@ -24,7 +24,7 @@ std::optional<config::Config> load_configuration(const std::string& path, bool* 
 
 // Where somebody has none yet: a file to begin with, and how to get it.
 extern const char* const first_configuration;
-inline constexpr const char* where_to_begin = "`mirrorpid check --config /dev/null > mirrorpid.yaml` writes an example";
+inline constexpr const char* where_to_begin = "`mirrorpid check --config /dev/null` prints an example";
 
 // Adds the properties of a client file to `cluster.client`, and prints the notes about it to standard error.
 Result<> use_client_file(const std::string& path, config::Cluster& cluster);

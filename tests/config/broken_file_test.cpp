@@ -30,9 +30,10 @@ TEST_CASE("a duplicate key names the place of the first") {
 }
 
 TEST_CASE("each missing key is named where its mapping begins") {
-  CHECK(problems("log: {}\n") == Lines{"m.yaml:1:1: required key 'destination' is missing",
-                                       "m.yaml:1:1: required key 'sources' is missing",
-                                       "m.yaml:1:1: required key 'version' is missing"});
+  CHECK(problems("log: {}\n") ==
+        Lines{"m.yaml:1:1: required key 'destination' is missing",
+              "m.yaml:1:1: required key 'sources' is missing: a file needs `merges`, `mirrors` or `sources`",
+              "m.yaml:1:1: required key 'version' is missing"});
   CHECK(problems(with_more("  - {tls: {}}\n")) ==
         Lines{"m.yaml:10:5: required key 'cluster_id' is missing", "m.yaml:10:5: required key 'listen' is missing",
               "m.yaml:10:5: required key 'name' is missing", "m.yaml:10:5: required key 'nodes' is missing",

@@ -131,5 +131,6 @@ TEST_CASE("a file must exist, be readable, and be a file") {
   CHECK(parse_readable_file(EXAMPLE_CONFIG).value == EXAMPLE_CONFIG);
   CHECK(parse_readable_file("/nowhere/ca.pem").problem == "cannot be read: No such file or directory");
   CHECK(parse_readable_file("/").problem == "cannot be read: it is a directory");
+  CHECK(unreadable_file_problem(EACCES).starts_with("cannot be read: Permission denied to user "));
   CHECK(parse_readable_file("").problem == "is empty");
 }
