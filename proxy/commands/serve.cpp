@@ -227,7 +227,8 @@ bool has_changed(Program& program) {
   auto& service = *program.service;
   const auto in_use = service.config().fingerprint;
   const bool has_changed = program.watch.has_changed(in_use);
-  if (program.watch.has_seen(in_use)) service.is_latest_refused = false;  // it was put back
+  if (program.watch.has_seen(in_use) && service.is_latest_refused.exchange(false))
+    log::milestone("the file has the running configuration again");
   return has_changed;
 }
 

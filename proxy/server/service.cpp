@@ -161,11 +161,13 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
     generations_.splice(generations_.end(), begun->generation);
   }
   configure_log(generation.config.log);
+  const auto gone = changed(copies_of(before), copies_of(generation.config));
   log::milestone("configuration taken",
                  {{"sources", fmt::format("{}", fmt::join(names_of(generation.config.sources), ", "))},
-                  {"drained", fmt::format("{}", fmt::join(leaving, ", "))}});
+                  {"drained", fmt::format("{}", fmt::join(leaving, ", "))},
+                  {"changed_copies", fmt::format("{}", fmt::join(gone, ", "))}});
   for (auto old = generations_.begin(); &*old != &generation; ++old) old->server.retire(leaving, generation.server);
-  replace_mirrors(changed(copies_of(before), copies_of(generation.config)), std::move(begun->mirrors));
+  replace_mirrors(gone, std::move(begun->mirrors));
   look_after();
   return {};
 }

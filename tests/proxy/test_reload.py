@@ -69,6 +69,7 @@ class Corrected(SessionCase):
         wait_until(self.is_refused, TIMEOUT, "the refusal")
         self.proxy.replace_config()
         wait_until(lambda: not self.is_refused(), TIMEOUT, "the one before to count")
+        wait_for_log(self.proxy, "the running configuration again")
 
     def test_it_is_taken_while_the_destination_is_still_waited_for(self):
         self.proxy.replace_config("version: 1\nsources: 7\n")
