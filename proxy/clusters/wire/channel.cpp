@@ -156,8 +156,9 @@ Async<codec::Version> Channel::ready(const Call& call) {
   if (!version)
     throw Error(Code::unsupported_api,
                 fmt::format("mirrorpid needs {} version {} or later (it implements up to {}), which broker {} does "
-                            "not offer",
-                            call.name, call.versions.first, call.versions.last, to_string(endpoint_.address)));
+                            "not offer{}",
+                            call.name, call.versions.first, call.versions.last, to_string(endpoint_.address),
+                            std::string_view(call.name) == "Metadata" ? ". Is that a controller's port?" : ""));
   co_return *version;
 }
 
