@@ -72,6 +72,22 @@ TEST_CASE("a mirror's run remedies what it has not copied yet") {
   pair.expect_status({});
 }
 
+TEST_CASE("a forgotten mirror leaves a promoted topic alone after the topic records are deleted") {
+  Copied pair;
+  const bool is_reversed = GENERATE(false, true);
+  pair.expect(0, Verb::promote, pair.forth);
+  if (is_reversed) pair.expect(0, Verb::reverse, pair.back);
+  pair.b.delete_topic(proxy::records_topic_name);
+  pair.b.commit("billing", orders, 2);
+  pair.b.alter_config("orders", {{{"retention.ms", "2592000000"}}});
+  pair.run_for(2s);
+
+  CHECK(pair.copy_once(pair.forth) == (is_reversed ? 0 : 1));
+  CHECK(pair.b.topic_config("orders").value("retention.ms") == "2592000000");
+  CHECK(pair.b.committed("billing", orders) == 2);
+  CHECK(pair.b.accepts_writes(app, orders));
+}
+
 TEST_CASE("a copy follows once a long transaction has ended") {
   Copied pair;
   pair.start();

@@ -106,6 +106,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   const auto source = co_await describe_source();
   const auto permissions = co_await probing;
   const auto features = co_await asking;
+  if (!stored) refuse_moved_topic(clusters_, topic_, source);
   if (topic_.destination_partitions == 0) {
     const auto verdict = co_await loop_check_.run(source_record_, source);
     if (verdict == LoopCheck::Verdict::returns) co_return State::left_out;
@@ -119,7 +120,7 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   stored = co_await keeper_.load();
   if (stored && !stored->is_synced()) throw OutdatedRecord();
   if (!stored) {
-    const bool is_original = co_await is_original_at_destination(clusters_, topic_);
+    const bool is_original = co_await is_original_at_destination(clusters_, topic_, source_record_);
     if (is_original) co_return State::left_out;
   }
   if (is_fenced(destination))

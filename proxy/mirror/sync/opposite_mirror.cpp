@@ -10,13 +10,16 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
-Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic) {
+Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic,
+                                       std::optional<TopicRecord> source_record) {
   const auto has_moved = [&clusters](const auto& entry) {
     const auto& record = entry.second;
     return record && record->source_cluster_id == clusters.source.metadata().cluster_id &&
            (record->is_promoted() || record->generation > 0);
   };
-  if (std::ranges::none_of(clusters.records.all(), has_moved)) co_return false;
+  // A reversal shows at the source, even if the destination has lost its records.
+  const bool is_reversed = source_record && source_record->generation > 0;
+  if (!is_reversed && std::ranges::none_of(clusters.records.all(), has_moved)) co_return false;
   auto other = co_await clusters.source_record(topic);
   if (!other) {  // the other mirror stores its record a moment after it creates the copy
     co_await clusters.scheduler.sleep(3s);

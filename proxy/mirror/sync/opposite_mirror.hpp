@@ -7,7 +7,8 @@ namespace proxy {
 
 // After a promotion, mirrors may run in both directions, and each sees the other's copies of new topics. Between other
 // clusters, a mirror from a copy to its original is a failback by hand.
-Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic);
+Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic,
+                                       std::optional<TopicRecord> source_record);
 
 // Keeps a topic from returning to a cluster that it has passed. Mirrors that copied each other's copies would never
 // end.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/mirror/lifecycle/fence_marks.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/remedies.hpp"
@@ -23,6 +24,15 @@ Async<bool> shares_offsets(MirrorClusters& clusters, TopicPartition partition,
 }
 
 }  // namespace
+
+void refuse_moved_topic(const MirrorClusters& clusters, const SelectedTopic& topic, const kafka::TopicConfig& source) {
+  const auto owner = fence_owner(clusters.destination.metadata().cluster_id, topic.destination_name);
+  if (is_fenced(source) && fence_owner_in(source) == owner)
+    throw FatalError(
+        "the source is fenced by a promotion to this destination, which has no topic record of that. Stop this mirror "
+        "or exclude the topic. If no application uses it at the destination, lift the fence by hand: see \"The fence\" "
+        "in the manual");
+}
 
 Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& topic, std::optional<TopicRecord> stored,
                               std::optional<TopicRecord> source_record, TopicSettings settings) {

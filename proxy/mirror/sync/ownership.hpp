@@ -9,4 +9,8 @@ namespace proxy {
 Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& topic, std::optional<TopicRecord> stored,
                               std::optional<TopicRecord> source_record, TopicSettings settings);
 
+// For a topic without a record at the destination. Throws FatalError if the source's fence shows that it was promoted
+// there, as after the records were deleted. The mirror would undo the applications' settings, ACLs and commits.
+void refuse_moved_topic(const MirrorClusters& clusters, const SelectedTopic& topic, const kafka::TopicConfig& source);
+
 }  // namespace proxy
