@@ -2,6 +2,7 @@
 #include <librdkafka/rdkafka_mock.h>
 
 #include <boost/json/parse.hpp>
+#include <optional>
 
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "tests/support/catch.hpp"
@@ -10,16 +11,16 @@ namespace {
 
 // Sums how often the client's broker threads have woken up.
 int note_wakeups(rd_kafka_t*, char* json, std::size_t size, void* opaque) {
-  auto& wakeups = *static_cast<std::int64_t*>(opaque);
   const auto statistics = boost::json::parse({json, size});
-  wakeups = 0;
+  std::int64_t wakeups = 0;
   for (const auto& broker : statistics.at("brokers").as_object()) wakeups += broker.value().at("wakeups").as_int64();
+  *static_cast<std::optional<std::int64_t>*>(opaque) = wakeups;
   return 0;
 }
 
 // The state topic's producer is idempotent. Needs the fix in cmake/librdkafka_fixes.cmake.
 TEST_CASE("an idempotent producer sleeps while it has as many records in flight as it may") {
-  std::int64_t wakeups = 0;
+  std::optional<std::int64_t> wakeups;
   proxy::KafkaConf conf(rd_kafka_conf_new());
   set(conf, "test.mock.num.brokers", "1");
   set(conf, "log_level", "4");
@@ -40,8 +41,9 @@ TEST_CASE("an idempotent producer sleeps while it has as many records in flight 
 
   rd_kafka_mock_broker_set_rtt(rd_kafka_handle_mock_cluster(producer->get()), 1, 200);
   deliver(15);
-  for (wakeups = 0; wakeups == 0;) rd_kafka_poll(producer->get(), 100);
-  CHECK(wakeups < 1000);
+  wakeups.reset();
+  while (!wakeups.has_value()) rd_kafka_poll(producer->get(), 100);
+  CHECK(*wakeups < 1000);
 }
 
 }  // namespace
