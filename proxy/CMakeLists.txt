@@ -21,14 +21,14 @@ set(asio_headers
 target_precompile_headers(clusters PRIVATE ${asio_headers})
 
 # The request and response streams use no sockets either, so the switch's simulation runs them.
-file(GLOB filter_sources CONFIGURE_DEPENDS filters/*.cpp)
+file(GLOB_RECURSE filter_sources CONFIGURE_DEPENDS filters/*.cpp)
 add_library(filters ${filter_sources})
 target_link_libraries(filters PUBLIC kafka_client_lib)
 target_precompile_headers(filters REUSE_FROM kafka_client_lib)
 
 add_subdirectory(mirror)
 
-file(GLOB switching_sources CONFIGURE_DEPENDS switching/*.cpp)
+file(GLOB_RECURSE switching_sources CONFIGURE_DEPENDS switching/*.cpp)
 add_library(switching ${switching_sources})
 target_link_libraries(switching PUBLIC mirror_trial)
 target_precompile_headers(switching REUSE_FROM mirror_model)

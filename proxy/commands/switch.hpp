@@ -4,7 +4,7 @@
 
 #include "proxy/commands/commands.hpp"
 #include "proxy/mirror/model/finding.hpp"
-#include "proxy/switching/options.hpp"
+#include "proxy/switching/preflight/options.hpp"
 
 // The commands for a file with `switch`, which MirrorCommand::switch_file holds.
 namespace proxy {

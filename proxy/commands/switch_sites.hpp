@@ -6,7 +6,7 @@
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/cutover_run.hpp"
 #include "proxy/server/replica_thread.hpp"
-#include "proxy/switching/commands.hpp"
+#include "proxy/switching/command/commands.hpp"
 
 namespace proxy {
 

@@ -8,7 +8,7 @@
 #include "proxy/commands/presentation.hpp"
 #include "proxy/commands/switch.hpp"
 #include "proxy/commands/switch_sites.hpp"
-#include "proxy/switching/overview.hpp"
+#include "proxy/switching/command/overview.hpp"
 
 namespace proxy {
 namespace {

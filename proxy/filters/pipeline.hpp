@@ -2,11 +2,11 @@
 #include <memory>
 
 #include "proxy/filters/address_rewriter.hpp"
-#include "proxy/filters/group_rewriter.hpp"
 #include "proxy/filters/producer_id_rewriters.hpp"
 #include "proxy/filters/request_stream.hpp"
 #include "proxy/filters/response_stream.hpp"
-#include "proxy/filters/translators.hpp"
+#include "proxy/filters/switch/group_rewriter.hpp"
+#include "proxy/filters/switch/translators.hpp"
 
 namespace proxy {
 

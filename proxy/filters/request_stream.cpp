@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "codec/listener_query.hpp"
-#include "proxy/filters/gate_rules.hpp"
+#include "proxy/filters/switch/gate_rules.hpp"
 
 namespace proxy {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "codec/frame.hpp"
 #include "proxy/filters/fault.hpp"
-#include "proxy/filters/group_rewriter.hpp"
 #include "proxy/filters/message_walk.hpp"
 #include "proxy/filters/stream_setup.hpp"
+#include "proxy/filters/switch/group_rewriter.hpp"
 #include "proxy/net/sink.hpp"
 
 namespace proxy {

@@ -7,7 +7,7 @@
 #include "codec/api_versions.hpp"
 #include "codec/listener_query.hpp"
 #include "codec/writer.hpp"
-#include "proxy/filters/gate_rules.hpp"
+#include "proxy/filters/switch/gate_rules.hpp"
 
 namespace proxy {
 namespace {

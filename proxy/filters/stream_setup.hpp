@@ -7,7 +7,7 @@
 #include "codec/messages.hpp"
 #include "mapping/pid_mapper.hpp"
 #include "proxy/filters/collisions.hpp"
-#include "proxy/filters/gate.hpp"
+#include "proxy/filters/switch/gate.hpp"
 #include "proxy/filters/traffic_observer.hpp"
 
 namespace proxy {

@@ -10,7 +10,7 @@
 
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/server/route_check.hpp"
-#include "proxy/switching/replica.hpp"
+#include "proxy/switching/instance/instance.hpp"
 
 namespace proxy {
 

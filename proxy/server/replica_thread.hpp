@@ -10,7 +10,7 @@
 
 #include "proxy/base/result.hpp"
 #include "proxy/server/worker.hpp"
-#include "proxy/switching/replica_status.hpp"
+#include "proxy/switching/instance/instance_status.hpp"
 
 namespace proxy {
 

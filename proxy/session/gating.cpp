@@ -1,5 +1,5 @@
 // A session's part in a switch.
-#include "proxy/filters/gate_rules.hpp"
+#include "proxy/filters/switch/gate_rules.hpp"
 #include "proxy/session/session.hpp"
 
 namespace proxy {

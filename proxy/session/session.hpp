@@ -11,7 +11,7 @@
 
 #include "proxy/filters/in_flight.hpp"
 #include "proxy/filters/pipeline.hpp"
-#include "proxy/filters/stall_watch.hpp"
+#include "proxy/filters/switch/stall_watch.hpp"
 #include "proxy/net/outbox.hpp"
 #include "proxy/net/proxy_header.hpp"
 #include "proxy/net/stream.hpp"

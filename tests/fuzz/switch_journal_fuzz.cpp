@@ -1,4 +1,4 @@
-#include "proxy/switching/formats.hpp"
+#include "proxy/switching/journal/formats.hpp"
 #include "tests/fuzz/input.hpp"
 
 namespace fuzz {

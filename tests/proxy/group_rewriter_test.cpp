@@ -2,7 +2,7 @@
 #include "codec/message_reader.hpp"
 #include "codec/switch_apis.hpp"
 #include "codec/writer.hpp"
-#include "proxy/filters/gate_rules.hpp"
+#include "proxy/filters/switch/gate_rules.hpp"
 #include "tests/proxy/filters.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/encoder.hpp"

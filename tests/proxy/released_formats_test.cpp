@@ -13,9 +13,9 @@
 #include "proxy/mirror/lifecycle/topic_record.hpp"
 #include "proxy/mirror/merge/commit.hpp"
 #include "proxy/mirror/replication/context.hpp"
-#include "proxy/switching/formats.hpp"
-#include "proxy/switching/journal.hpp"
-#include "proxy/switching/state.hpp"
+#include "proxy/switching/journal/formats.hpp"
+#include "proxy/switching/journal/journal.hpp"
+#include "proxy/switching/journal/state.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/hex.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "codec/switch_apis.hpp"
 #include "codec/writer.hpp"
-#include "proxy/filters/stall_watch.hpp"
+#include "proxy/filters/switch/stall_watch.hpp"
 #include "tests/proxy/filters.hpp"
 #include "tests/support/batches.hpp"
 #include "tests/support/catch.hpp"

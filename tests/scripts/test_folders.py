@@ -14,6 +14,8 @@ ROOMS = {  # a room includes itself and those behind it
     "mapping": ("state",),
     "proxy/mirror": ("service", "trial", "cutover", "preflight", "assessment", "merge", "instance",
                      "access", "sync", "verify", "lifecycle", "replication", "model"),
+    "proxy/switching": ("command", "instance", "preflight", "handover", "journal"),
+    "proxy/filters": ("switch",),
     "proxy/clusters": ("wire", "auth", "client"),
 }
 
@@ -70,6 +72,9 @@ class Rooms(unittest.TestCase):
     def test_no_file_of_the_mirror_is_outside_its_folders(self):
         self.assertEqual([], list((REPOSITORY / "proxy/mirror").glob("*.[ch]pp")))
 
+    def test_no_file_of_the_switch_is_outside_its_folders(self):
+        self.assertEqual([], list((REPOSITORY / "proxy/switching").glob("*.[ch]pp")))
+
     def test_the_mirror_includes_nothing_of_the_proxys_data_path(self):
         for path, included in includes("proxy/mirror"):
             with self.subTest(path=str(path), include=included):
@@ -79,7 +84,7 @@ class Rooms(unittest.TestCase):
         used = {included for _, included in includes("proxy/switching")
                 if included.startswith(("proxy/session/", "proxy/filters/", "proxy/mirror/service/"))}
         allowed = ("gate", "client_view", "client_usage", "client_report")
-        self.assertEqual({f"proxy/filters/{name}.hpp" for name in allowed}, used)
+        self.assertEqual({f"proxy/filters/switch/{name}.hpp" for name in allowed}, used)
 
     def test_the_mirror_and_the_switch_reach_kafka_only_through_the_client(self):
         for path, included in (*includes("proxy/mirror"), *includes("proxy/switching")):

@@ -70,7 +70,7 @@ MERGE_BUGS = [
 ]
 
 SWITCH_BUGS = [
-    Bug("a batch before the first one", "proxy/filters/first_batches.cpp", "if (has_ended())", "if (true)"),
+    Bug("a batch before the first one", "proxy/filters/switch/first_batches.cpp", "if (has_ended())", "if (true)"),
     Bug(
         "a zombie one epoch behind",
         "mapping/translation.cpp",
@@ -79,19 +79,19 @@ SWITCH_BUGS = [
     ),
     Bug(
         "a commit below the log start",
-        "proxy/switching/positions.cpp",
+        "proxy/switching/preflight/positions.cpp",
         "commit >= range.start &&",
         "commit >= 0 &&",
     ),
     Bug(
         "a JoinGroup that is not held",
-        "proxy/filters/group_rewriter.cpp",
+        "proxy/filters/switch/group_rewriter.cpp",
         "return groups::is_rebalancing(",
         "return false && groups::is_rebalancing(",
     ),
     Bug(
         "a short lease between switches",
-        "proxy/switching/presence.cpp",
+        "proxy/switching/journal/presence.cpp",
         "std::max(lease_end_, idle_lease_end_)",
         "lease_end_",
     ),

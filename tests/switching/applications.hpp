@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/filters/gate.hpp"
+#include "proxy/filters/switch/gate.hpp"
 #include "tests/switching/group_ledger.hpp"
 #include "tests/switching/listener.hpp"
 

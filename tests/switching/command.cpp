@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/switching/overview.hpp"
+#include "proxy/switching/command/overview.hpp"
 
 namespace switch_simulation {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/switching/commands.hpp"
+#include "proxy/switching/command/commands.hpp"
 #include "tests/switching/process.hpp"
 
 namespace switch_simulation {

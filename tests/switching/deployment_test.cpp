@@ -1,7 +1,7 @@
 // Which journal is a deployment's own, its end, and its upgrade.
 #include <boost/json.hpp>
 
-#include "proxy/switching/formats.hpp"
+#include "proxy/switching/journal/formats.hpp"
 #include "tests/standby/pair.hpp"
 #include "tests/switching/expectations.hpp"
 #include "tests/switching/incidents.hpp"

@@ -1,8 +1,8 @@
 // What the command decides about groups, and how the journal keeps it.
-#include "proxy/switching/handover_rules.hpp"
+#include "proxy/switching/handover/handover_rules.hpp"
 
-#include "proxy/filters/client_usage.hpp"
-#include "proxy/switching/formats.hpp"
+#include "proxy/filters/switch/client_usage.hpp"
+#include "proxy/switching/journal/formats.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy::switching {

@@ -1,7 +1,7 @@
 #pragma once
 #include <array>
 
-#include "proxy/switching/journals.hpp"
+#include "proxy/switching/journal/journals.hpp"
 #include "tests/standby/world.hpp"
 
 namespace switch_simulation {

@@ -1,6 +1,6 @@
 // Serving depends on the active cluster alone.
 #include "proxy/mirror/lifecycle/fence_marks.hpp"
-#include "proxy/switching/formats.hpp"
+#include "proxy/switching/journal/formats.hpp"
 #include "tests/standby/pair.hpp"
 #include "tests/switching/expectations.hpp"
 #include "tests/switching/incidents.hpp"

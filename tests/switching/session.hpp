@@ -1,7 +1,7 @@
 #pragma once
-#include "proxy/filters/gate_rules.hpp"
 #include "proxy/filters/pipeline.hpp"
-#include "proxy/switching/replica.hpp"
+#include "proxy/filters/switch/gate_rules.hpp"
+#include "proxy/switching/instance/instance.hpp"
 #include "tests/switching/listener.hpp"
 #include "tests/switching/oracle.hpp"
 #include "tests/switching/process.hpp"

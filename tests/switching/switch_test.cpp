@@ -1,6 +1,6 @@
 // One test for each way in which a switch can end.
-#include "proxy/switching/formats.hpp"
-#include "proxy/switching/transaction_mover.hpp"
+#include "proxy/switching/handover/transaction_mover.hpp"
+#include "proxy/switching/journal/formats.hpp"
 #include "tests/standby/pair.hpp"
 #include "tests/switching/expectations.hpp"
 

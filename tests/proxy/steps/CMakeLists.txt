@@ -1,6 +1,6 @@
 # The filters once more, built so that each branch they take calls steps_test.cpp, which counts, as it does the bytes
 # that are copied and compared.
-file(GLOB filters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/proxy/filters/*.cpp)
+file(GLOB_RECURSE filters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/proxy/filters/*.cpp)
 add_library(counted_filters OBJECT ${filters} ${PROJECT_SOURCE_DIR}/codec/walker.cpp)
 target_compile_options(counted_filters PRIVATE -fsanitize-coverage=trace-pc)
 target_link_libraries(counted_filters PUBLIC codec mapping Boost::headers fmt::fmt)

@@ -1,0 +1,46 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "proxy/filters/rewriter.hpp"
+#include "proxy/filters/stream_setup.hpp"
+#include "proxy/filters/switch/client_usage.hpp"
+#include "proxy/filters/switch/group_rules.hpp"
+
+namespace proxy {
+
+// Applies group_rules.hpp to both directions of a connection, and tells the replica whether its member is held.
+class GroupRewriter final : public ResponseRewriter {
+ public:
+  // So much of a JoinGroup request has the ids, unless they are unusually long.
+  static constexpr std::size_t join_prefix_size = 1024;
+
+  GroupRewriter(const StreamSetup& setup, bool has_switched, ConnectionUsage& usage)
+      : setup_(setup), has_switched_(has_switched), usage_(usage) {}
+
+  // The next request is a JoinGroup that begins with these bytes.
+  void note_join(std::span<std::byte> prefix);
+  bool holds_join() const;
+
+  // Whether the request has to be buffered for edit_request().
+  bool edits_request(std::int16_t api_key) const;
+  groups::Request edit_request(std::vector<std::byte>& frame);
+
+  codec::Roles begin(const codec::Api& api, const PendingResponse& pending) override;
+  bool on_field(const codec::Walker::Step& step, const BatchPlace& place) override;
+  codec::ErrorCode edit(const codec::Api& api, const PendingResponse& pending, WholeResponse& response) override;
+
+ private:
+  groups::Standing standing_of(std::uint64_t group, std::uint64_t member) const;
+  codec::ErrorCode edit_heartbeat(const PendingResponse& pending, WholeResponse& response);
+
+  const StreamSetup& setup_;
+  const bool has_switched_;
+  ConnectionUsage& usage_;
+  std::uint64_t joining_group_ = 0, joining_member_ = 0;
+  const PendingResponse* pending_ = nullptr;
+};
+
+}  // namespace proxy

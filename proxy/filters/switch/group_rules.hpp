@@ -1,0 +1,106 @@
+#pragma once
+#include <cstdint>
+
+#include "codec/group_frames.hpp"
+#include "proxy/filters/switch/gate.hpp"
+
+// How a switch becomes a rebalance that begins at the old cluster and ends at the new one. No rule needs a memory of
+// earlier requests, so a member may change its connection or its replica at any time. docs/internals/architecture.md
+// has the reasons.
+namespace proxy::groups {
+
+inline constexpr std::int16_t offset_commit = 8, join_group = 11, heartbeat = 12, txn_offset_commit = 28,
+                              consumer_heartbeat = 68, streams_heartbeat = 88;
+
+namespace error {
+inline constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinator = 16, illegal_generation = 22,
+                              unknown_member_id = 25, rebalance_in_progress = 27, group_id_not_found = 69,
+                              fenced_instance_id = 82, fenced_member_epoch = 110;
+}
+
+// A streams member repeats its last EndpointInformationEpoch. This one says that the proxy has taken its tasks.
+inline constexpr std::int32_t emptied_endpoint_epoch = INT32_MIN;
+inline constexpr std::int32_t alert_heartbeat_interval_ms = 500;
+
+enum class Standing : std::uint8_t { ordinary, deferred, carried, late };  // see GroupOrders
+
+// What the response to a member's request depends on.
+struct Request {
+  codec::HeartbeatRequest heartbeat = {};  // of the consumer and streams protocols
+  codec::Version client_version = -1;      // of a JoinGroup request that was forwarded in another one
+  Standing standing = Standing::ordinary;
+};
+
+// ---- The classic protocol
+
+constexpr bool is_rebalancing(Gate gate, Standing standing) {
+  return gate >= Gate::settling && standing != Standing::deferred;
+}
+
+// What a coordinator says to a carried member's former id. A static member is fenced by its own JoinGroup.
+constexpr bool is_stale(std::int16_t code) {
+  return code == error::unknown_member_id || code == error::illegal_generation || code == error::fenced_instance_id;
+}
+
+// A late static member may have joined without getting the response. It has to join again, and would give up at
+// FENCED_INSTANCE_ID.
+constexpr std::int16_t member_error(Standing standing, std::int16_t code) {
+  if (standing == Standing::late && code == error::fenced_instance_id) return error::unknown_member_id;
+  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
+}
+
+constexpr std::int16_t heartbeat_error(Gate gate, Standing standing, std::int16_t code) {
+  if (code == error::none && is_rebalancing(gate, standing)) return error::rebalance_in_progress;
+  return member_error(standing, code);
+}
+
+// After a switch. A carried member must not conclude that it has lost its partitions. Any other one has to rejoin, and
+// would give up at GROUP_ID_NOT_FOUND.
+constexpr std::int16_t commit_error(Standing standing, std::int16_t code) {
+  if (code == error::group_id_not_found) code = error::unknown_member_id;
+  return member_error(standing, code);
+}
+
+// ---- The consumer and streams protocols
+
+// Until it gets a response, the member repeats that it owns nothing. That is how a cancelled switch finds it.
+constexpr bool withholds_heartbeat(Gate gate, std::int16_t api_key, const Request& request) {
+  return gate >= Gate::settling && api_key == consumer_heartbeat && request.heartbeat.member_epoch >= 0 &&
+         request.heartbeat.ownership == codec::Ownership::none;
+}
+
+struct Reply {
+  std::int16_t error_code = error::none;
+  bool is_emptied = false;  // it has an empty assignment
+
+  bool operator==(const Reply&) const = default;
+};
+
+// To a heartbeat that the coordinator has accepted. That sends an assignment only if it has changed, or the request has
+// all fields.
+constexpr Reply consumer_reply(Gate gate, const codec::HeartbeatRequest& request, bool has_assignment) {
+  const bool owns_none = request.ownership == codec::Ownership::none;
+  if (gate < Gate::settling)  // this error makes the member send all fields
+    return {owns_none && !request.has_all_fields && !has_assignment ? error::not_coordinator : error::none};
+  if (owns_none) return {error::coordinator_loading};
+  // A member that owns nothing would not acknowledge an empty assignment, and so never learn of the real one.
+  return {.is_emptied = request.ownership == codec::Ownership::some || !has_assignment};
+}
+
+// This coordinator repeats an assignment only for a member that joins. Any error makes a member state its tasks, and
+// one that still has some must not lose them.
+constexpr Reply streams_reply(Gate gate, const codec::HeartbeatRequest& request) {
+  if (gate >= Gate::settling) return {.is_emptied = true};
+  if (request.endpoint_epoch != emptied_endpoint_epoch || request.member_epoch == 0) return {};
+  return {request.ownership == codec::Ownership::none ? error::fenced_member_epoch : error::coordinator_loading};
+}
+
+constexpr Reply reply_to_heartbeat(Gate gate, bool has_switched, std::int16_t api_key,
+                                   const codec::HeartbeatRequest& request, std::int16_t code, bool has_assignment) {
+  // A member of a former cluster's group would give up. For one that joins, the error is real.
+  if (code == error::group_id_not_found && has_switched && request.member_epoch != 0) return {error::unknown_member_id};
+  if (code != error::none || request.member_epoch < 0) return {code};
+  return api_key == streams_heartbeat ? streams_reply(gate, request) : consumer_reply(gate, request, has_assignment);
+}
+
+}  // namespace proxy::groups

@@ -1,0 +1,253 @@
+// `switch --failover`: sends the clients to the standby as it is, without the active cluster.
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/command/commands.hpp"
+#include "proxy/switching/handover/conclusion.hpp"
+#include "proxy/switching/handover/left_fences.hpp"
+#include "proxy/switching/journal/formats.hpp"
+
+namespace proxy::switching {
+namespace {
+
+class ForcedSwitch final : public cutover::Operation {
+ public:
+  ForcedSwitch(Command& command, Journal& target)
+      : command_(command),
+        run_(command.run),
+        report_(run_.report),
+        journals_(command.journals),
+        lost_(*journals_.other_than(target)),
+        target_(target),
+        client_(target.site().client) {}
+
+  Async<> plan() override {
+    state_ = co_await command_.load(Need::standby);
+    if (!target_.is_read()) throw FatalError(target_.address() + " does not respond");
+    if (const auto finding = journals_.finding_for(target_)) {
+      report_.findings.add(*finding);
+      co_return;
+    }
+    if (is_retreat(state_, target_.cluster_id())) {
+      co_await plan_retreat();
+    } else if (is_repeat()) {
+      co_return co_await plan_repeat();
+    } else if (state_.phase == Phase::commit) {
+      report_.refuse(found::under_way, {},
+                     "a switch to that cluster is committed, and the instances finish it without loss");
+    } else {
+      co_await plan_failover();
+    }
+    if (failover_term(state_).value > mapping::Term::max)
+      report_.refuse(found::term_limit, {}, "these clients have been through the most switches possible, 255");
+    report_.plan.push_back("send all clients to " + target_.address());
+    report_.warn(
+        found::stranded_replicas, {},
+        "stop every instance that can reach only " + lost_.address() + ", because it keeps serving from there");
+    report_.warn(found::not_exactly_once, {},
+                 "transactional producers may have to be restarted, and exactly-once does not hold across a failover");
+  }
+
+  Async<> execute() override {
+    Presence presence(journals_, [this] { return command_.member(); });
+    Conclusion conclusion(journals_, presence);
+    report_.advice = "Repeat the command to finish the failover.";
+    auto step = run_.final_step("promote", "making the topics writable", [&] { return promote(conclusion); });
+    co_await step;
+    step = run_.final_step("open", "sending the clients to " + target_.address(), [this] { return open(); });
+    co_await step;
+    step = run_.final_step("rejoin", "waiting for the groups to rejoin", [&] { return finish(conclusion); });
+    co_await step;
+    step = run_.final_step("check", "checking that all topics accept writes", [this] { return report_remains(); });
+    co_await step;
+    co_await presence.leave();
+    report_.advice =
+        fmt::format("The clients now use {}. When {} returns, the instances fence it; then run `mirrorpid reverse`.",
+                    target_.address(), lost_.address());
+    if (journals_.state()->former.empty())
+      report_.advice = fmt::format(
+          "The clients now use {}. When {} returns, delete its topics and run `mirrorpid switch cancel`, so that they "
+          "are copied again.",
+          target_.address(), lost_.address());
+  }
+
+ private:
+  bool is_repeat() const { return state_.active == target_.cluster_id() && !is_retreat(state_, target_.cluster_id()); }
+
+  Async<> plan_retreat() {
+    const auto left = co_await find_left_fences(journals_, target_, state_);
+    warn_of_forgotten_settings(left, report_);
+    report_.plan = {"lift the fence at " + target_.address() + ", which has got no records since the clients left it"};
+    report_.warn(found::data_loss, {},
+                 "the records, group offsets and topics that clients have written to " + lost_.address() +
+                     " since the switch are missing");
+  }
+
+  // What keeps clients from writing at the target, or is not final there.
+  Async<> report_remains() {
+    const auto state = *journals_.state();
+    const auto left = co_await find_left_fences(journals_, target_, state);
+    if (!left.closed.empty())
+      report_.refuse(found::left_fenced, left.closed, "is no copy and still has its fence, so it refuses all writes",
+                     "To go on with the records that it had when the clients left, run `mirrorpid switch cancel`");
+    co_await report_unfinished(target_, report_);
+    const auto unselected = co_await unselected_copies(state.attempt.from);
+    if (!unselected.empty())
+      report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
+                     "Select it and repeat the command, or delete it");
+    if (!stale_.empty())
+      report_.refuse(found::diverged, stale_, "lacks all records since the clients last left " + target_.address(),
+                     "They exist only at " + lost_.address());
+  }
+
+  Async<std::set<std::string>> copies_from(std::string source_id, Scope scope) {
+    const auto is_waiting = [source_id = std::move(source_id)](const TopicRecord& record) {
+      return record.is_copied() && record.source_cluster_id == source_id;
+    };
+    return topics_in(target_, is_waiting, scope);
+  }
+
+  // Another deployment's, or those of replicas with another file.
+  Async<std::set<std::string>> unselected_copies(std::string source_id) {
+    auto copies = co_await copies_from(source_id, Scope::all);
+    const auto selected = co_await copies_from(source_id, Scope::selected);
+    for (const auto& name : selected) copies.erase(name);
+    co_return copies;
+  }
+
+  // The clients have moved already.
+  Async<> plan_repeat() {
+    const auto copies = co_await copies_from(state_.attempt.from, Scope::selected);
+    if (copies.empty() || !state_.attempt.is_failover) co_return co_await report_remains();
+    report_.plan = {"make these copies writable: " + list_of(copies)};
+  }
+
+  Async<> plan_failover() {
+    cutover::Context context{run_, lost_.site().mirror, lost_.site().client, client_, nullptr};
+    const auto failover = cutover::make_failover(context, false);
+    co_await failover->plan();
+    if (report_.plan.empty() && report_.topics.empty() && !report_.is_refused())
+      report_.refuse(found::no_copies, {target_.address()}, "has no copies");
+    // A failover back has left them, and the mirror does not replace a promoted topic.
+    auto listing = topics_in(target_, [this](const TopicRecord& record) {
+      return record.is_promoted() && record.cutover.timestamp < state_.attempt.began_at;
+    });
+    stale_ = co_await listing;
+    if (!stale_.empty()) report_.warn(found::data_loss, {}, "topic " + list_of(stale_) + " has not been copied again");
+  }
+
+  Async<> promote(Conclusion& conclusion) {
+    const bool retreats = is_retreat(state_, target_.cluster_id());
+    if (!retreats || state_.phase == Phase::idle) {  // an interrupted `reverse` may have made copies
+      const auto lost_id = is_repeat() ? state_.attempt.from : state_.active;
+      const auto promoted = co_await conclusion.promote_copies(lost_, target_, lost_id);
+      for (const auto& [name, topic] : promoted.topics) report_.topics[name] = topic;
+      for (const auto& finding : promoted.findings.all())
+        if (finding.is(cutover::found::acls) || (finding.is(found::step_failed) && !retreats))
+          report_.findings.add(finding);
+    }
+    if (!retreats) co_return;
+    const auto left = co_await find_left_fences(journals_, target_, state_);
+    co_await lift_fences(client_, left.targets, nullptr);
+  }
+
+  // The records of the promoted topics have both ids, and the cutover offsets.
+  Async<> describe_copies(mapping::Handover& handover) {
+    TopicRecords records(client_, lost_.site().mirror.name);
+    co_await cutover::read_records(records);
+    for (const auto& topic : select_recorded(lost_.site().mirror, records.all(), client_.metadata()))
+      if (const auto record = cutover::current_record(records, topic);
+          record && record->is_promoted() && record->source_cluster_id == state_.active) {
+        auto& moved =
+            handover.topics[topic.name] = {record->source_topic_id, topic.destination_id, {}, record->cutover.offsets};
+        std::ranges::replace(moved.cutover, -1, mapping::Translation::no_end);  // of a partition without a leader
+      }
+  }
+
+  Async<std::int64_t> end_of(TopicPartition partition) {
+    try {
+      co_return co_await client_.offset(partition, kafka::OffsetSpec::high_watermark);
+    } catch (const kafka::Error& error) {
+      if (error.code() != kafka::Code::leader_not_available) throw;
+      co_return mapping::Translation::no_end;
+    }
+  }
+
+  // The clients return to the cluster that they were leaving. If they have left, the tables name the other one's ids.
+  Async<> describe_originals(mapping::Handover& handover, const mapping::Translation& current) {
+    const auto selection = select_topics(target_.site().mirror, client_.metadata(), {});
+    std::vector<Async<std::int64_t>> pending;
+    for (const auto& partition : cutover::partitions_of(selection.topics)) pending.push_back(end_of(partition));
+    const auto ends = co_await gather(std::move(pending));
+    auto next = ends.begin();
+    for (const auto& topic : selection.topics) {
+      const auto row = state_.phase != Phase::commit ? current.find_topic(topic.name) : std::nullopt;
+      handover.topics[topic.name] = {
+          row ? current.tables().topics[*row].broker_id : topic.id, topic.id, {}, {next, next + topic.partitions}};
+      next += topic.partitions;
+    }
+  }
+
+  // The replicas then fence the topics that this run has promoted at the former cluster too.
+  Async<> request_fence() {
+    auto next = successor(*journals_.state());
+    if (next.former.empty() || !std::exchange(next.is_former_fenced, false)) co_return;
+    const bool has_won = co_await journals_.advance(next);
+    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+  }
+
+  Async<> open() {
+    if (is_repeat()) co_return co_await request_fence();
+    co_await target_.read();
+    const auto latest = *journals_.state();
+    if (latest.rank.term > state_.rank.term && latest.active == target_.cluster_id()) co_return;
+    if (latest.rank.term > state_.rank.term && !is_retreat(latest, target_.cluster_id()))
+      throw FatalError("another switch has moved the clients meanwhile");
+    if (latest.phase == Phase::commit && !is_retreat(latest, target_.cluster_id()))
+      throw RetriableError("a switch to that cluster has been committed meanwhile");
+    state_ = latest;
+
+    const auto current = journals_.translation();
+    if (!current) throw FatalError(journals_.damage(Need::standby));
+    mapping::Handover handover{failover_term(state_), journals_.scheduler().timestamp()};
+    co_await client_.refresh_metadata();
+    if (is_retreat(state_, target_.cluster_id()))
+      co_await describe_originals(handover, *current);
+    else
+      co_await describe_copies(handover);
+    auto tables = mapping::next_tables(*current, handover);
+    tables.sequences.clear();  // the batches that they stand for may not have been copied
+    const auto content = serialize(mapping::Translation(handover.term, std::move(tables)).tables());
+    Attempt attempt{run_.id, state_.active == target_.cluster_id() ? state_.attempt.to : state_.active,
+                    target_.cluster_id(), handover.timestamp};
+    attempt.tables = describe_blob(handover.term, "tables-" + run_.id, content);
+    co_await target_.store(*attempt.tables, content);
+    const bool has_won = co_await journals_.advance(failed_over(state_, attempt));
+    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+  }
+
+  Async<> finish(Conclusion& conclusion) {
+    const auto state = *journals_.state();
+    if (state.attempt.id == run_.id && state.phase == Phase::open) co_await conclusion.step(state, "");
+  }
+
+  Command& command_;
+  cutover::Run& run_;
+  cutover::Report& report_;
+  Journals& journals_;
+  Journal &lost_, &target_;
+  kafka::Client& client_;
+  State state_;
+  std::set<std::string> stale_;  // topics that were promoted before the clients last left the target
+};
+
+}  // namespace
+
+std::unique_ptr<cutover::Operation> make_switch_failover(Command& command, Journal& target) {
+  return std::make_unique<ForcedSwitch>(command, target);
+}
+
+}  // namespace proxy::switching

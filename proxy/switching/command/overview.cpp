@@ -1,0 +1,118 @@
+#include "proxy/switching/command/overview.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/assessment/survey.hpp"
+#include "proxy/switching/handover/conclusion.hpp"
+#include "proxy/switching/handover/left_fences.hpp"
+#include "proxy/switching/preflight/readiness.hpp"
+
+namespace proxy::switching {
+namespace {
+
+std::string standby_state_of(Journals& journals, const Journal& other, const State& state) {
+  if (!other.is_read()) return "unreachable";
+  if (!journals.is_own(other)) return "foreign";
+  return other.cluster_id() == state.former ? "former" : "standby";
+}
+
+void judge_members(const Overview& view, const config::Mirror& config, cutover::Report& report) {
+  for (const auto& replica : view.standby.empty() ? std::vector<Member>() : view.replicas)
+    for (const auto& problem : replica.problems) report.refuse(found::replica_problem, {replica.name}, problem);
+  if (!view.standby.empty()) judge_replicas(view.replicas, config, report);
+  if (view.standby_state == "former" && !view.state.is_former_fenced)
+    report.refuse(found::not_fenced, {view.standby}, "is not fenced yet");
+  if (view.replicas.empty()) report.refuse(found::no_replicas, {}, "no instance is running");
+}
+
+Async<> judge_active_topics(Journals& journals, Journal& active, State state, cutover::Report& report) {
+  const auto left = co_await find_left_fences(journals, active, state);
+  if (!left.closed.empty())
+    report.refuse(found::left_fenced, left.closed, "refuses all writes", "`mirrorpid switch cancel` lifts its fence");
+  if (!left.promoted.empty())
+    report.refuse(
+        found::promoted, left.promoted, "was moved to another cluster, and refuses all writes",
+        "Exclude it. If the clients belong there, end this deployment and name that cluster as `destination`");
+  if (state.rank.term > mapping::Term()) co_await report_unfinished(active, report);
+  if (!state.attempt.is_failover) co_return;
+  auto listing = topics_in(active, [&](const TopicRecord& record) {
+    return record.is_copied() && record.source_cluster_id == state.attempt.from;
+  });
+  const auto copies = co_await listing;
+  if (!copies.empty())
+    report.refuse(found::unselected, copies, "the failover has left it a copy", "Repeat the failover with this file");
+}
+
+Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report) {
+  const assessment::Request request{.config = active.site().mirror, .purpose = assessment::Purpose::status};
+  const assessment::Probe probe = [&](const config::HostPort&) { return active.site().client.refresh_metadata(); };
+  const auto facts = co_await assessment::survey(request, active.site().client, standby.site().client, probe);
+  const std::set<std::string> not_copied{"diverged", "fenced", "promoted", "reversing", "recopying"};
+  std::set<std::string> diverged, promoted;
+  for (const auto& topic : facts.topics)
+    if (topic.source.exists() && not_copied.contains(state_name(facts, topic)))
+      (standing_of(facts, topic) == assessment::Standing::promoted ? promoted : diverged).insert(topic.topic.name);
+  if (!promoted.empty())
+    report.refuse(found::promoted, promoted, "is promoted at the standby, and not copied", promoted_remedy);
+  if (!diverged.empty())
+    report.refuse(found::diverged, diverged, "the standby's is not a copy", "`mirrorpid status` has the remedy");
+  // A forced switch is possible in spite of these.
+  const auto findings = assess(facts);
+  for (auto finding : findings.all()) {
+    if (!finding.is(type_of(assessment::Kind::late_start)) &&
+        !finding.is(type_of(assessment::Kind::group_before_start)))
+      continue;
+    finding.severity = Severity::warning;
+    report.findings.add(std::move(finding));
+  }
+}
+
+}  // namespace
+
+Async<Overview> look_at_switch(Command& command) {
+  auto& journals = command.journals;
+  const auto before = co_await command.load();
+  auto* journal = journals.find(coordinating_cluster(before));
+  if (journal == nullptr || !journal->is_read()) journal = &journals.at(journals.is_own(journals.at(0)) ? 0 : 1);
+  const auto members = co_await watch_members(*journal);
+
+  Overview view{*journals.state()};
+  cutover::Report report;
+  auto* active = journals.find(view.state.active);
+  if (active == nullptr) active = journals.other_than(*journal);
+  if (active != nullptr) view.active = active->address();
+  for (const auto* one : journals.all()) {
+    if (!one->is_read()) report.refuse(found::unreachable, {one->address()}, "does not respond");
+    if (const auto finding = journals.finding_for(*one)) report.findings.add(*finding);
+    if (one == active) continue;
+    view.standby = one->address();
+    view.standby_state = standby_state_of(journals, *one, view.state);
+  }
+  for (const auto& member : members) {
+    if (!member.activity.empty()) view.activity = member.activity;
+    if (member.is_replica) view.replicas.push_back(member);
+  }
+  judge_members(view, journal->site().mirror, report);
+  if (view.state.rank == before.rank && gate_of(view.state) >= Gate::draining)
+    report.refuse(found::clients_held, {}, fmt::format("clients are held in phase {}", to_string(view.state.phase)),
+                  view.state.phase == Phase::commit ? "If the new cluster is lost, fail over to the old one" : "");
+  try {
+    if (view.state.phase == Phase::idle && active != nullptr && active->is_read()) {
+      co_await judge_active_topics(journals, *active, view.state, report);
+      if (view.standby_state == "standby") co_await judge_copies(*active, *journals.other_than(*active), report);
+    }
+  } catch (const std::runtime_error& error) {
+    report.refuse(found::unanswered, {}, std::string("the topics cannot be checked: ") + error.what());
+  }
+  for (const auto& finding : report.findings.all()) {
+    if (finding.is(type_of(assessment::Kind::late_start)))
+      view.notes.push_back(finding);
+    else
+      view.problems.add(finding);
+  }
+  co_return view;
+}
+
+}  // namespace proxy::switching

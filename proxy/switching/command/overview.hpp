@@ -1,0 +1,23 @@
+#pragma once
+#include <string>
+#include <vector>
+
+#include "proxy/switching/command/commands.hpp"
+
+namespace proxy::switching {
+
+// What `switch status` shows.
+struct Overview {
+  State state;
+  std::string active = {}, standby = {};  // addresses; empty: none
+  std::string standby_state = "none";
+  std::vector<Member> replicas = {};
+  std::string activity = {};
+  Findings problems = {};
+  std::vector<Finding> notes = {};  // true of a healthy deployment too
+};
+
+// Takes a few seconds, and changes nothing.
+Async<Overview> look_at_switch(Command& command);
+
+}  // namespace proxy::switching

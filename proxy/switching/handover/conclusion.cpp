@@ -1,0 +1,232 @@
+#include "proxy/switching/handover/conclusion.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "proxy/mirror/cutover/own_settings.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/mirror/model/errors.hpp"
+#include "proxy/switching/handover/handover.hpp"
+#include "proxy/switching/handover/left_fences.hpp"
+#include "proxy/switching/journal/confirmation.hpp"
+#include "proxy/switching/journal/finding_types.hpp"
+#include "proxy/switching/journal/formats.hpp"
+
+namespace proxy::switching {
+namespace {
+
+constexpr std::chrono::seconds conclusion_step_timeout{90};
+
+bool is_never_interrupted() {
+  return false;
+}
+
+// Runs one of the cutover commands as with --yes.
+Async<> carry_out(cutover::Operation& operation, cutover::Run& run) {
+  co_await operation.plan();
+  if (run.report.is_refused()) throw RetriableError(run.report.findings.with(Severity::problem).front().text());
+  if (!run.report.plan.empty()) co_await operation.execute();
+}
+
+Async<std::set<std::string>> unfinished_topics(Journal& cluster) {
+  return topics_in(cluster, [](const TopicRecord& record) { return record.state == TopicRecord::State::committed; });
+}
+
+}  // namespace
+
+Async<std::set<std::string>> topics_in(Journal& cluster, std::function<bool(const TopicRecord&)> condition,
+                                       Scope scope) {
+  auto& client = cluster.site().client;
+  auto config = cluster.site().mirror;
+  if (scope == Scope::all) {
+    config.topics = {".*"};
+    config.exclude.clear();
+  }
+  co_await client.refresh_metadata();
+  TopicRecords records(client, config.name);
+  co_await cutover::read_records(records);
+  std::set<std::string> names;
+  for (const auto& topic : select_recorded(config, records.all(), client.metadata()))
+    if (const auto record = cutover::current_record(records, topic); record && condition(*record))
+      names.insert(topic.name);
+  co_return names;
+}
+
+Async<> report_unfinished(Journal& cluster, cutover::Report& report) {
+  auto unfinished = co_await unfinished_topics(cluster);
+  for (const auto& finding : report.findings.all())
+    if (finding.is(cutover::found::unfinished)) unfinished.erase(*finding.subjects.begin());
+  if (!unfinished.empty())
+    report.refuse(cutover::found::unfinished, unfinished,
+                  "its promotion is not finished, because a partition has no leader or too few replicas in sync",
+                  "Start its brokers, and the instances finish it");
+}
+
+Async<bool> cancel_promotions(Journal& from, Journal& to, kafka::AdminMode mode) {
+  cutover::Run run(from.site().client.scheduler(), conclusion_step_timeout, is_never_interrupted);
+  cutover::Context context{run, from.site().mirror, from.site().client, to.site().client, nullptr};
+  context.config.topics = {".*"};  // a pattern whose topics are gone must not stop this
+  const auto cancellation = cutover::make_cancellation(context);
+  co_await cancellation->plan();
+  if (run.report.plan.empty()) co_return false;
+  if (mode == kafka::AdminMode::apply) co_await cancellation->execute();
+  co_return true;
+}
+
+Async<> Conclusion::step(State state, std::string reason) {
+  auto next = state.is_undecided() ? cancelled(state, std::move(reason)) : concluded(state);
+  if (state.phase == Phase::cancel) {
+    co_await lift_fence(state);
+  } else if (state.phase == Phase::cleanup) {
+    co_await return_topics(state);
+    co_await release_groups(state);
+  } else if (state.phase == Phase::open && state.attempt.groups) {
+    co_await journals_.scheduler().sleep(member_heartbeat_time);  // then all have rejoined, or know that they have to
+    next = rejoined(state, std::nullopt);
+  } else if (state.phase == Phase::open) {
+    auto dropping = drop_copied_defaults(state);
+    co_await release_groups(state);
+    if (state.attempt.is_failover) co_await journals_.scheduler().sleep(member_heartbeat_time);
+    co_await dropping;
+  } else if (state.phase == Phase::commit) {
+    auto& to = journals_.of(state.attempt.to);
+    if (!to.find(*state.attempt.tables)) throw RetriableError("the tables are missing at " + to.address());
+    co_await promote_copies(*journals_.other_than(to), to, state.active);
+    next = opened(state);
+  }
+  co_await journals_.advance(next);
+}
+
+// A placeholder leaves after the replicas have stopped carrying members, so a late one keeps no partition that is
+// another's by then. One that cannot be removed expires.
+Async<> Conclusion::release_groups(State state) {
+  auto* to = journals_.find(state.attempt.to);
+  if (to == nullptr) co_return;
+  if (state.attempt.to == state.active) co_await failure_of(*to, lease, await_replicas(*to, state));
+  const auto failure = co_await failure_of(*to, rejoin_max, remove_placeholders(to->site().client));
+  if (!failure.empty()) log::warn("some groups may keep a placeholder until its session expires: " + failure);
+}
+
+// It needs only the source, whose journal has the topics' own settings.
+Async<> Conclusion::lift_fence(State state) {
+  auto targets = noted_fence(journals_, state.attempt.fence);
+  // The topic records at the other cluster have them too.
+  if (!targets) co_return co_await return_topics(state);
+
+  auto& source = journals_.of(state.attempt.from).site().client;
+  co_await source.refresh_metadata();
+  for (auto& target : *targets) {
+    const auto listed = source.metadata().topics.find(target.name);
+    target.partitions = listed == source.metadata().topics.end() ? 0 : listed->second.partitions();
+  }
+  co_await lift_fences(source, *targets, presence_.guard(state));
+}
+
+Async<> Conclusion::return_topics(State state) {
+  auto& from = journals_.of(state.attempt.from);
+  auto* to = journals_.other_than(from);
+  if (to == nullptr || (!to->cluster_id().empty() && to->cluster_id() != state.attempt.to)) {
+    // The topic records are gone with that cluster.
+    const auto left = co_await find_left_fences(journals_, from, state);
+    co_return co_await lift_fences(from.site().client, left.targets, presence_.guard(state));
+  }
+  co_await cancel_promotions(from, *to, kafka::AdminMode::apply);
+}
+
+// A failover also fails for a withheld ACL or a topic without a copy, which must not keep the clients waiting.
+Async<cutover::Report> Conclusion::promote_copies(Journal& from, Journal& to, std::string source_id) {
+  auto& destination = to.site().client;
+  cutover::Run run(journals_.scheduler(), conclusion_step_timeout, is_never_interrupted);
+  cutover::Context context{run, from.site().mirror, from.site().client, destination, nullptr};
+  const auto failover = cutover::make_failover(context, true);
+  std::string failure;
+  try {
+    co_await carry_out(*failover, run);
+  } catch (const std::runtime_error& error) {
+    failure = error.what();
+  }
+
+  auto listing = topics_in(to, [&](const TopicRecord& one) {
+    return is_a_copy(one) && one.phase() != TopicRecord::Phase::reversing && one.source_cluster_id == source_id;
+  });
+  auto copies = co_await listing;
+  for (const auto& finding : run.report.findings.all())
+    if (finding.is(cutover::found::unfinished)) copies.erase(*finding.subjects.begin());
+  if (!copies.empty())
+    throw RetriableError("topic " + list_of(copies) + " is not promoted yet" + (failure.empty() ? "" : ": " + failure));
+  if (!failure.empty()) run.report.refuse(found::step_failed, {}, failure);
+  co_return run.report;
+}
+
+Async<> Conclusion::finish_promotions(State state) {
+  if (state.rank.term == mapping::Term()) co_return;
+  auto& active = journals_.of(state.active);
+  const auto unfinished = co_await unfinished_topics(active);
+  if (unfinished.empty()) co_return;
+  auto* former = journals_.other_than(active);
+  if (former == nullptr) throw BlockedError("finishing topic " + list_of(unfinished) + " needs a `switch.peer`");
+  const auto report = co_await promote_copies(*former, active, state.former);
+  for (const auto& finding : report.findings.all())
+    if (finding.is(cutover::found::unfinished)) throw RetriableError(finding.text());
+  co_await drop_settings(state, unfinished);
+}
+
+Async<> Conclusion::drop_copied_defaults(State state) {
+  const auto failure = co_await failure_of(journals_.of(state.active), rejoin_max, drop_settings(state, std::nullopt));
+  if (!failure.empty()) log::warn("some topics keep the former cluster's defaults as their own settings: " + failure);
+}
+
+// Without `topics`: all that the state's switch has promoted.
+Async<> Conclusion::drop_settings(State state, std::optional<std::set<std::string>> topics) {
+  auto& active = journals_.of(state.active);
+  auto listing = topics_in(active, [&](const TopicRecord& record) {
+    return record.state == TopicRecord::State::promoted && record.source_cluster_id == state.former;
+  });
+  auto promoted = co_await listing;
+  if (topics) std::erase_if(promoted, [&](const std::string& name) { return !topics->contains(name); });
+  co_await cutover::drop_redundant_settings(active.site().client, promoted, presence_.guard(state));
+}
+
+// The promoted topics' records get the settings first, because `reverse` restores them from there.
+Async<> Conclusion::fence_former(State state) {
+  auto& former = journals_.of(state.former).site();
+  auto& active = journals_.of(state.active).site().client;
+  co_await former.client.refresh_metadata();
+  TopicRecords promotions(active, former.mirror.name), reversals(former.client, former.mirror.name);
+  co_await cutover::read_records(promotions);
+  co_await cutover::read_records(reversals);
+
+  cutover::Fence::Targets targets;
+  const auto records = promotions.all();
+  const auto topics = former.client.metadata().topics;
+  for (const auto& [name, record] : records) {
+    const auto topic = topics.find(name);
+    if (!record || record->state != TopicRecord::State::promoted || record->source_cluster_id != state.former ||
+        topic == topics.end() || topic->second.id != record->source_topic_id ||
+        is_superseded(*record, reversals.find(name)))
+      continue;
+    const auto config = co_await former.client.describe_config(name);
+    auto noted = *record;
+    noted.unfenced = cutover::unfenced_state(config, record->unfenced, false, false);
+    if (noted != *record) {
+      const auto stored = co_await promotions.replace(name, record, noted);
+      if (stored != TopicRecords::Stored::yes) throw RetriableError("the record of topic " + name + " is changing");
+    }
+    auto original = *noted.unfenced;
+    original.has_owner = original.has_acl = false;  // those of an interrupted switch may be missing, and are not needed
+    targets.push_back({name, topic->second.partitions(), "", fence_owner(state.active, name), original});
+  }
+
+  const auto content = serialize(targets);
+  auto next = successor(state);
+  next.attempt.fence = describe_blob(state.rank.term, "fence-" + state.attempt.id, content);
+  co_await journals_.of(state.former).store(*next.attempt.fence, content);
+
+  cutover::Fence fence(former.client, [&](const std::string&) { return presence_.guard(state); });
+  co_await fence.refuse_records(targets);
+  co_await fence.refuse_markers(targets);
+  next.is_former_fenced = true;
+  co_await journals_.advance(next);
+}
+
+}  // namespace proxy::switching

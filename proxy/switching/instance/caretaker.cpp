@@ -1,0 +1,133 @@
+#include "proxy/switching/instance/caretaker.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/cluster_identity.hpp"
+#include "proxy/switching/journal/confirmation.hpp"
+
+namespace proxy::switching {
+
+using namespace std::chrono_literals;
+
+Caretaker::Caretaker(Journals& journals, Presence& presence, Member& self)
+    : journals_(journals),
+      presence_(presence),
+      self_(self),
+      scheduler_(journals.scheduler()),
+      conclusion_(journals, presence),
+      supervising_(supervise()) {}
+
+bool Caretaker::is_in_charge(const State& state) {
+  const auto* journal = journals_.find(coordinating_cluster(state));
+  if (journal == nullptr || !journals_.damage().empty()) return false;
+  // The state may have come from the other journal, ahead of its command's heartbeat in this one.
+  if (!journal->state() || journal->state()->rank < state.rank) return false;
+  const auto members = journal->members(takeover_silence);
+  const auto precedes = [&](const Member& other) {
+    if (!other.is_replica) return other.id == state.attempt.id && state.phase != Phase::idle;
+    return other.id < self_.id && (self_.standby.empty() || !other.standby.empty());
+  };
+  return std::ranges::count(members, self_.id, &Member::id) > 0 && std::ranges::none_of(members, precedes);
+}
+
+Async<> Caretaker::supervise() {
+  Async<> task;
+  for (Rank rank;;) {
+    co_await scheduler_.wait(journals_.changed, scheduler_.now() + 250ms);
+    const auto state = journals_.state();
+    const bool is_mine = !state || is_in_charge(*state);
+    if (state && (!is_mine || std::exchange(rank, state->rank) != state->rank)) {
+      task = {};
+      self_.activity.clear();
+    }
+    if (task.is_done() && is_mine) task = work(state.value_or(State()));
+  }
+}
+
+// An empty state stands for none.
+Async<> Caretaker::work(State state) {
+  const bool is_idle = state.phase == Phase::idle;
+  if (!is_idle && self_.activity.empty()) self_.activity = "concluding the switch, because its command is gone";
+  try {
+    if (state.active.empty())
+      co_await initialise();
+    else if (is_idle)
+      co_await tidy(state);
+    else
+      co_await conclusion_.step(state, "its command has stopped");
+    self_.activity.clear();
+  } catch (const std::runtime_error& error) {
+    if (std::exchange(self_.activity, error.what()) != error.what()) log::warn("switch: waiting: " + self_.activity);
+  }
+  const auto pause = is_idle && !state.active.empty() ? 2000ms : 250ms;
+  co_await scheduler_.sleep(pause);
+}
+
+Async<std::optional<std::int16_t>> Caretaker::common_transaction_version() {
+  if (journals_.size() == 1) co_return std::nullopt;
+  std::int16_t lowest = INT16_MAX;
+  for (std::size_t site = 0; site < journals_.size(); ++site) {
+    auto levels = co_await journals_.at(site).site().client.feature_levels();
+    lowest = std::min(lowest, levels[std::string(codec::transaction_version_feature)]);
+  }
+  co_return lowest;
+}
+
+// The destination is active at first. That is known only once no journal says otherwise.
+Async<> Caretaker::initialise() {
+  const auto may_begin = [this] {
+    if (!std::ranges::all_of(journals_.all(), &Journal::is_read)) return false;
+    journals_.choose();
+    return !journals_.state() && journals_.damage().empty();
+  };
+  if (!may_begin()) co_return;
+  const auto version = co_await common_transaction_version();
+  if (may_begin()) co_await journals_.advance(first_state(self_.id, journals_.at(0).cluster_id(), version));
+  presence_.announce();
+}
+
+Async<> Caretaker::tidy(State state) {
+  const auto journals = journals_.all();
+  for (auto* journal : journals)
+    if (auto keys = journal->garbage(); !keys.empty() && presence_.is_available(*journal))
+      co_await journal->erase(std::move(keys));
+  const bool are_available = std::ranges::all_of(journals, [this](auto* one) { return presence_.is_available(*one); });
+  if (are_available && !state.is_former_fenced && journals_.find(state.former) != nullptr)
+    co_return co_await conclusion_.fence_former(state);
+  const auto replicas = only_replicas(journals_.of(state.active).members(lease));
+  if (are_available) {
+    co_await record_pairing(replicas);
+    co_await align_transaction_version(state, replicas);
+  }
+  if (finished_term_ == state.rank.term) co_return;
+  co_await conclusion_.finish_promotions(state);
+  finished_term_ = state.rank.term;
+}
+
+// While the replicas have different files, the record stays, so that each of them can restart.
+Async<> Caretaker::record_pairing(std::vector<Member> replicas) {
+  if (std::ranges::any_of(replicas, [this](const Member& other) { return other.standby != self_.standby; })) co_return;
+  const auto journals = journals_.all();
+  Pairing pairing;
+  for (const auto* journal : journals) pairing.servers[journal->cluster_id()] = journal->sighting().servers;
+  for (auto* journal : journals) {
+    if (!journal->exists() || journal->pairing() == pairing) continue;
+    if (!journal->pairing()) co_await journal->update_settings();
+    co_await journal->record(pairing);
+  }
+}
+
+// Lowering the version under a producer that uses it would fence that.
+Async<> Caretaker::align_transaction_version(State state, std::vector<Member> replicas) {
+  const auto version = co_await common_transaction_version();
+  const auto is_against = [&](const Member& other) {
+    return other.standby != self_.standby || (other.uses_transaction_version_2 && version.value_or(2) < 2);
+  };
+  if (version == state.transaction_version || std::ranges::any_of(replicas, is_against)) co_return;
+  auto next = successor(state);
+  next.transaction_version = version;
+  co_await journals_.advance(next);
+}
+
+}  // namespace proxy::switching

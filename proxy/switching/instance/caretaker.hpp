@@ -1,0 +1,34 @@
+#pragma once
+#include <optional>
+
+#include "proxy/switching/handover/conclusion.hpp"
+
+namespace proxy::switching {
+
+// The work that only the first of the replicas does: it creates the journal, concludes a switch whose command is gone,
+// and tidies up between switches.
+class Caretaker {
+ public:
+  // It keeps the `activity` of `self` up to date.
+  Caretaker(Journals& journals, Presence& presence, Member& self);
+
+ private:
+  Async<> supervise();
+  bool is_in_charge(const State& state);
+  Async<> work(State state);
+  Async<> initialise();
+  Async<> tidy(State state);
+  Async<> record_pairing(std::vector<Member> replicas);
+  Async<> align_transaction_version(State state, std::vector<Member> replicas);
+  Async<std::optional<std::int16_t>> common_transaction_version();
+
+  Journals& journals_;
+  Presence& presence_;
+  Member& self_;
+  Scheduler& scheduler_;
+  Conclusion conclusion_;
+  std::optional<mapping::Term> finished_term_;  // in which no topic is left to promote
+  Async<> supervising_;
+};
+
+}  // namespace proxy::switching

@@ -1,0 +1,36 @@
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "mapping/translation.hpp"
+#include "proxy/filters/switch/client_report.hpp"
+#include "proxy/mirror/cutover/fence.hpp"
+#include "proxy/switching/journal/state.hpp"
+
+// The values in the switch's journal; docs/internals/formats.md describes them. A parser returns nothing if the value
+// is malformed or from a later release.
+namespace proxy::switching {
+
+std::string serialize(const State& state);
+std::optional<State> parse_switch_state(std::string_view text);
+
+std::string serialize(const Member& member);
+std::optional<Member> parse_member(std::string_view text);
+
+std::string serialize(const Pairing& pairing);
+std::optional<Pairing> parse_pairing(std::string_view text);
+
+std::string serialize(const ClientReport& report);
+std::optional<ClientReport> parse_client_report(std::string_view text);
+
+// A checksum of the topics that a deployment moves.
+std::string selection_of(const config::Mirror& mirror);
+
+std::string serialize(const cutover::Fence::Targets& targets);
+std::optional<cutover::Fence::Targets> parse_fence(std::string_view text);
+
+std::string serialize(const mapping::Translation::Tables& tables);
+std::optional<mapping::Translation::Tables> parse_tables(std::string bytes);
+
+}  // namespace proxy::switching

@@ -1,0 +1,80 @@
+// What the preflight makes of the replicas and their reports.
+#include <fmt/format.h>
+
+#include "codec/api_names.hpp"
+#include "proxy/switching/journal/formats.hpp"
+#include "proxy/switching/preflight/readiness.hpp"
+
+namespace proxy::switching {
+namespace {
+
+void judge_bypass(const ClientFacts& clients, cutover::Report& report) {
+  Finding::Subjects members, topics;
+  for (const auto& entry : clients.unseen_members()) members.insert(entry.second);
+  for (const auto& [topic, producers] : clients.writers)
+    if (clients.is_seen_whole() && !std::ranges::includes(clients.seen.producers, producers)) topics.insert(topic);
+  if (!members.empty())
+    report.refuse(found::member_bypass, members, "does not connect through the proxy",
+                  "Change its bootstrap.servers. If it has stopped, wait for its session to expire");
+  if (!topics.empty())
+    report.refuse(found::producer_bypass, topics, "has a producer that does not connect through the proxy",
+                  "Change its bootstrap.servers. If it has stopped, wait a minute");
+  if (!clients.seen.is_complete)
+    report.refuse(found::report_incomplete, {},
+                  "an instance sees too many producers or group members to tell whether one bypasses the proxy");
+}
+
+// A client that could speak a later version would have chosen it.
+void judge_versions(const ClientFacts& clients, cutover::Report& report) {
+  std::map<std::string, std::set<std::string>> lacking;  // by client id
+  for (const auto& [api, client_ids] : clients.seen.versions) {
+    const auto lowest = clients.target_versions.find(api.first);
+    if (lowest == clients.target_versions.end() || api.second >= lowest->second) continue;
+    for (const auto& id : client_ids)
+      lacking[id.empty() ? "without an id" : id].insert(fmt::format("{} v{}", codec::api_name(api.first), api.second));
+  }
+  for (const auto& [id, versions] : lacking)
+    report.refuse(found::api_version, {id}, "uses " + list_of(versions) + ", which the destination no longer offers",
+                  "Upgrade it, or raise the Kafka version that it is set to");
+}
+
+}  // namespace
+
+void judge_replicas(const std::vector<Member>& replicas, const config::Mirror& config, cutover::Report& report) {
+  for (const auto& replica : replicas) {
+    if (replica.is_outdated())
+      report.refuse(found::old_replica, {replica.name}, "runs another release, which a switch is not safe with",
+                    "Upgrade all instances and this command");
+    else if (replica.selection != selection_of(config))
+      report.refuse(found::selection, {replica.name},
+                    "its `switch.topics` or `switch.exclude` differ from this file's, and its clients would move too",
+                    "Give all instances the same file: a pair of clusters can have only one deployment");
+  }
+}
+
+void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
+                   const SwitchOptions& options, cutover::Report& report) {
+  judge_replicas(clients.replicas, config, report);
+  Finding::Subjects names;  // a process has several members while it reloads
+  for (const auto& replica : clients.replicas) {
+    names.insert(replica.name);
+    for (const auto& problem : replica.problems) report.refuse(found::replica_problem, {replica.name}, problem);
+    if (replica.standby != target &&
+        (replica.problems.empty() || options.accepted.contains(found::replica_problem.code)))
+      report.refuse(found::other_standby, {replica.name}, "its standby is another cluster",
+                    "Give all instances the same file");
+  }
+  if (names.empty())
+    report.refuse(found::no_replicas, {}, "no instance is running", "Start `mirrorpid serve` with this file");
+  else if (options.replicas && *options.replicas != names.size())
+    report.refuse(found::replica_count, {},
+                  fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)),
+                  "Start or stop instances until they agree, or correct --replicas");
+  if (!clients.silent.empty())
+    report.refuse(found::unanswered, {}, "instance " + list_of(clients.silent) + " has not reported its clients",
+                  "Its log says why. Repeat the command, or restart it");
+  judge_bypass(clients, report);
+  judge_versions(clients, report);
+}
+
+}  // namespace proxy::switching

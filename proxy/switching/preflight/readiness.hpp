@@ -1,0 +1,67 @@
+#pragma once
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "mapping/next_translation.hpp"
+#include "proxy/mirror/cutover/operations.hpp"
+#include "proxy/switching/handover/client_watch.hpp"
+#include "proxy/switching/journal/state.hpp"
+#include "proxy/switching/preflight/options.hpp"
+#include "proxy/switching/preflight/positions.hpp"
+
+// What a switch needs beyond a promotion. survey.cpp gathers the facts, and readiness.cpp and
+// client_readiness.cpp judge them without I/O.
+namespace proxy::switching {
+
+inline constexpr const char* promoted_remedy =
+    "Exclude it. If the standby's records are not needed, delete it there and run `mirrorpid switch cancel`";
+
+struct ClusterSurvey {
+  kafka::Metadata metadata = {};
+  std::vector<kafka::Group> groups = {};
+  std::vector<kafka::Transaction> transactions = {};
+  std::optional<kafka::ScramUsers> scram_users = {};  // if clients use SCRAM, and they may be described
+  std::string own_user = {};
+};
+
+struct SwitchSurvey {
+  std::int64_t timestamp = 0;
+  std::set<std::int64_t> proxied_producers = {};  // that the replicas have seen
+  Attempt last_attempt = {};
+  std::int64_t last_attempt_end = 0;  // until then, the switch's own transactions ran at the target
+  ClusterSurvey source = {}, target = {};
+  GroupPositions positions = {};
+  std::set<std::string> stale_groups = {};
+  std::set<std::string> fenced_leftovers = {};  // topics of the target that were deleted while it was not a standby
+  kafka::FeatureLevels target_features = {};
+  std::optional<std::int64_t> target_timeout_max_ms = {};
+  std::size_t writers = 0;                // producers per partition, at the source
+  std::vector<std::string> denials = {};  // of what the switch has to do
+};
+
+// Changes nothing.
+Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, PositionWatch& positions, bool has_scram);
+// The topics with their ids and the producers that the source remembers.
+Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::Client& source, cutover::Topics topics);
+
+// Each of these adds what it finds to the report's problems and warnings.
+void judge_replicas(const std::vector<Member>& replicas, const config::Mirror& config, cutover::Report& report);
+void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
+                   const SwitchOptions& options, cutover::Report& report);
+void judge_clusters(const State& state, const assessment::Facts& facts, const SwitchSurvey& survey,
+                    const ClientFacts& clients, const SwitchOptions& options, cutover::Report& report);
+
+// The source's transactional ids whose last producer has used the target directly. Moving one would fence that.
+std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey);
+
+// How Attempt::unmoved names it.
+std::uint32_t checksum_of(const kafka::Transaction& transaction);
+
+// The topics of the source that clients would lose: they neither move nor are excluded.
+std::set<std::string> topics_left_behind(const config::Mirror& config, const kafka::Metadata& source,
+                                         const cutover::Topics& moving);
+
+}  // namespace proxy::switching

@@ -1,0 +1,110 @@
+#include <algorithm>
+#include <utility>
+
+#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/mirror/lifecycle/topic_config.hpp"
+#include "proxy/switching/handover/transaction_mover.hpp"
+#include "proxy/switching/preflight/readiness.hpp"
+
+namespace proxy::switching {
+namespace {
+
+Async<> add_writers(kafka::Client& source, TopicPartition partition, mapping::Handover::Topic& topic) {
+  const auto producers = co_await describe_producers(source, partition);
+  for (const auto& one : producers)
+    topic.writers.push_back({partition.partition, {{one.producer_id}, one.producer_epoch}, one.last_sequence});
+}
+
+Async<ClusterSurvey> survey_cluster(kafka::Client& client, bool has_scram) {
+  ClusterSurvey cluster;
+  co_await client.refresh_metadata();
+  cluster.metadata = client.metadata();
+  cluster.groups = co_await list_application_groups(client);
+  const kafka::TransactionFilter all{.is_unfinished = false};
+  cluster.transactions = co_await client.transactions(all);
+  cluster.own_user = client.cluster().principal().substr(std::string_view("User:").size());
+  try {
+    if (has_scram) cluster.scram_users = co_await client.describe_scram_users();
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  co_return cluster;
+}
+
+// Notes a missing ACL. A request that passes the authorizer may then fail for its invalid content.
+template <typename T>
+Async<> probe(Async<T> request, std::vector<std::string>& denials) {
+  try {
+    co_await request;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    if (error.is_authorization_failure()) denials.emplace_back(error.what());
+  }
+}
+
+// Listings omit what may not be described. Only an ACL for all names covers the one that stands for them.
+Async<> probe_permissions(cutover::Context& context, SwitchSurvey& survey) {
+  const std::string any = "*", group = empty_transaction_group;
+  std::list<Async<>> probes;
+  probes.push_back(probe(context.source.probe_group(any, kafka::Permission::describe), survey.denials));
+  probes.push_back(probe(context.source.transaction(any), survey.denials));
+  if (!survey.source.transactions.empty())
+    probes.push_back(probe(context.destination.probe_group(group, kafka::Permission::read), survey.denials));
+  constexpr std::int32_t invalid_timeout = -1;
+  for (const auto& transaction : survey.source.transactions)
+    probes.push_back(
+        probe(context.destination.init_producer_id(transaction.id, invalid_timeout, nullptr), survey.denials));
+  for (auto& one : probes) co_await one;
+}
+
+Async<> note_if_leftover(kafka::Client& target, std::string topic, SwitchSurvey& survey) {
+  if (survey.source.metadata.topics.contains(topic) || topic.starts_with("__")) co_return;
+  const auto config = co_await target.describe_config(topic);
+  if (is_fenced(config)) survey.fenced_leftovers.insert(topic);
+}
+
+Async<std::optional<std::int64_t>> find_timeout_max(kafka::Client& client) {
+  try {
+    const auto config = co_await client.describe_broker_config(client.metadata().controller);
+    if (const auto limit = number_of(config, "transaction.max.timeout.ms", -1); limit > 0) co_return limit;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  co_return std::nullopt;  // then the first move of the transactions tells, before any client is held
+}
+
+}  // namespace
+
+Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::Client& source, cutover::Topics topics) {
+  std::map<std::string, mapping::Handover::Topic> described;
+  for (const auto& topic : topics) described[topic.name] = {topic.id, topic.destination_id};
+  const auto partitions = cutover::partitions_of(topics);
+  auto describing = cutover::for_each(partitions, [&](const TopicPartition& partition) {
+    return add_writers(source, partition, described.at(partition.topic));
+  });
+  co_await describing;
+  co_return described;
+}
+
+Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, PositionWatch& positions,
+                           bool has_scram) {
+  SwitchSurvey survey{.timestamp = context.source.scheduler().timestamp()};
+  auto target = survey_cluster(context.destination, has_scram);
+  survey.source = co_await survey_cluster(context.source, has_scram);
+  survey.target = co_await target;
+  survey.target_features = co_await context.destination.feature_levels();
+  survey.target_timeout_max_ms = co_await find_timeout_max(context.destination);
+  co_await probe_permissions(context, survey);
+
+  const auto described = co_await describe_writers(context.source, topics);
+  survey.positions = co_await positions.look(survey.source.groups, topics);
+  survey.stale_groups = co_await find_stale_groups(context, survey.target.groups, topics);
+  auto checking = cutover::for_each(survey.target.metadata.topics, [&](const auto& entry) {
+    return note_if_leftover(context.destination, entry.first, survey);
+  });
+  co_await checking;
+  for (const auto& entry : described) survey.writers += entry.second.writers.size();
+  co_return survey;
+}
+
+}  // namespace proxy::switching
