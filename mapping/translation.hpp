@@ -15,7 +15,7 @@
 namespace mapping {
 
 // What clients have learnt at former clusters, in terms of the active one. A switch writes these tables once, so
-// threads and replicas share them without locks.
+// threads and instances share them without locks.
 class Translation {
  public:
   static constexpr std::size_t rows_max = 1'000'000;  // of all tables together

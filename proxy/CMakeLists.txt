@@ -40,7 +40,7 @@ add_library(proxy
   state/setup.cpp state/writer.cpp
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
   session/opening.cpp session/session.cpp
-  server/certificates.cpp server/door.cpp server/history.cpp server/merge_mapper.cpp server/replica_thread.cpp
+  server/certificates.cpp server/door.cpp server/history.cpp server/merge_mapper.cpp server/instance_thread.cpp
   server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/mock_merge.cpp)
 target_link_libraries(proxy PUBLIC filters mirror_service switching)

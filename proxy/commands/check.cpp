@@ -178,7 +178,7 @@ preflight::MirrorReport connect_merge(const config::Config& config, const config
   }
 }
 
-// Checks the journal, and the mirror that the replicas run or would run.
+// Checks the journal, and the mirror that the instances run or would run.
 void connect_switch(const config::Config& config, Connected& connected) {
   const auto journal = inspect_journal(config);
   preflight::Report report;

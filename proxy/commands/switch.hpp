@@ -25,7 +25,7 @@ int switch_status(const MirrorCommand& command);
 // With `switch`, the command from the active cluster to the standby. It stays as it is if no journal can be read.
 MirrorCommand from_active_cluster(MirrorCommand command);
 
-// What replicas with this file would do, as far as the clusters respond.
+// What instances with this file would do, as far as the clusters respond.
 struct JournalFacts {
   std::string damage;                             // why they would not serve, or empty
   std::vector<Finding> findings = {};             // why a cluster cannot be their standby

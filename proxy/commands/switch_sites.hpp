@@ -5,7 +5,7 @@
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/cutover_run.hpp"
-#include "proxy/server/replica_thread.hpp"
+#include "proxy/server/instance_thread.hpp"
 #include "proxy/switching/command/commands.hpp"
 
 namespace proxy {

@@ -29,19 +29,19 @@ void print_switch_text(const switching::Overview& view) {
   line("term", std::to_string(state.rank.term.value));
   line("phase", std::string(to_string(state.phase)) + (view.activity.empty() ? "" : ": " + view.activity));
   if (!state.attempt.cancelled.empty()) line("last", "the switch was cancelled: " + state.attempt.cancelled);
-  for (const auto& replica : view.replicas)
-    line("instance", replica.name + (replica.confirmed < state.rank ? ", has not confirmed this phase" : ""));
+  for (const auto& instance : view.instances)
+    line("instance", instance.name + (instance.confirmed < state.rank ? ", has not confirmed this phase" : ""));
   for (const auto& problem : view.problems.all()) line("problem", problem.text());
   for (const auto& note : view.notes) line("note", note.text());
 }
 
 void print_switch_json(const switching::Overview& view) {
   const auto& state = view.state;
-  boost::json::array replicas;
-  for (const auto& replica : view.replicas)
-    replicas.push_back({{"name", replica.name},
-                        {"confirmed", replica.confirmed >= state.rank},
-                        {"problems", boost::json::value_from(replica.problems)}});
+  boost::json::array instances;
+  for (const auto& instance : view.instances)
+    instances.push_back({{"name", instance.name},
+                         {"confirmed", instance.confirmed >= state.rank},
+                         {"problems", boost::json::value_from(instance.problems)}});
   auto findings = view.problems.all();
   findings.insert(findings.end(), view.notes.begin(), view.notes.end());
   print(boost::json::serialize(boost::json::object{{"active", view.active},
@@ -52,7 +52,7 @@ void print_switch_json(const switching::Overview& view) {
                                                    {"phase", to_string(state.phase)},
                                                    {"activity", view.activity},
                                                    {"cancelled", state.attempt.cancelled},
-                                                   {"replicas", std::move(replicas)},
+                                                   {"replicas", std::move(instances)},
                                                    {"problems", boost::json::value_from(texts_of(view.problems.all()))},
                                                    {"findings", findings_json(findings)}}));
 }

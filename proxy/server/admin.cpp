@@ -124,7 +124,7 @@ Response answer(const Request& request, const tcp::endpoint& peer, const Shown& 
   } else if (path == "/readyz") {
     response.body() =
         service.server().is_ready() ? "ok\n"
-        : service.server().replica() != nullptr && !service.server().replica()->has_lease()
+        : service.server().switch_instance() != nullptr && !service.server().switch_instance()->has_lease()
             ? "not ready: the switch's journal has not given this instance a lease\n"
             : "not ready: the destination's nodes or the state topic are not loaded yet, or the proxy is stopping\n";
     if (!service.server().is_ready()) response.result(http::status::service_unavailable);

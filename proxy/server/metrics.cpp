@@ -200,7 +200,7 @@ std::string metrics_text(const Service& service) {
       store != nullptr ? mapping::is_deferred : +[](mapping::Outcome) { return false; });
   if (store != nullptr) add_state(families, store->status());
   add_copies(families, service.mirrors());
-  if (const auto* replica = server.replica()) add_switch(families, replica->status());
+  if (const auto* instance = server.switch_instance()) add_switch(families, instance->status());
   return prometheus::TextSerializer().Serialize(families);
 }
 
@@ -238,7 +238,7 @@ std::string status_json(const Service& service) {
   add_moment(status, server);
   if (server.store() != nullptr) status["state"] = state_object(*server.store());
   add_copies(status, service.mirrors());
-  if (const auto* replica = server.replica()) status["switch"] = switch_object(replica->status());
+  if (const auto* instance = server.switch_instance()) status["switch"] = switch_object(instance->status());
   return boost::json::serialize(status);
 }
 

@@ -264,16 +264,17 @@ Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
   for (std::size_t i = 0; i < threads; ++i)
     workers_.push_back(std::make_unique<Worker>(context_, sources_.size(),
                                                 std::max<std::size_t>(1, connections_max_ / threads), route));
-  if (config_.switching) replica_.emplace(context_, upstreams_, sources_, workers_);
+  if (config_.switching) switch_instance_.emplace(context_, upstreams_, sources_, workers_);
   return {};
 }
 
 // Nobody may be served before the journal has said which cluster is active.
 Result<> Server::await_orders(const std::function<bool()>& is_cancelled) {
-  if (auto started = replica_->start(); !started) return started;
-  while (!replica_->has_lease()) {
-    if (const auto status = replica_->status(); status.is_refused) return Failure{status.problem};
-    if (is_cancelled()) return failure("the switch's journal was not read by then: {}", replica_->status().problem);
+  if (auto started = switch_instance_->start(); !started) return started;
+  while (!switch_instance_->has_lease()) {
+    if (const auto status = switch_instance_->status(); status.is_refused) return Failure{status.problem};
+    if (is_cancelled())
+      return failure("the switch's journal was not read by then: {}", switch_instance_->status().problem);
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   }
   return {};
@@ -298,7 +299,7 @@ Result<> Server::load_state(const std::function<bool()>& is_cancelled) {
 Result<> Server::start(const std::function<bool()>& is_cancelled) {
   if (auto prepared = workers_.empty() ? prepare() : Result<>(); !prepared) return prepared;
   if (auto loaded = load_state(is_cancelled); !loaded) return loaded;
-  if (auto ordered = replica_ ? await_orders(is_cancelled) : Result<>(); !ordered) return ordered;
+  if (auto ordered = switch_instance_ ? await_orders(is_cancelled) : Result<>(); !ordered) return ordered;
   for (auto& listener : listeners_) {
     ErrorCode error;
     listener.acceptor.listen(asio::socket_base::max_listen_connections, error);
@@ -325,7 +326,7 @@ Result<> Server::start_threads() {
     for (auto& worker : workers_) threads_.emplace_back([&worker = *worker] { worker.run(); });
   } catch (const std::system_error& error) {
     for (auto& listener : listeners_) close(listener);
-    if (replica_) replica_->stop();
+    if (switch_instance_) switch_instance_->stop();
     workers_.resize(threads_.empty() ? 0 : threads_.size() - 1);
     return failure("cannot start a thread: {}", error.what());
   }
@@ -429,7 +430,7 @@ bool Server::has_connections() const {
 
 bool Server::stop(const Endpoints& shared) {
   if (threads_.empty()) {
-    if (replica_) replica_->stop();
+    if (switch_instance_) switch_instance_->stop();
     if (store_) store_->stop();
     return true;
   }
@@ -443,7 +444,7 @@ bool Server::stop(const Endpoints& shared) {
   accept_io_.stop();
   for (auto& thread : threads_) thread.join();
   threads_.clear();
-  if (replica_) replica_->stop();
+  if (switch_instance_) switch_instance_->stop();
   watchers_.clear();
   if (store_) store_->stop();
   return all_through;
@@ -452,8 +453,8 @@ bool Server::stop(const Endpoints& shared) {
 std::vector<Condition> Server::conditions() const {
   std::vector<Condition> all{
       {"destination-nodes", "no bootstrap server has told the destination's nodes yet", !cluster().nodes().empty()}};
-  if (replica_)
-    all.push_back({"switch-lease", "the journal has not given this instance a lease", replica_->has_lease()});
+  if (switch_instance_)
+    all.push_back({"switch-lease", "the journal has not given this instance a lease", switch_instance_->has_lease()});
   if (store_) all.push_back({"state-topic", "it is not loaded yet", is_serving_ || store_->status().is_ready});
   all.push_back({"listeners", "they do not accept connections yet", is_serving_});
   all.push_back({"not-stopping", "the proxy is stopping", !is_stopping_});

@@ -16,7 +16,7 @@
 #include "proxy/base/result.hpp"
 #include "proxy/net/listen.hpp"
 #include "proxy/server/certificates.hpp"
-#include "proxy/server/replica_thread.hpp"
+#include "proxy/server/instance_thread.hpp"
 #include "proxy/server/worker.hpp"
 #include "proxy/session/context.hpp"
 #include "proxy/state/store.hpp"
@@ -81,12 +81,13 @@ class Server {
   void take_pulse(std::function<void()> is_alive);
 
   std::deque<Totals> totals() const;  // one a source, in the order of the configuration
-  const ClusterMap& cluster() const { return upstreams_[replica_ ? replica_->active_site() : 0].nodes; }
+  const ClusterMap& cluster() const { return upstreams_[switch_instance_ ? switch_instance_->active_site() : 0].nodes; }
   // Nothing without `switch`, or before prepare().
-  const ReplicaThread* replica() const { return replica_ ? &*replica_ : nullptr; }
+  const InstanceThread* switch_instance() const { return switch_instance_ ? &*switch_instance_ : nullptr; }
   // Serves, and knows the destination's nodes.
   bool is_ready() const {
-    return is_serving_ && !is_stopping_ && !cluster().nodes().empty() && (!replica_ || replica_->has_lease());
+    return is_serving_ && !is_stopping_ && !cluster().nodes().empty() &&
+           (!switch_instance_ || switch_instance_->has_lease());
   }
   std::vector<Condition> conditions() const;                                         // for that, one by one
   const std::vector<CertificateEnd>& certificates() const { return certificates_; }  // as they were at start
@@ -136,7 +137,7 @@ class Server {
   std::size_t connections_max_ = 0;
   std::vector<std::thread> threads_;
   std::list<ClusterWatcher> watchers_;
-  std::optional<ReplicaThread> replica_;
+  std::optional<InstanceThread> switch_instance_;
   std::function<void()> on_failure_;
   std::atomic<bool> is_serving_ = false;
   std::atomic<bool> is_stopping_ = false;

@@ -204,8 +204,8 @@ void Service::replace_mirrors(const std::set<std::string>& gone, Mirrors begun) 
 
 // Runs the mirror from the active cluster to the standby, while there is one.
 void Service::follow_switch() {
-  const auto* replica = server().replica();
-  const auto status = replica != nullptr ? replica->status() : switching::ReplicaStatus();
+  const auto* instance = server().switch_instance();
+  const auto status = instance != nullptr ? instance->status() : switching::InstanceStatus();
   const auto site = status.mirrored_site;
   const auto clusters = config::clusters_of(config());
   std::vector<config::Mirror> wanted;

@@ -6,13 +6,13 @@
 namespace proxy {
 namespace {
 
-std::set<std::string> replica_names(const switching::ReplicaStatus& status) {
+std::set<std::string> instance_names(const switching::InstanceStatus& status) {
   std::set<std::string> names;
-  for (const auto& replica : status.replicas) names.insert(replica.name);
+  for (const auto& instance : status.instances) names.insert(instance.name);
   return names;
 }
 
-double busy_seconds(const switching::ReplicaStatus& status) {
+double busy_seconds(const switching::InstanceStatus& status) {
   return std::chrono::duration<double>(status.busy_for).count();
 }
 
@@ -36,7 +36,7 @@ boost::json::value groups_value(const std::optional<switching::GroupTally>& tall
 
 }  // namespace
 
-void add_switch(std::vector<prometheus::MetricFamily>& families, const switching::ReplicaStatus& status) {
+void add_switch(std::vector<prometheus::MetricFamily>& families, const switching::InstanceStatus& status) {
   const auto add_gauge = [&](const char* name, const char* help) -> prometheus::MetricFamily& {
     return families.emplace_back(
         prometheus::MetricFamily{std::string("mirrorpid_switch_") + name, help, prometheus::MetricType::Gauge, {}});
@@ -49,7 +49,7 @@ void add_switch(std::vector<prometheus::MetricFamily>& families, const switching
   add("problem", "1 while a journal is unavailable, damaged or foreign.", status.problem.empty() ? 0 : 1);
   add("term", "How many switches the clients have been through.", state.rank.term.value);
   add("busy_seconds", "How long the current switch has been going on; 0 without one.", busy_seconds(status));
-  add("replicas", "Instances that send heartbeats.", static_cast<double>(replica_names(status).size()));
+  add("replicas", "Instances that send heartbeats.", static_cast<double>(instance_names(status).size()));
   add("table_rows", "Rows of the translation tables.", static_cast<double>(status.table_rows));
   auto& phases = add_gauge("phase", "1 for the current phase.");
   for (const auto name : switching::phase_names)
@@ -63,9 +63,9 @@ void add_switch(std::vector<prometheus::MetricFamily>& families, const switching
   for (const auto& name : tally.unclean_names) add_sample(unclean, "group", name, 1);
 }
 
-boost::json::object switch_object(const switching::ReplicaStatus& status) {
+boost::json::object switch_object(const switching::InstanceStatus& status) {
   const auto state = status.state.value_or(switching::State());
-  const auto names = replica_names(status);
+  const auto names = instance_names(status);
   return {{"has_lease", status.has_lease},   {"problem", status.problem},
           {"term", state.rank.term.value},   {"active_cluster", state.active},
           {"phase", to_string(state.phase)}, {"busy_seconds", busy_seconds(status)},

@@ -8,9 +8,9 @@
 
 namespace proxy {
 
-void add_switch(std::vector<prometheus::MetricFamily>& families, const switching::ReplicaStatus& status);
+void add_switch(std::vector<prometheus::MetricFamily>& families, const switching::InstanceStatus& status);
 
 // The same for /api/v1/status.
-boost::json::object switch_object(const switching::ReplicaStatus& status);
+boost::json::object switch_object(const switching::InstanceStatus& status);
 
 }  // namespace proxy

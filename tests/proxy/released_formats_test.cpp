@@ -146,15 +146,15 @@ TEST_CASE("every phase of a switch of 0.3 is known") {
   CHECK((state && to_string(state->phase) == phase));
 }
 
-TEST_CASE("a replica's heartbeat of 0.3 is read whole") {
-  const switching::Member replica{
+TEST_CASE("an instance's heartbeat of 0.3 is read whole") {
+  const switching::Member instance{
       .id = "aed2efe02c093baf",
       .name = "vm/14630",
       .heartbeat = 49,
       .confirmed = {{1}, 1},
       .standby = "S2KTeZuAl2Z-sN1KUHlbbw",
       .problems = {"cannot fetch destination metadata: 127.0.0.1:28481: cannot connect: Connection refused"}};
-  CHECK(switching::parse_member(released_heartbeat) == replica);
+  CHECK(switching::parse_member(released_heartbeat) == instance);
 }
 
 TEST_CASE("the fenced topics of a switch of 0.3 are read whole") {

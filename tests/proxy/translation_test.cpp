@@ -236,7 +236,7 @@ TEST_CASE("clients are not told of the switch's own topics") {
         metadata({"orders"}));
 }
 
-TEST_CASE("a replica reports members and producers for a while, and the lowest versions of open connections") {
+TEST_CASE("an instance reports members and producers for a while, and the lowest versions of open connections") {
   const auto member = [](std::int16_t key, codec::Version version, bool is_flexible, int numbers) {
     Writer out(is_flexible);
     out.integer(key).integer(version).integer(7).classic_string("app").no_tags().string("billing");

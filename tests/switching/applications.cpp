@@ -102,7 +102,7 @@ class TransactionalApplication final : public Application {
     return std::make_unique<TransactionalProducer>(clock_, environment_.dial, environment_.oracle, id_, name, release_);
   }
 
-  // A coordinator fences a producer whose transaction has timed out, for example behind a frozen replica. It also
+  // A coordinator fences a producer whose transaction has timed out, for example behind a frozen instance. It also
   // aborts the open transaction for a zombie's InitProducerId, before it looks at the epoch.
   void note_fatal_error() {
     if (clock_.now() - began_at_ >= memory::Options().transaction_timeout)

@@ -11,7 +11,7 @@ struct Workload {
   bool has_transactions = true;     // the ids `pay` with Java 3.9 and `ship` with Java 4
   bool has_zombies = false;         // their producers are replaced now and then, and the former ones wake up later
   bool has_groups = false;          // see start_groups()
-  bool has_pinned_members = false;  // the two members of each group connect to different replicas
+  bool has_pinned_members = false;  // the two members of each group connect to different instances
 };
 
 // Applications are busy around a switch, and slow otherwise, which keeps a run cheap.
@@ -30,7 +30,7 @@ class Pace {
   proxy::Signal hurried_;
 };
 
-// What a replica that forwards does with its clients at the moment.
+// What an instance that forwards does with its clients at the moment.
 struct Service {
   memory::Cluster& cluster;
   proxy::Gate gate;
@@ -40,7 +40,7 @@ struct Environment {
   standby::World& world;
   const Dial& dial;
   Oracle& oracle;
-  std::function<std::optional<Service>()> service;  // of any replica
+  std::function<std::optional<Service>()> service;  // of any instance
   std::function<Dial(std::size_t number)> dial_of_member = {};
   bool has_consumer_protocol = false;               // at both clusters
   std::map<std::string, GroupLedger> ledgers = {};  // by group

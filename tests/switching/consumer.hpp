@@ -8,8 +8,8 @@ namespace switch_simulation {
 // What the members of both group protocols share: the coordinator, the positions and the commits. It stands for Java's
 // consumer with auto.offset.reset=latest, which commits every 5 s and before it gives up a partition.
 //
-// Its requests to the coordinator pass through the replicas. Fetch and OffsetFetch are a model that follows the gate of
-// any one replica.
+// Its requests to the coordinator pass through the instances. Fetch and OffsetFetch are a model that follows the gate
+// of any one instance.
 class Consumer : public Application {
  public:
   struct Settings {

@@ -38,8 +38,8 @@ Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options
       if (workload.has_groups) a.add_acl(allow(proxied_user, kafka::Acl::Operation::read, "*", resource));
   }
   for (auto* cluster : sites) allow_moving_transactions(*cluster);
-  start_replica(0);
-  start_replica(1);
+  start_instance(0);
+  start_instance(1);
   watching_ = watch();
   if (workload.has_groups) options.settle = switching::SwitchOptions().settle;
   environment_.has_consumer_protocol = !a.options().is_kafka_3 && !b.options().is_kafka_3;
@@ -53,29 +53,29 @@ Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options
 Deployment::~Deployment() {
   watching_ = {};
   applications_.clear();
-  replicas = {};
+  instances = {};
   if (std::getenv("MIRRORPID_SIMULATION_LOG") == nullptr) return;  // NOLINT(concurrency-mt-unsafe): one thread
   for (const auto& line : log()) std::puts(line.c_str());
 }
 
-void Deployment::start_replica(std::size_t index) {
-  kill_replica(index);
-  replicas.at(index) = std::make_unique<SimulatedReplica>(*this, file, oracle);
+void Deployment::start_instance(std::size_t index) {
+  kill_instance(index);
+  instances.at(index) = std::make_unique<SimulatedInstance>(*this, file, oracle);
 }
 
-void Deployment::kill_replica(std::size_t index) {
-  if (replicas.at(index)) note(fmt::format("replica {} is killed", index));
-  if (cut_connections_) cut_connections_->erase(replicas.at(index).get());
-  replicas.at(index).reset();
+void Deployment::kill_instance(std::size_t index) {
+  if (instances.at(index)) note(fmt::format("instance {} is killed", index));
+  if (cut_connections_) cut_connections_->erase(instances.at(index).get());
+  instances.at(index).reset();
 }
 
-void Deployment::restart_replica(std::size_t index) {
-  auto former = std::move(replicas.at(index));
+void Deployment::restart_instance(std::size_t index) {
+  auto former = std::move(instances.at(index));
   if (cut_connections_) cut_connections_->erase(former.get());
   clock.run(former->stop());
   former.reset();
-  start_replica(index);
-  if (!run_until([&] { return replicas.at(index)->has_started(); }, 1min)) oracle.report("a replica does not start");
+  start_instance(index);
+  if (!run_until([&] { return instances.at(index)->has_started(); }, 1min)) oracle.report("an instance does not start");
 }
 
 void Deployment::misname(Cluster& cluster, Cluster& other) {
@@ -99,20 +99,20 @@ void Deployment::expect_service(const std::function<void()>& incident) {
 }
 
 void Deployment::check_service() {
-  for (const auto& replica : replicas) {
-    if (!replica || !replica->has_started()) continue;
-    const auto before = cut_connections_->try_emplace(replica.get(), replica->cut_connections()).first->second;
-    const auto* orders = replica->forwarding();
-    if (orders == nullptr || orders->gate != proxy::Gate::open || replica->cut_connections() != before)
-      oracle.report("a replica does not serve a client that the active cluster would");
+  for (const auto& instance : instances) {
+    if (!instance || !instance->has_started()) continue;
+    const auto before = cut_connections_->try_emplace(instance.get(), instance->cut_connections()).first->second;
+    const auto* orders = instance->forwarding();
+    if (orders == nullptr || orders->gate != proxy::Gate::open || instance->cut_connections() != before)
+      oracle.report("an instance does not serve a client that the active cluster would");
   }
 }
 
 std::optional<Service> Deployment::service() {
   const auto first = clock.random();
-  for (std::size_t i = 0; i < replicas.size(); ++i) {
-    const auto& replica = replicas.at((first + i) % replicas.size());
-    if (const auto* orders = replica ? replica->forwarding() : nullptr)
+  for (std::size_t i = 0; i < instances.size(); ++i) {
+    const auto& instance = instances.at((first + i) % instances.size());
+    if (const auto* orders = instance ? instance->forwarding() : nullptr)
       return Service{*sites.at(orders->site), orders->gate};
   }
   return std::nullopt;
@@ -129,8 +129,8 @@ Outcome Deployment::finish(const SwitchProcess& command) {
 
 switching::State Deployment::latest() {
   switching::State highest;
-  for (const auto& replica : replicas)
-    if (const auto known = replica ? replica->status().state : std::nullopt; known && known->rank > highest.rank)
+  for (const auto& instance : instances)
+    if (const auto known = instance ? instance->status().state : std::nullopt; known && known->rank > highest.rank)
       highest = *known;
   return highest;
 }
@@ -142,21 +142,21 @@ bool Deployment::reach(switching::Phase phase) {
 }
 
 bool Deployment::recover() {
-  const auto serves = [&](const auto& replica) {
-    const auto* orders = replica ? replica->forwarding() : nullptr;
-    return !replica || (orders != nullptr && orders->gate == proxy::Gate::open && orders->site == active());
+  const auto serves = [&](const auto& instance) {
+    const auto* orders = instance ? instance->forwarding() : nullptr;
+    return !instance || (orders != nullptr && orders->gate == proxy::Gate::open && orders->site == active());
   };
-  if (!run_until([&] { return latest().phase == switching::Phase::idle && std::ranges::all_of(replicas, serves); },
+  if (!run_until([&] { return latest().phase == switching::Phase::idle && std::ranges::all_of(instances, serves); },
                  5min))
     return false;
   for (const auto& application : applications_) application->has_progressed = false;
   return run_until([&] { return std::ranges::all_of(applications_, &Application::has_progressed); }, 5min);
 }
 
-// The load balancer does not notice that a replica is frozen, or has no lease.
-std::unique_ptr<wire::Socket> Deployment::connect(std::size_t first_replica, std::uint16_t port) {
-  for (std::size_t i = 0; i < replicas.size(); ++i)
-    if (const auto& replica = replicas.at((first_replica + i) % replicas.size())) return replica->accept(port);
+// The load balancer does not notice that an instance is frozen, or has no lease.
+std::unique_ptr<wire::Socket> Deployment::connect(std::size_t first_instance, std::uint16_t port) {
+  for (std::size_t i = 0; i < instances.size(); ++i)
+    if (const auto& instance = instances.at((first_instance + i) % instances.size())) return instance->accept(port);
   return nullptr;
 }
 
@@ -165,8 +165,8 @@ Async<> Deployment::watch() {
     co_await clock.sleep(20ms);
     std::array<bool, 2> is_served{};
     bool is_switching = false;
-    for (const auto& replica : replicas) {
-      const auto* orders = replica ? replica->forwarding() : nullptr;
+    for (const auto& instance : instances) {
+      const auto* orders = instance ? instance->forwarding() : nullptr;
       if (orders == nullptr) continue;
       if (orders->gate < proxy::Gate::holding) is_served.at(orders->site) = true;
       is_switching |= orders->gate >= proxy::Gate::quiet || !orders->groups.carried_members.empty();

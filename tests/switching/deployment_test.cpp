@@ -17,40 +17,40 @@ void remove_pairing(Deployment& world) {
   for (auto* cluster : world.sites) append(world, *cluster, proxy::switch_journal_name, "pairing", "{}");
 }
 
-void stop_replicas(Deployment& world) {
-  for (std::size_t index = 0; index < world.replicas.size(); ++index) world.kill_replica(index);
+void stop_instances(Deployment& world) {
+  for (std::size_t index = 0; index < world.instances.size(); ++index) world.kill_instance(index);
 }
 
 }  // namespace
 
-TEST_CASE("a replica does not follow the journal of an earlier migration, and starts once that has ended") {
+TEST_CASE("an instance does not follow the journal of an earlier migration, and starts once that has ended") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);
   auto& next = add_stranger(world);
   world.file.clusters = {&next, &world.b};
-  CHECK_THAT(expect_problem(world, "replicas_running", SwitchVerb::end), mentions("replica-"));
-  stop_replicas(world);
+  CHECK_THAT(expect_problem(world, "replicas_running", SwitchVerb::end), mentions("instance-"));
+  stop_instances(world);
   if (GENERATE(false, true)) remove_pairing(world);
 
-  SimulatedReplica replica(world, world.file, world.oracle);
+  SimulatedInstance instance(world, world.file, world.oracle);
   world.run_for(1min);
-  CHECK_FALSE(replica.has_started());
-  CHECK(replica.status().is_refused);
-  CHECK_THAT(replica.status().problem, mentions("began at cluster a") && mentions("now use b-1:9092") &&
-                                           mentions("as `destination`") && mentions("mirrorpid switch end"));
+  CHECK_FALSE(instance.has_started());
+  CHECK(instance.status().is_refused);
+  CHECK_THAT(instance.status().problem, mentions("began at cluster a") && mentions("now use b-1:9092") &&
+                                            mentions("as `destination`") && mentions("mirrorpid switch end"));
   CHECK(next.topics() == std::vector<std::string>{"theirs"});
   CHECK_THAT(expect_command(world, 1, SwitchVerb::status), mentions("does not match this file"));
 
   SECTION("it ends") {
     expect_command(world, 0, SwitchVerb::end);
-    REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
-    CHECK(replica.forwarding()->site == 0);
+    REQUIRE(world.run_until([&] { return instance.forwarding() != nullptr; }, 1min));
+    CHECK(instance.forwarding()->site == 0);
     CHECK(world.run_until([&] { return world.b.has_topic("theirs"); }, 1min));
     CHECK_FALSE(next.has_topic(topic_name));
   }
   SECTION("it moves on") {
     auto& third = world.add({.name = "c"});
-    SimulatedReplica continuing(world, {{&world.b, &third}}, world.oracle);
+    SimulatedInstance continuing(world, {{&world.b, &third}}, world.oracle);
     REQUIRE(world.run_until([&] { return third.has_topic(topic_name); }, 1min));
     CHECK(continuing.forwarding()->view.translation->term().value == 1);
   }
@@ -63,58 +63,58 @@ TEST_CASE("a journal that switch end could not reach does not take the clients o
   auto &kept = is_behind ? world.b : world.a, &gone = is_behind ? world.a : world.b;
   if (is_behind) gone.stop();
   expect_command(world, 0, is_behind ? SwitchVerb::failover : SwitchVerb::move, 1);
-  stop_replicas(world);
+  stop_instances(world);
   world.file.clusters = {&kept};
   CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("is not in this file, and keeps its journal"));
   gone.start();
   const bool has_begun = GENERATE(false, true);
   if (has_begun) {
-    const SimulatedReplica alone(world, world.file, world.oracle);
+    const SimulatedInstance alone(world, world.file, world.oracle);
     world.run_for(1min);
   }
 
-  SimulatedReplica replica(world, {{&kept, &gone}}, world.oracle);
+  SimulatedInstance instance(world, {{&kept, &gone}}, world.oracle);
   SECTION("the destination responds") {
     world.run_for(1min);
-    CHECK(replica.has_started() == has_begun);
-    CHECK_THAT(replica.status().problem, mentions("mirrorpid switch end"));
+    CHECK(instance.has_started() == has_begun);
+    CHECK_THAT(instance.status().problem, mentions("mirrorpid switch end"));
     world.file.clusters = {&gone};
     expect_command(world, 0, SwitchVerb::end);
-    REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
-    CHECK(replica.forwarding()->site == 0);
+    REQUIRE(world.run_until([&] { return instance.forwarding() != nullptr; }, 1min));
+    CHECK(instance.forwarding()->site == 0);
   }
   SECTION("it responds late") {
-    replica.cut_off({&kept});
+    instance.cut_off({&kept});
     world.run_for(10s);
-    replica.cut_off({});
+    instance.cut_off({});
     world.run_for(10s);
-    CHECK(replica.forwarding() == nullptr);
-    CHECK_THAT(replica.status().problem, mentions("Restart this instance"));
+    CHECK(instance.forwarding() == nullptr);
+    CHECK_THAT(instance.status().problem, mentions("Restart this instance"));
   }
 }
 
 TEST_CASE("the journal of a retired cluster does not displace that of the next deployment") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);
-  stop_replicas(world);
+  stop_instances(world);
   world.file.clusters = {&world.b};
   expect_command(world, 0, SwitchVerb::end);
-  const SimulatedReplica alone(world, world.file, world.oracle);
+  const SimulatedInstance alone(world, world.file, world.oracle);
   world.run_for(1min);
-  SimulatedReplica replica(world, {{&world.b, &world.a}}, world.oracle);
-  REQUIRE(world.run_until([&] { return replica.forwarding() != nullptr; }, 1min));
-  CHECK(replica.forwarding()->view.translation->term().value == 0);
-  CHECK_THAT(replica.status().problem, mentions("a-1:9092 has the"));
+  SimulatedInstance instance(world, {{&world.b, &world.a}}, world.oracle);
+  REQUIRE(world.run_until([&] { return instance.forwarding() != nullptr; }, 1min));
+  CHECK(instance.forwarding()->view.translation->term().value == 0);
+  CHECK_THAT(instance.status().problem, mentions("a-1:9092 has the"));
 }
 
 TEST_CASE("a standby that began late is healthy, and the history stays through a switch and back") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   const kafka::TopicPartition events{"events", 0};
-  stop_replicas(world);
+  stop_instances(world);
   world.a.create_topic("events", 1, 3);
   REQUIRE(world.a.produce("User:admin", events, {{world.clock.timestamp(), "key", "old"}}));
   world.file.start.kind = config::Start::Kind::latest;
-  for (std::size_t i = 0; i < world.replicas.size(); ++i) world.start_replica(i);
+  for (std::size_t i = 0; i < world.instances.size(); ++i) world.start_instance(i);
   world.run_for(1min);
   REQUIRE(world.b.log_start(events) == 1);
   expect_command(world, 0, SwitchVerb::status);
@@ -128,16 +128,16 @@ TEST_CASE("a standby that began late is healthy, and the history stays through a
 TEST_CASE("after switch end, a new deployment has to begin at the active cluster, and reverse gives it its standby") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);
-  stop_replicas(world);
+  stop_instances(world);
   CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("needs b-1:9092 as its `destination`"));
-  world.start_replica(0);
+  world.start_instance(0);
   world.run_for(20s);
   CHECK_THAT(expect_problem(world, "promoted", SwitchVerb::status), mentions("refuses all writes"));
-  stop_replicas(world);
+  stop_instances(world);
   expect_command(world, 0, SwitchVerb::end);
 
   world.file.clusters = {&world.b, &world.a};
-  const SimulatedReplica replica(world, world.file, world.oracle);
+  const SimulatedInstance instance(world, world.file, world.oracle);
   world.run_for(20s);
   expect_problem(world, "diverged", SwitchVerb::status);
   expect_command(world, 0, SwitchVerb::reverse);
@@ -150,12 +150,12 @@ TEST_CASE("a copy of the journal that release 0.3 has made gets the deployment's
   Deployment world;
   world.oracle.has_failed_over = true;
   auto copy = world.latest();
-  stop_replicas(world);
+  stop_instances(world);
   copy.deployment.clear();
   world.b.delete_topic(proxy::switch_journal_name);
   world.b.create_topic(proxy::switch_journal_name, 1, 3);
   append(world, world.b, proxy::switch_journal_name, "state/0/0/0", switching::serialize(copy));
-  world.start_replica(0);
+  world.start_instance(0);
   expect_clients_at(world, 0);
   world.run_for(10s);
   world.a.stop();
@@ -166,16 +166,16 @@ TEST_CASE("a copy of the journal that release 0.3 has made gets the deployment's
 TEST_CASE("with a silent destination, a journal without addresses is followed only if its topics came from there") {
   Deployment world(1, {}, {}, {.idempotent_producers = 0, .has_transactions = false});
   expect_command(world, 0, SwitchVerb::move, 1);
-  stop_replicas(world);
+  stop_instances(world);
   remove_pairing(world);
   auto& next = add_stranger(world);
   next.stop();
-  SimulatedReplica replica(world, {{&next, &world.b}}, world.oracle);
+  SimulatedInstance instance(world, {{&next, &world.b}}, world.oracle);
   world.run_for(1min);
-  CHECK_FALSE(replica.has_started());
-  CHECK_THAT(replica.status().problem, mentions("name the active one as `destination`"));
+  CHECK_FALSE(instance.has_started());
+  CHECK_THAT(instance.status().problem, mentions("name the active one as `destination`"));
   world.a.stop();
-  const SimulatedReplica continuing(world, world.file, world.oracle);
+  const SimulatedInstance continuing(world, world.file, world.oracle);
   CHECK(world.run_until([&] { return continuing.has_started(); }, 1min));
 }
 
@@ -197,7 +197,7 @@ TEST_CASE("an operator's own limit is no fence of the deployment") {
 
 TEST_CASE("switch end removes a damaged journal too") {
   Deployment world;
-  stop_replicas(world);
+  stop_instances(world);
   append(world, world.b, proxy::switch_journal_name, "state/0/9/0", "damaged");
   expect_command(world, 0, SwitchVerb::end);
   for (auto* cluster : world.sites) CHECK_FALSE(cluster->has_topic(proxy::switch_journal_name));
@@ -208,11 +208,11 @@ TEST_CASE("switch end removes both journals, but not in the middle of a switch")
   auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(SwitchPhase::hold));
   command.reset();
-  stop_replicas(world);
+  stop_instances(world);
   expect_problem(world, "switch_under_way", SwitchVerb::end);
-  world.start_replica(0);
+  world.start_instance(0);
   expect_clients_at(world, 0);
-  stop_replicas(world);
+  stop_instances(world);
   CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("b-1:9092 is not the active cluster"));
   for (auto* cluster : world.sites) CHECK_FALSE(cluster->has_topic(proxy::switch_journal_name));
   CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("no journal"));
@@ -221,22 +221,22 @@ TEST_CASE("switch end removes both journals, but not in the middle of a switch")
 TEST_CASE("a journal without addresses continues in term 2, also beside a rebuilt destination") {
   Deployment world;
   for (const std::size_t target : {1U, 0U, 1U}) {
-    stop_replicas(world);
+    stop_instances(world);
     remove_pairing(world);
-    world.start_replica(0);
+    world.start_instance(0);
     world.run_for(1min);
     expect_command(world, 0, SwitchVerb::move, target);
     expect_command(world, 0, SwitchVerb::reverse);
   }
-  stop_replicas(world);
+  stop_instances(world);
   remove_pairing(world);
   world.rebuild(world.a, "a2");
-  world.start_replica(0);
+  world.start_instance(0);
   expect_clients_at(world, 1);
   CHECK(world.run_until([&] { return world.a.has_topic(topic_name); }, 1min));
 }
 
-TEST_CASE("no switch begins beside a replica of release 0.3, whose command sees a problem in every later one") {
+TEST_CASE("no switch begins beside an instance of release 0.3, whose command sees a problem in every later one") {
   Deployment world;
   auto heartbeat =
       boost::json::parse(switching::serialize(switching::Member{.id = "old", .name = "old/1"})).as_object();
@@ -250,12 +250,12 @@ TEST_CASE("no switch begins beside a replica of release 0.3, whose command sees 
   expect_command(world, 0, SwitchVerb::move, 1);
 }
 
-TEST_CASE("a replica with another selection that starts during a switch cancels it") {
+TEST_CASE("an instance with another selection that starts during a switch cancels it") {
   Deployment world;
   world.options.settle = 6s;
   const auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(SwitchPhase::settle));
-  const SimulatedReplica other(world, {world.sites, {".*"}, {topic_name}}, world.oracle);
+  const SimulatedInstance other(world, {world.sites, {".*"}, {topic_name}}, world.oracle);
   CHECK_THAT(world.finish(*command).error, mentions("cancelled") && mentions("`switch.exclude` differ"));
   expect_clients_at(world, 0);
 }
@@ -278,7 +278,7 @@ TEST_CASE("a transactional id that has only been initialised at the standby is r
 TEST_CASE("a transactional id that has moved by hand is refused before it is fenced, and can be left alone") {
   Deployment world;
   world.file.exclude = {"theirs"};
-  for (const std::size_t index : {0U, 1U}) world.restart_replica(index);
+  for (const std::size_t index : {0U, 1U}) world.restart_instance(index);
   const auto transact = [&](Cluster& cluster, const char* topic) {
     REQUIRE(cluster.add_to_transaction(standby::app, "moved", {topic, 0}));
     REQUIRE(cluster.end_transaction("moved", true));

@@ -15,9 +15,9 @@ TEST_CASE("a failover needs only the standby, and the former cluster is fenced w
   CHECK_THAT(expect_command(world, 1, SwitchVerb::move, 1), mentions("use --failover"));
   expect_command(world, 0, SwitchVerb::failover, 1);
   expect_clients_at(world, 1);
-  CHECK(world.replicas[0]->forwarding()->view.translation->has_failed_over_since({}));
+  CHECK(world.instances[0]->forwarding()->view.translation->has_failed_over_since({}));
 
-  world.start_replica(0);
+  world.start_instance(0);
   expect_clients_at(world, 1);
   world.a.start();
   CHECK(world.run_until([&] { return !world.a.accepts_writes(app, orders); }, 2min));
@@ -119,7 +119,7 @@ TEST_CASE("a failover works although the lost cluster has been rebuilt") {
   expect_clients_at(world, 1);
 }
 
-TEST_CASE("a partition without a leader holds up only its own promotion, which the replicas finish") {
+TEST_CASE("a partition without a leader holds up only its own promotion, which the instances finish") {
   Deployment world;
   world.a.create_topic("single", 1, 1);
   append(world, world.a, "single", "key", "value");
@@ -141,20 +141,20 @@ TEST_CASE("a partition without a leader holds up only its own promotion, which t
   CHECK(world.b.read({"single", 0}).size() == 1);
 }
 
-TEST_CASE("a replica that returns together with the lost cluster waits for the standby's journal") {
+TEST_CASE("an instance that returns together with the lost cluster waits for the standby's journal") {
   Deployment world;
   world.oracle.has_failed_over = true;
-  world.kill_replica(0);
-  world.kill_replica(1);
+  world.kill_instance(0);
+  world.kill_instance(1);
   world.a.stop();
   expect_command(world, 0, SwitchVerb::failover, 1);
   world.a.start();
-  world.start_replica(0);
-  world.replicas[0]->cut_off({&world.b});
-  CHECK_FALSE(world.run_until([&] { return world.replicas[0]->has_started(); }, 3s));
-  world.replicas[0]->cut_off({});
-  REQUIRE(world.run_until([&] { return world.replicas[0]->has_started(); }, 3s));
-  CHECK(world.replicas[0]->forwarding()->site == 1);
+  world.start_instance(0);
+  world.instances[0]->cut_off({&world.b});
+  CHECK_FALSE(world.run_until([&] { return world.instances[0]->has_started(); }, 3s));
+  world.instances[0]->cut_off({});
+  REQUIRE(world.run_until([&] { return world.instances[0]->has_started(); }, 3s));
+  CHECK(world.instances[0]->forwarding()->site == 1);
 }
 
 TEST_CASE("a failover names a topic that reverse has left diverged, and switch cancel opens it") {
@@ -200,13 +200,13 @@ TEST_CASE("switch status has problems only while something is wrong, such as a c
   auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(SwitchPhase::commit));
   command.reset();
-  for (const auto& replica : world.replicas)
-    replica->faults->decide = [](const auto&, std::string_view api) {
+  for (const auto& instance : world.instances)
+    instance->faults->decide = [](const auto&, std::string_view api) {
       return api == "DescribeConfigs" ? memory::Fault::lose_request : memory::Fault::none;
     };
   world.run_for(20s);
   expect_problem(world, "clients_held", SwitchVerb::status);
-  for (const auto& replica : world.replicas) replica->cut_off({});
+  for (const auto& instance : world.instances) instance->cut_off({});
   expect_clients_at(world, 1);
   expect_command(world, 0, SwitchVerb::status);
 }

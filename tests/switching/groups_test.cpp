@@ -6,7 +6,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Each group has a member at each replica.
+// Each group has a member at each instance.
 class GroupDeployment : public Deployment {
  public:
   GroupDeployment()
@@ -20,7 +20,7 @@ class GroupDeployment : public Deployment {
 
 }  // namespace
 
-TEST_CASE_METHOD(GroupDeployment, "members at both replicas are handed over, and settle ends once they are held") {
+TEST_CASE_METHOD(GroupDeployment, "members at both instances are handed over, and settle ends once they are held") {
   options.settle = 20s;
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(SwitchPhase::settle));
@@ -73,7 +73,7 @@ TEST_CASE_METHOD(GroupDeployment, "a cancelled switch is a rebalance at the old 
   expect_undisturbed_at(0);
 }
 
-TEST_CASE_METHOD(GroupDeployment, "the replicas end the groups' rebalance if the command dies") {
+TEST_CASE_METHOD(GroupDeployment, "the instances end the groups' rebalance if the command dies") {
   const auto phase = GENERATE(SwitchPhase::settle, SwitchPhase::open);
   CAPTURE(phase);
   auto moving = begin(SwitchVerb::move, 1);

@@ -71,7 +71,7 @@ TEST_CASE("late members and groups beyond the limit are not carried, and count a
   CHECK(tally_of(groups) == GroupTally{1, 2, {"b", "c"}});
 }
 
-TEST_CASE("the journal keeps the groups of a switch and the members that a replica holds") {
+TEST_CASE("the journal keeps the groups of a switch and the members that an instance holds") {
   State state;
   state.first_cluster = state.active = "a";
   CHECK(parse_switch_state(serialize(state)) == state);
@@ -79,9 +79,9 @@ TEST_CASE("the journal keeps the groups of a switch and the members that a repli
   state.attempt.handover = GroupTally{3, 1, {"a \"group\""}};
   CHECK(parse_switch_state(serialize(state)) == state);
 
-  Member replica;
-  replica.held = {7, UINT64_MAX};
-  CHECK(parse_member(serialize(replica)).value().held == replica.held);
+  Member instance;
+  instance.held = {7, UINT64_MAX};
+  CHECK(parse_member(serialize(instance)).value().held == instance.held);
 }
 
 }  // namespace proxy::switching

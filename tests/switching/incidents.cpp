@@ -46,7 +46,7 @@ class Incidents {
   }
 
   void roll_out() {
-    for (std::size_t index = 0; index < world_.replicas.size(); ++index) world_.restart_replica(index);
+    for (std::size_t index = 0; index < world_.instances.size(); ++index) world_.restart_instance(index);
   }
 
   void without_standby(void (Incidents::*incident)()) {
@@ -60,8 +60,8 @@ class Incidents {
   void restart_brokers() {
     if (active_.nodes().size() == 1) return;
     for (const auto node : active_.nodes()) {
-      for (const auto& replica : world_.replicas)
-        replica->faults->decide = [address = active_.address(node)](const config::HostPort& to, std::string_view) {
+      for (const auto& instance : world_.instances)
+        instance->faults->decide = [address = active_.address(node)](const config::HostPort& to, std::string_view) {
           return to == address ? memory::Fault::unreachable : memory::Fault::none;
         };
       world_.run_for(12s);
@@ -69,7 +69,7 @@ class Incidents {
       world_.run_for(5s);
       active_.start_broker(node);
     }
-    for (const auto& replica : world_.replicas) replica->cut_off({});
+    for (const auto& instance : world_.instances) instance->cut_off({});
   }
 
   void weaken_journal() {
@@ -85,7 +85,7 @@ class Incidents {
   Cluster& add_foreign_deployment() {
     auto& stranger = add_stranger(world_);
     auto& peer = world_.add({.name = fmt::format("peer{}", ++world_.processes)});
-    const SimulatedReplica replica(world_, {{&stranger, &peer}}, world_.oracle);
+    const SimulatedInstance instance(world_, {{&stranger, &peer}}, world_.oracle);
     world_.run_for(5s);
     return stranger;
   }
@@ -97,19 +97,21 @@ class Incidents {
     roll_out();
     expect_problem(SwitchVerb::status, code);
     expect_problem(SwitchVerb::move, code);
-    for (const auto& replica : world_.replicas) expect(!replica->status().problem.empty(), "a replica has no problem");
+    for (const auto& instance : world_.instances)
+      expect(!instance->status().problem.empty(), "an instance has no problem");
     expect(&other == &active_ || other.topics() == topics, "a foreign cluster has got topics");
     expect_progress();
     world_.misname(standby_, standby_);
   }
 
   void add_second_deployment() {
-    SimulatedReplica selective(world_, {world_.sites, {"theirs"}}, world_.oracle);
+    SimulatedInstance selective(world_, {world_.sites, {"theirs"}}, world_.oracle);
     auto& stranger = add_stranger(world_);
-    SimulatedReplica migrating(world_, {{&stranger, &active_}}, world_.oracle);
+    SimulatedInstance migrating(world_, {{&stranger, &active_}}, world_.oracle);
     world_.run_for(10s);
     expect_problem(SwitchVerb::move, "selection");
-    expect(migrating.status().is_refused && !migrating.has_started(), "a replica follows another deployment's journal");
+    expect(migrating.status().is_refused && !migrating.has_started(),
+           "an instance follows another deployment's journal");
     expect(stranger.topics() == std::vector<std::string>{"theirs"}, "a foreign cluster has got topics");
     world_.clock.run(selective.stop());
   }

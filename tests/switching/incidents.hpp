@@ -13,7 +13,7 @@ enum class Incident {
   name_of_active,      // the standby's addresses lead to the active cluster
   name_of_stranger,    // ... to a cluster with topics of its own
   name_of_deployment,  // ... to another deployment's active cluster
-  second_deployment,   // replicas with another selection, and with another destination
+  second_deployment,   // instances with another selection, and with another destination
 };
 inline constexpr std::uint32_t incident_kinds = 9;
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "tests/memory/wire/socket.hpp"
 
-// What the replicas and their clients agree on.
+// What the instances and their clients agree on.
 namespace switch_simulation {
 
 namespace wire = memory::wire;

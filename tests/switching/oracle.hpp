@@ -36,7 +36,7 @@ class Oracle {
   void fail(RecordId id, proxy::kafka::Code error);
   // An error that a producer does not retry.
   void note_error(proxy::kafka::Code error);
-  // A replica passes a Produce response on.
+  // An instance passes a Produce response on.
   void note_produce_response(mapping::Term term);
 
   // Checks all that happens from now on again.

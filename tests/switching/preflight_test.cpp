@@ -14,7 +14,7 @@ using standby::orders;
 
 namespace {
 
-// A group whose one member sends its heartbeats through the replicas, and never commits by itself.
+// A group whose one member sends its heartbeats through the instances, and never commits by itself.
 class ProxiedGroup {
  public:
   ProxiedGroup(Deployment& world, const std::string& topic, kafka::GroupType type = kafka::GroupType::classic)
@@ -56,24 +56,24 @@ TEST_CASE("the remedy of each refusal leads to a switch") {
   std::string code, expected;
   std::function<void()> remedy;
   std::optional<ProxiedGroup> group;
-  std::optional<SimulatedReplica> stray;
+  std::optional<SimulatedInstance> stray;
   const auto use_file = [&](std::vector<std::string> topics, std::vector<std::string> exclude) {
     world.file = {world.sites, std::move(topics), std::move(exclude)};
-    for (const std::size_t index : {0U, 1U}) world.restart_replica(index);
+    for (const std::size_t index : {0U, 1U}) world.restart_instance(index);
   };
-  SECTION("no replica") {
-    world.kill_replica(0);
-    world.kill_replica(1);
+  SECTION("no instance") {
+    world.kill_instance(0);
+    world.kill_instance(1);
     code = "no_replicas";
-    remedy = [&] { world.start_replica(0); };
+    remedy = [&] { world.start_instance(0); };
   }
-  SECTION("a missing replica") {
-    world.options.replicas = 3;
+  SECTION("a missing instance") {
+    world.options.instances = 3;
     code = "replica_count";
     expected = "--replicas is 3";
     remedy = [&] { stray.emplace(world, world.file, world.oracle); };
   }
-  SECTION("a replica with another standby") {
+  SECTION("an instance with another standby") {
     stray.emplace(world, SwitchFile{{&world.a, &world.add({.name = "c"})}}, world.oracle);
     code = "other_standby";
     remedy = [&] { stray.reset(); };
@@ -112,7 +112,7 @@ TEST_CASE("the remedy of each refusal leads to a switch") {
     expected = "group readers: the destination lacks its protocol";
     remedy = [&] { group.emplace(world, "none"); };
   }
-  SECTION("a member that bypasses the proxy, on a replica's host") {
+  SECTION("a member that bypasses the proxy, on an instance's host") {
     world.a.set_members("readers", {{"app-2", "/127.0.0.1", std::set<std::string>(), "member-1"}});
     code = "bypass";
     expected = "client app-2 at /127.0.0.1 in group readers";
@@ -226,7 +226,7 @@ TEST_CASE("an idempotent producer that bypasses the proxy stops the switch, what
 
 TEST_CASE("a switch right after a rollout accepts the members and producers that have kept running") {
   Deployment world(1, {}, {}, {.has_groups = true});
-  for (const std::size_t index : {0U, 1U}) world.restart_replica(index);
+  for (const std::size_t index : {0U, 1U}) world.restart_instance(index);
   expect_command(world, 0, SwitchVerb::move, 1);
   expect_clients_at(world, 1);
 }
@@ -272,10 +272,10 @@ TEST_CASE("after the last term, the deployment can be ended and begun again") {
   append(world, world.a, proxy::switch_journal_name, "blob/255/" + state.tables->name + "/0", tables);
   append(world, world.a, proxy::switch_journal_name, "state/255/0/0", switching::serialize(state));
   CHECK_THAT(expect_problem(world, "term_limit", SwitchVerb::move, 1), mentions("mirrorpid switch end"));
-  world.kill_replica(0);
-  world.kill_replica(1);
+  world.kill_instance(0);
+  world.kill_instance(1);
   expect_command(world, 0, SwitchVerb::end);
-  world.start_replica(0);
+  world.start_instance(0);
   world.run_for(1min);
   expect_command(world, 0, SwitchVerb::move, 1);
 }

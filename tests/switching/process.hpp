@@ -12,7 +12,7 @@ using proxy::Async;
 using standby::World;
 using Sites = std::array<Cluster*, 2>;  // the destination, and the peer or null
 
-// The part of the replicas' YAML file that differs between deployments.
+// The part of the instances' YAML file that differs between deployments.
 struct SwitchFile {
   Sites clusters;
   std::vector<std::string> topics = {".*"}, exclude = {};

@@ -80,7 +80,7 @@ TEST_CASE_METHOD(ScriptedProducer, "no batch overtakes one that has gone to the 
   CHECK(produce(2, producer, 1, "second") == Code::none);
 
   // The next one has not seen the first batch.
-  for (const std::size_t index : {0U, 1U}) restart_replica(index);
+  for (const std::size_t index : {0U, 1U}) restart_instance(index);
   CHECK(produce(2, producer, 2, "third") == Code::not_enough_replicas);
   run_for(100ms);
   CHECK(produce(2, producer, 2, "third") == Code::none);
@@ -91,7 +91,7 @@ TEST_CASE_METHOD(ScriptedProducer, "a producer that the former cluster did not k
   const auto first = GENERATE(0, 40);  // it has never written there, or its state has expired
   const auto producer = call({}, wire::init_producer_id_request("")).producer();
   move_to_b();
-  kill_replica(1);
+  kill_instance(1);
   CHECK(produce(2, producer, first + 1, "second") == Code::not_enough_replicas);
   REQUIRE(produce(1, producer, first, "first") == Code::not_leader_or_follower);
   run_for(6s);
@@ -106,7 +106,7 @@ TEST_CASE_METHOD(ScriptedProducer, "long after a switch, no batch waits") {
   const auto producer = call({}, wire::init_producer_id_request("")).producer();
   move_to_b();
   clock.skip_dates(11min);
-  restart_replica(0);
+  restart_instance(0);
   CHECK(produce(2, producer, 40, "late") == Code::none);
 }
 
@@ -146,7 +146,7 @@ TEST_CASE_METHOD(ScriptedProducer, "a loop that commits only after more records 
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(SwitchPhase::prepare));
   const auto can_fetch = [&] {
-    const auto* orders = replicas[0]->forwarding();
+    const auto* orders = instances[0]->forwarding();
     return orders != nullptr && orders->gate < proxy::Gate::quiet;
   };
   std::int32_t transactions = 0;

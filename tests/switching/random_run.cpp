@@ -44,9 +44,10 @@ class RandomSwitches {
     world_.oracle.has_failed_over = true;
     const auto target = 1 - world_.active();
     auto& lost = *world_.sites.at(1 - target);
-    const bool loses_replicas = below(2) == 0;
+    const bool loses_instances = below(2) == 0;
     lost.stop();
-    for (std::size_t index = 0; loses_replicas && index < world_.replicas.size(); ++index) world_.kill_replica(index);
+    for (std::size_t index = 0; loses_instances && index < world_.instances.size(); ++index)
+      world_.kill_instance(index);
     const auto outcome = world_.command(SwitchVerb::failover, target);
     expect(outcome.exit_code == 0, "a failover has failed: " + outcome.text());
     const auto end = lost.log_end({topic_name, 0});
@@ -64,7 +65,7 @@ class RandomSwitches {
   void attempt() {
     using enum switching::Phase;
     const auto target = 1 - world_.active();
-    if (below(3) == 0) world_.replicas.at(below(2))->lose_last_responses();
+    if (below(3) == 0) world_.instances.at(below(2))->lose_last_responses();
     command_ = world_.begin(SwitchVerb::move, target);
     const auto phase = std::array{idle, prepare, settle, drain, hold, hold, hold, commit, open}.at(below(9));
     while (world_.latest().phase < phase && !command_->outcome()) world_.run_for(2ms);
@@ -84,15 +85,15 @@ class RandomSwitches {
 
   void cause_fault() {
     const auto index = below(2);
-    const auto replica = world_.replicas.at(index).get();
-    SiteProcess* victim = below(2) == 0 ? static_cast<SiteProcess*>(command_.get()) : replica;
+    const auto instance = world_.instances.at(index).get();
+    SiteProcess* victim = below(2) == 0 ? static_cast<SiteProcess*>(command_.get()) : instance;
     auto* cluster = world_.sites.at(below(2));
     const auto kind = below(10);
-    world_.note("fault " + std::to_string(kind) + (victim == replica ? " at a replica" : " at the command"));
+    world_.note("fault " + std::to_string(kind) + (victim == instance ? " at an instance" : " at the command"));
     if (kind <= 1) command_.reset();
-    if (kind == 2) world_.kill_replica(index);
-    if (kind == 3) world_.start_replica(index);
-    if (kind == 4 && replica != nullptr) replica->set_frozen(true);
+    if (kind == 2) world_.kill_instance(index);
+    if (kind == 3) world_.start_instance(index);
+    if (kind == 4 && instance != nullptr) instance->set_frozen(true);
     if (kind == 5 && victim != nullptr) victim->cut_off({cluster});
     if (kind == 6 && victim != nullptr) victim->cut_off({&world_.a, &world_.b});
     if (kind == 7 && victim != nullptr)
@@ -108,9 +109,9 @@ class RandomSwitches {
     world_.note("all faults end");
     for (auto* cluster : world_.sites) cluster->start();
     if (command_) command_->cut_off({});
-    for (std::size_t i = 0; i < world_.replicas.size(); ++i) {
-      if (!world_.replicas.at(i)) world_.start_replica(i);
-      world_.replicas.at(i)->set_frozen(false);
+    for (std::size_t i = 0; i < world_.instances.size(); ++i) {
+      if (!world_.instances.at(i)) world_.start_instance(i);
+      world_.instances.at(i)->set_frozen(false);
     }
   }
 
@@ -132,7 +133,7 @@ class RandomSwitches {
   void make_standby(Cluster& former) {
     const auto reversal = world_.command(SwitchVerb::reverse);
     expect(reversal.exit_code == 0, "reverse has failed: " + reversal.text());
-    // A frozen replica's late request can begin a transaction behind the fence. The preflight names this remedy.
+    // A frozen instance's late request can begin a transaction behind the fence. The preflight names this remedy.
     if (!former.hanging_transactions().empty()) {
       ++counts_["coordinators restarted"];
       former.stop();

@@ -27,46 +27,46 @@ TEST_CASE("a journal that takes no writes stays a problem") {
   world.a.alter_config(proxy::switch_journal_name, {{{"min.insync.replicas", "3"}}});
   world.a.stop_broker(3);
   world.run_for(5s);
-  CHECK_FALSE(world.run_until([&] { return world.replicas[0]->status().problem.empty(); }, 20s));
+  CHECK_FALSE(world.run_until([&] { return world.instances[0]->status().problem.empty(); }, 20s));
 }
 
 TEST_CASE("a lapse of the lease holds the connections before it closes them") {
   Deployment world;
-  world.kill_replica(1);
-  auto& replica = *world.replicas[0];
+  world.kill_instance(1);
+  auto& instance = *world.instances[0];
   const auto lapse = [&](memory::Duration duration) {
-    replica.faults->decide = [](const auto&, std::string_view api) {
+    instance.faults->decide = [](const auto&, std::string_view api) {
       return api == "ListOffsets" ? memory::Fault::lose_request : memory::Fault::none;  // only the journals need it
     };
-    REQUIRE(world.run_until([&] { return replica.forwarding() == nullptr; }, 1min));
+    REQUIRE(world.run_until([&] { return instance.forwarding() == nullptr; }, 1min));
     const auto end = world.a.log_end(standby::orders);
     world.run_for(duration);
     CHECK(world.a.log_end(standby::orders) == end);
-    replica.cut_off({});
+    instance.cut_off({});
     expect_clients_at(world, 0);
   };
   lapse(10s);
-  CHECK(replica.cut_connections() == 0);
+  CHECK(instance.cut_connections() == 0);
   lapse(20s);
-  CHECK(replica.cut_connections() > 0);
+  CHECK(instance.cut_connections() > 0);
 }
 
-TEST_CASE("a switch outwaits the long lease of a replica that it cannot reach") {
+TEST_CASE("a switch outwaits the long lease of an instance that it cannot reach") {
   Deployment world;
-  world.replicas[0]->faults->decide = [](const auto&, std::string_view api) {
+  world.instances[0]->faults->decide = [](const auto&, std::string_view api) {
     return api == "ListOffsets" || api == "Metadata" ? memory::Fault::lose_request : memory::Fault::none;
   };
   world.options.accepted = {"bypass", "lagging"};
   const auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(SwitchPhase::settle));
-  CHECK(world.replicas[0]->forwarding() == nullptr);
+  CHECK(world.instances[0]->forwarding() == nullptr);
 }
 
 TEST_CASE("a long journal is read for as long as that progresses, and gets the settings that keep it short") {
   Deployment world(1, {.topic_defaults = {{"min.compaction.lag.ms", "604800000"}}});
   CHECK(world.a.topic_config(proxy::switch_journal_name).value("min.compaction.lag.ms") == "0");
-  world.kill_replica(0);
-  world.kill_replica(1);
+  world.kill_instance(0);
+  world.kill_instance(1);
   world.a.alter_config(proxy::switch_journal_name, {{}, {"min.compaction.lag.ms"}});
   append(world, world.a, proxy::switch_journal_name, "pairing", "{}");
   for (int i = 0; i < 80; ++i) append(world, world.a, proxy::switch_journal_name, "unknown", std::string(400'000, 'x'));
@@ -74,19 +74,19 @@ TEST_CASE("a long journal is read for as long as that progresses, and gets the s
   const auto began_at = world.clock.now();
   CHECK_THAT(expect_command(world, 3, SwitchVerb::status), !mentions("does not respond"));
   CHECK(world.clock.now() > began_at + 15s);
-  world.start_replica(0);
-  CHECK(world.run_until([&] { return world.replicas[0]->has_started(); }, 1min));
+  world.start_instance(0);
+  CHECK(world.run_until([&] { return world.instances[0]->has_started(); }, 1min));
   CHECK(world.run_until(
       [&] { return world.a.topic_config(proxy::switch_journal_name).value("min.compaction.lag.ms") == "0"; }, 1min));
 }
 
-TEST_CASE("a record of a later release stops the replicas only in the active cluster's journal") {
+TEST_CASE("a record of a later release stops the instances only in the active cluster's journal") {
   Deployment world;
   expect_command(world, 0, SwitchVerb::move, 1);
   expect_clients_at(world, 1);
   world.expect_service([&] {
     append(world, world.a, proxy::switch_journal_name, "state/9/0", R"({"version": 2})");
-    world.restart_replica(1);
+    world.restart_instance(1);
     expect_problem(world, "journal_damaged", SwitchVerb::reverse);
     world.a.delete_topic(proxy::switch_journal_name);
     world.run_for(10s);
@@ -94,11 +94,11 @@ TEST_CASE("a record of a later release stops the replicas only in the active clu
   expect_command(world, 0, SwitchVerb::reverse);
 
   append(world, world.b, proxy::switch_journal_name, "state/9/0", R"({"version": 2})");
-  world.start_replica(1);
+  world.start_instance(1);
   world.run_for(3s);
-  for (const auto& replica : world.replicas) {
-    CHECK(replica->forwarding() == nullptr);
-    CHECK_THAT(replica->status().problem, mentions("Upgrade mirrorpid"));
+  for (const auto& instance : world.instances) {
+    CHECK(instance->forwarding() == nullptr);
+    CHECK_THAT(instance->status().problem, mentions("Upgrade mirrorpid"));
   }
   world.b.delete_topic(proxy::switch_journal_name);
   expect_clients_at(world, 1);
@@ -111,7 +111,7 @@ TEST_CASE("a standby that dies in settle costs clients only the timeout, and lea
   REQUIRE(world.reach(SwitchPhase::settle));
   world.b.stop();
   const auto is_served = [&] {
-    const auto* orders = world.replicas[0]->forwarding();
+    const auto* orders = world.instances[0]->forwarding();
     return orders != nullptr && orders->gate == proxy::Gate::open;
   };
   world.run_for(500ms);

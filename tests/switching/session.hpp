@@ -8,7 +8,7 @@
 
 namespace switch_simulation {
 
-// What the sessions of one replica share.
+// What the sessions of one instance share.
 struct SessionContext {
   World& world;
   Sites clusters;
@@ -39,7 +39,7 @@ class SimulatedSession final : private proxy::TrafficObserver {
   // The context must have orders.
   SimulatedSession(SessionContext& context, std::unique_ptr<wire::Socket> client, std::uint16_t port);
 
-  // To be called when the orders have changed, and when the replica freezes or thaws.
+  // To be called when the orders have changed, and when the instance freezes or thaws.
   void follow_context();
   // Under Gate::holding: whether no request that could change the cluster is in flight.
   bool become_quiet(bool may_wait);

@@ -26,7 +26,7 @@ TEST_CASE("clients move there, back and there again, with their group offsets an
     expect_clients_at(world, target);
     CHECK(world.sites.at(target)->committed("billing", orders) == 7);
     CHECK_FALSE(world.sites.at(1 - target)->accepts_writes(app, orders));
-    CHECK_FALSE(world.replicas[0]->forwarding()->view.translation->tables().transactions.empty());
+    CHECK_FALSE(world.instances[0]->forwarding()->view.translation->tables().transactions.empty());
 
     expect_command(world, 0, SwitchVerb::move, target);
     CHECK_THAT(expect_command(world, 3, SwitchVerb::move, 1 - target), mentions("run `mirrorpid reverse`"));
@@ -105,7 +105,7 @@ TEST_CASE("a moved transactional id has room for the epochs of zombies, and is m
   CHECK(producer_after_move() == first);
 }
 
-TEST_CASE("the replicas cancel a switch whose command is killed before the decision, and finish it afterwards") {
+TEST_CASE("the instances cancel a switch whose command is killed before the decision, and finish it afterwards") {
   const auto phase = GENERATE(SwitchPhase::prepare, SwitchPhase::settle, SwitchPhase::drain, SwitchPhase::hold,
                               SwitchPhase::commit, SwitchPhase::open);
   Deployment world;
@@ -145,19 +145,19 @@ TEST_CASE("switch cancel ends a switch before its decision, and refuses afterwar
   expect_clients_at(world, 1);
 }
 
-TEST_CASE("a frozen replica loses its lease, and follows the switch when it thaws") {
+TEST_CASE("a frozen instance loses its lease, and follows the switch when it thaws") {
   Deployment world;
-  world.kill_replica(1);
-  while (!world.replicas[0]->has_request_in_flight()) world.run_for(1ms);
-  world.start_replica(1);
-  world.replicas[0]->set_frozen(true);
+  world.kill_instance(1);
+  while (!world.instances[0]->has_request_in_flight()) world.run_for(1ms);
+  world.start_instance(1);
+  world.instances[0]->set_frozen(true);
   // The load balancer gives it no more connections, each of which could leave another transaction open.
-  auto frozen = std::move(world.replicas[0]);
+  auto frozen = std::move(world.instances[0]);
   world.run_for(90s);  // for the mirror's session, and a transaction's timeout
   expect_command(world, 0, SwitchVerb::move, 1);
-  world.replicas[0] = std::move(frozen);
-  world.replicas[0]->set_frozen(false);
-  CHECK(world.replicas[0]->forwarding() == nullptr);
+  world.instances[0] = std::move(frozen);
+  world.instances[0]->set_frozen(false);
+  CHECK(world.instances[0]->forwarding() == nullptr);
   expect_clients_at(world, 1);
 }
 

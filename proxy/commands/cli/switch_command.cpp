@@ -67,7 +67,7 @@ int run_switch_command(const Arguments& arguments) {
       throw UsageError(fmt::format("{} has no effect with --failover", name));
 
   auto& options = command.options;
-  arguments.read("--replicas", options.replicas,
+  arguments.read("--replicas", options.instances,
                  [](std::string_view text) { return config::parse_number(text, 1, 10'000); });
   arguments.read("--settle", options.settle,
                  [](std::string_view text) { return config::parse_duration(text, 0s, 1min); });

@@ -8,7 +8,7 @@
 
 namespace proxy {
 
-// What one replica, or all together, have seen of the clients.
+// What one instance, or all together, have seen of the clients.
 struct ClientReport {
   using ApiVersion = std::pair<std::int16_t, std::int16_t>;  // the key and the version
 

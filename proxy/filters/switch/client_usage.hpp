@@ -19,7 +19,7 @@ class ConnectionUsage;
 // What clients rely on, as far as only their traffic shows it. All threads of a server share it.
 class ClientUsage {
  public:
-  // The replica calls age() this often. Members and producers are forgotten at the second call after their last
+  // The instance calls age() this often. Members and producers are forgotten at the second call after their last
   // request.
   static constexpr std::chrono::minutes period{5};
 

@@ -13,8 +13,8 @@ namespace proxy {
 
 // Keeps the order of producers that a switch has moved. With stale metadata they send one batch to the former leader's
 // node id and the next to the new leader, which accepts any first sequence from a producer that it does not know. So
-// only a producer's first batch is admitted until the leader knows it. The replica asks the leaders, because the first
-// batch may have gone through another replica. All threads of a server share this.
+// only a producer's first batch is admitted until the leader knows it. The instance asks the leaders, because the first
+// batch may have gone through another instance. All threads of a server share this.
 class FirstBatches {
  public:
   using Partition = mapping::Translation::Partition;

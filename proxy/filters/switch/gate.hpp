@@ -7,7 +7,7 @@
 
 namespace proxy {
 
-// How far a replica holds its clients back during a switch. Each value includes those before it, unless it says so.
+// How far an instance holds its clients back during a switch. Each value includes those before it, unless it says so.
 enum class Gate : std::uint8_t {
   open,
   alert,      // groups of the newer protocols send heartbeats more often, so they notice the switch sooner

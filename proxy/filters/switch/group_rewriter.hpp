@@ -11,7 +11,7 @@
 
 namespace proxy {
 
-// Applies group_rules.hpp to both directions of a connection, and tells the replica whether its member is held.
+// Applies group_rules.hpp to both directions of a connection, and tells the instance whether its member is held.
 class GroupRewriter final : public ResponseRewriter {
  public:
   // So much of a JoinGroup request has the ids, unless they are unusually long.

@@ -5,7 +5,7 @@
 #include "proxy/filters/switch/gate.hpp"
 
 // How a switch becomes a rebalance that begins at the old cluster and ends at the new one. No rule needs a memory of
-// earlier requests, so a member may change its connection or its replica at any time. docs/internals/architecture.md
+// earlier requests, so a member may change its connection or its instance at any time. docs/internals/architecture.md
 // has the reasons.
 namespace proxy::groups {
 

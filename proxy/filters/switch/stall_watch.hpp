@@ -14,7 +14,7 @@ namespace proxy {
 class StallWatch {
  public:
   using Time = std::chrono::steady_clock::time_point;
-  // After a switch or the start of a replica. By then, librdkafka has forgotten a coordinator that it has not used.
+  // After a switch or the start of an instance. By then, librdkafka has forgotten a coordinator that it has not used.
   static constexpr std::chrono::minutes risk{15};
 
   void note_request(std::int16_t api_key, std::int16_t version) {

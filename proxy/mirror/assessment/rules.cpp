@@ -193,7 +193,7 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& fin
   const auto& promoted = topic.source.record;
   if (!topic.source.exists()) return;
   const auto need = reversal_need(facts, topic);
-  // The replicas have mirrored a new topic since an earlier run.
+  // The instances have mirrored a new topic since an earlier run.
   if (facts.request.config.is_of_switch() && !promoted && topic.destination.record &&
       topic.destination.record->is_copied())
     return;

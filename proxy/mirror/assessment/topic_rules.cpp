@@ -308,7 +308,7 @@ class TopicRules {
       add(Kind::fence_risk,
           fmt::format("the source refuses the setting {}, so the fence has no owner", fence_owner_key),
           "Promote it to no other cluster meanwhile.");
-    if (is_switch) return;  // the replicas keep the producers from meeting the fence
+    if (is_switch) return;  // the instances keep the producers from meeting the fence
     for (const auto& id : topic_.fence.transactional_ids)
       findings_.add(
           Kind::fence_risk, id,

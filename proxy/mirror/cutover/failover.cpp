@@ -47,7 +47,7 @@ class Failover final : public Operation {
     defer_left_out();
     report_.warn(found::data_loss, {},
                  "records that were not copied are missing, and transactions may have arrived in part");
-    // The replicas of a switch fence it when it returns.
+    // The instances of a switch fence it when it returns.
     if (!context_.config.is_of_switch())
       report_.warn(found::unfenced_source, {}, "the source is not fenced",
                    "keep producers away from it when it returns");

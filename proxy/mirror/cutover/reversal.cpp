@@ -232,7 +232,7 @@ class Reversal final : public Operation {
                        (options_.diverged_file.empty() ? "--save-diverged FILE saves their diverged records. " : "") +
                        "--recopy deletes them and copies them again.";
     else if (context_.config.is_of_switch())
-      report_.advice.clear();  // the replicas mirror once the journal names the new standby
+      report_.advice.clear();  // the instances mirror once the journal names the new standby
     else
       report_.advice = "Run a mirror to " + context_.destination_address() +
                        ", unless one is running, and keep producers away from there.";

@@ -12,7 +12,7 @@ struct RemedyTexts {
   const char* for_switch;
 };
 
-constexpr auto replicas_mirror_it = "Wait for the instances, which mirror it within 30 s or log why they cannot.";
+constexpr auto instances_mirror_it = "Wait for the instances, which mirror it within 30 s or log why they cannot.";
 constexpr auto cancel_by_hand = "The instances end a switch. If none is under way, run `mirrorpid switch cancel`.";
 
 constexpr std::array remedies{
@@ -34,7 +34,7 @@ constexpr std::array remedies{
     RemedyTexts{
         Remedy::start_mirror,
         "Start `mirrorpid mirror`. A running one notices new topics and partitions within 30 s, or logs why it cannot.",
-        replicas_mirror_it},
+        instances_mirror_it},
     RemedyTexts{Remedy::finish_first_copy, "Keep `mirrorpid mirror` running until the state is mirroring.",
                 "Wait until the instances have brought it to the state mirroring."},
     RemedyTexts{
@@ -103,17 +103,17 @@ constexpr std::array remedies{
     RemedyTexts{Remedy::sync_groups,
                 "Run `mirrorpid mirror` with --groups. It skips stopped partitions, and groups with members at the "
                 "destination.",
-                replicas_mirror_it},
+                instances_mirror_it},
     RemedyTexts{Remedy::avoid_share_group, "Upgrade it, or leave the group out of --groups.",
                 "A switch cannot move a share group: stop its consumers and delete it."},
     RemedyTexts{Remedy::stop_members, "stop them, or leave it out of --groups", "stop them"},
-    RemedyTexts{Remedy::sync_acls, "Run `mirrorpid mirror` with --acls.", replicas_mirror_it},
+    RemedyTexts{Remedy::sync_acls, "Run `mirrorpid mirror` with --acls.", instances_mirror_it},
     RemedyTexts{Remedy::enable_acls, "Run `mirrorpid mirror` with --acls.",
                 "Set `switch.acls: true`, or create them there yourself."},
     RemedyTexts{Remedy::create_acls,
                 "The mirror's log says why. Otherwise create them there yourself, and mirror without --acls.",
                 "The instances' log says why. Otherwise create them there yourself, and set `switch.acls: false`."},
-    RemedyTexts{Remedy::sync_quotas, "Run `mirrorpid mirror` with --quotas.", replicas_mirror_it},
+    RemedyTexts{Remedy::sync_quotas, "Run `mirrorpid mirror` with --quotas.", instances_mirror_it},
     RemedyTexts{Remedy::enable_quotas, "Run `mirrorpid mirror` with --quotas.",
                 "Set `switch.quotas: true`, or set them there yourself."},
     RemedyTexts{Remedy::stop_applications,

@@ -3,8 +3,8 @@
 
 #include "config/config.hpp"
 
-// The remedies that name commands, flags or keys. A file with `switch` has other ones: its replicas run the mirror, and
-// `promote` and `failover` refuse the file.
+// The remedies that name commands, flags or keys. A file with `switch` has other ones: its instances run the mirror,
+// and `promote` and `failover` refuse the file.
 namespace proxy {
 
 enum class Remedy {

@@ -42,7 +42,7 @@ class Mirror::Runner {
   }
 
  private:
-  // The replica of a switch decides whether another cluster becomes the standby, and then starts a new mirror.
+  // The instance of a switch decides whether another cluster becomes the standby, and then starts a new mirror.
   bool is_replaced() const {
     return !mirror_.is_once_ && !config_.is_of_switch() &&
            (source_.cluster().is_replaced() || destination_.cluster().is_replaced());

@@ -40,7 +40,7 @@ class SwitchReversal final : public cutover::Operation {
   Async<> execute() override {
     Presence presence(journals_, [this] { return command_.member(); });
     Conclusion conclusion(journals_, presence);
-    // Otherwise a replica could fence a topic that has become a copy.
+    // Otherwise an instance could fence a topic that has become a copy.
     auto step = command_.run.step("fence", "fencing the former cluster", [&] { return fence(conclusion); });
     co_await step;
     if (has_work_) co_await reversal_->execute();

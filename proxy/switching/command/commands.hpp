@@ -18,7 +18,7 @@ struct Command {
   // Reads the journals. Throws FatalError if they have no state that can be used.
   Async<State> load(Need need = Need::active);
   // Its heartbeat.
-  Member member() const { return {.id = run.id, .is_replica = false, .name = name, .activity = run.activity()}; }
+  Member member() const { return {.id = run.id, .is_instance = false, .name = name, .activity = run.activity()}; }
 };
 
 // `start_mirror` starts one to the target.

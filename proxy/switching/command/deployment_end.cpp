@@ -1,4 +1,4 @@
-// `switch end`: removes the journals of a deployment whose replicas have stopped.
+// `switch end`: removes the journals of a deployment whose instances have stopped.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -21,7 +21,7 @@ class DeploymentEnd final : public cutover::Operation {
       throw FatalError(fmt::format("{}. If that cluster is gone, remove it from the file", fmt::join(failures, "; ")));
     for (auto* journal : journals_.all())
       if (journal->exists() && (journals_.is_own(*journal) || journal->is_damaged())) doomed_.push_back(journal);
-    co_await refuse_replicas();
+    co_await refuse_instances();
     for (const auto* journal : doomed_) {
       const auto& state = journal->state();
       report_.plan.push_back(fmt::format("DELETE {} at {}", switch_journal_name, journal->address()));
@@ -39,7 +39,7 @@ class DeploymentEnd final : public cutover::Operation {
   }
 
   Async<> execute() override {
-    co_await refuse_replicas();
+    co_await refuse_instances();
     if (report_.is_refused()) throw FatalError("an instance has started since the plan");
     for (auto* journal : doomed_) {
       auto deleting = command_.run.step("delete", "deleting the journal at " + journal->address(),
@@ -61,14 +61,14 @@ class DeploymentEnd final : public cutover::Operation {
                    "If it is used again, first run `mirrorpid switch end` with a file that names only it");
   }
 
-  Async<> refuse_replicas() {
+  Async<> refuse_instances() {
     std::vector<Async<std::vector<Member>>> pending;
     pending.reserve(doomed_.size());
     for (auto* journal : doomed_) pending.push_back(watch_members(*journal));
     const auto by_journal = co_await gather(std::move(pending));
     std::set<std::string> names;
     for (const auto& members : by_journal)
-      for (const auto& replica : only_replicas(members)) names.insert(replica.name);
+      for (const auto& instance : only_instances(members)) names.insert(instance.name);
     if (!names.empty())
       report_.refuse(found::replicas_running, names, "still runs", "Move its clients off the proxy, and stop it");
   }

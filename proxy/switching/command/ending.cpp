@@ -47,7 +47,7 @@ Async<> Ending::conclude(std::string failure) {
 
 // The EndTxn responses leave in `commit`, and `open` closes the connections.
 Async<> Ending::open() {
-  co_await failure_of(target_, lease, await_replicas(target_, state_));
+  co_await failure_of(target_, lease, await_instances(target_, state_));
   co_await journals_.advance(opened(state_));
 }
 
@@ -57,7 +57,7 @@ Async<> Ending::await_groups() {
   if (is_first) opened_at_ = scheduler_.now();
   auto returning = handover_.await_return(*opened_at_);
   if (is_first) {
-    const auto failure = co_await failure_of(target_, lease, await_replicas(target_, state_));
+    const auto failure = co_await failure_of(target_, lease, await_instances(target_, state_));
     if (!failure.empty()) report_.warn(found::replica_late, {}, "an instance has not followed yet: " + failure);
     report_.writes_blocked_ms = (scheduler_.now() - lead_.held_since().value_or(scheduler_.now())) / 1ms;
   }

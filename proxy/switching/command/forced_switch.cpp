@@ -110,7 +110,7 @@ class ForcedSwitch final : public cutover::Operation {
     return topics_in(target_, is_waiting, scope);
   }
 
-  // Another deployment's, or those of replicas with another file.
+  // Another deployment's, or those of instances with another file.
   Async<std::set<std::string>> unselected_copies(std::string source_id) {
     auto copies = co_await copies_from(source_id, Scope::all);
     const auto selected = co_await copies_from(source_id, Scope::selected);
@@ -191,7 +191,7 @@ class ForcedSwitch final : public cutover::Operation {
     }
   }
 
-  // The replicas then fence the topics that this run has promoted at the former cluster too.
+  // The instances then fence the topics that this run has promoted at the former cluster too.
   Async<> request_fence() {
     auto next = successor(*journals_.state());
     if (next.former.empty() || !std::exchange(next.is_former_fenced, false)) co_return;

@@ -109,9 +109,9 @@ Async<> Lead::enter(Phase phase) {
 
 Async<> Lead::advance_and_confirm() {
   co_await advance();
-  co_await await_replicas(source_, state_);
-  cutover::Report judged;  // a replica may have started meanwhile
-  judge_replicas(only_replicas(source_.members(running_silence)), context_.config, judged);
+  co_await await_instances(source_, state_);
+  cutover::Report judged;  // an instance may have started meanwhile
+  judge_instances(only_instances(source_.members(running_silence)), context_.config, judged);
   require_accepted(judged.findings, {});
 }
 
@@ -143,7 +143,7 @@ Async<> Lead::add_placeholders() {
   return shared_.handover.add_placeholders(options_.settle + options_.timeout + 2min, [this] { return may_write(); });
 }
 
-// A replica cancels a switch unless its command has a heartbeat in the journal.
+// An instance cancels a switch unless its command has a heartbeat in the journal.
 Async<> Lead::announce() {
   co_await source_.announce(command_.member());
   co_await advance();
@@ -159,10 +159,10 @@ Async<> Lead::rehearse() {
   co_await move(transactions);
 }
 
-// A replica that has not confirmed `prepare` may still have the long lease, from either journal.
+// An instance that has not confirmed `prepare` may still have the long lease, from either journal.
 Async<> Lead::check_clients() {
-  co_await await_replicas(source_, state_);
-  co_await await_replicas(target_, state_);
+  co_await await_instances(source_, state_);
+  co_await await_instances(target_, state_);
   alerted_at_ = scheduler_.now();
   const auto clients = co_await shared_.clients.look(promotion_.topics());
   cutover::Report judged;
@@ -251,7 +251,7 @@ Async<> Lead::write_tables() {
   if (tables.rows() > mapping::Translation::rows_max)
     throw FatalError(fmt::format("the tables would have {} rows, and the limit is {}", tables.rows(),
                                  mapping::Translation::rows_max));
-  // In the order in which replicas hold them, so that one can restore a deleted journal.
+  // In the order in which instances hold them, so that one can restore a deleted journal.
   const auto content = serialize(mapping::Translation(handover.term, tables).tables());
   tables_ = describe_blob(handover.term, "tables-" + run_.id, content);
   co_await target_.store(*tables_, content);

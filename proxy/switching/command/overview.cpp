@@ -19,12 +19,12 @@ std::string standby_state_of(Journals& journals, const Journal& other, const Sta
 }
 
 void judge_members(const Overview& view, const config::Mirror& config, cutover::Report& report) {
-  for (const auto& replica : view.standby.empty() ? std::vector<Member>() : view.replicas)
-    for (const auto& problem : replica.problems) report.refuse(found::replica_problem, {replica.name}, problem);
-  if (!view.standby.empty()) judge_replicas(view.replicas, config, report);
+  for (const auto& instance : view.standby.empty() ? std::vector<Member>() : view.instances)
+    for (const auto& problem : instance.problems) report.refuse(found::replica_problem, {instance.name}, problem);
+  if (!view.standby.empty()) judge_instances(view.instances, config, report);
   if (view.standby_state == "former" && !view.state.is_former_fenced)
     report.refuse(found::not_fenced, {view.standby}, "is not fenced yet");
-  if (view.replicas.empty()) report.refuse(found::no_replicas, {}, "no instance is running");
+  if (view.instances.empty()) report.refuse(found::no_replicas, {}, "no instance is running");
 }
 
 Async<> judge_active_topics(Journals& journals, Journal& active, State state, cutover::Report& report) {
@@ -92,7 +92,7 @@ Async<Overview> look_at_switch(Command& command) {
   }
   for (const auto& member : members) {
     if (!member.activity.empty()) view.activity = member.activity;
-    if (member.is_replica) view.replicas.push_back(member);
+    if (member.is_instance) view.instances.push_back(member);
   }
   judge_members(view, journal->site().mirror, report);
   if (view.state.rank == before.rank && gate_of(view.state) >= Gate::draining)

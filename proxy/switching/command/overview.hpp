@@ -11,7 +11,7 @@ struct Overview {
   State state;
   std::string active = {}, standby = {};  // addresses; empty: none
   std::string standby_state = "none";
-  std::vector<Member> replicas = {};
+  std::vector<Member> instances = {};
   std::string activity = {};
   Findings problems = {};
   std::vector<Finding> notes = {};  // true of a healthy deployment too

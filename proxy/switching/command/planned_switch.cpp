@@ -1,4 +1,4 @@
-// `switch`: a promotion during which the replicas hold the clients back. This file has its plan; see Lead and Ending.
+// `switch`: a promotion during which the instances hold the clients back. This file has its plan; see Lead and Ending.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -79,7 +79,7 @@ class PlannedSwitch final : public cutover::Operation {
   }
 
  private:
-  // The command waits this long for the switch to end, and then leaves the rest to the replicas.
+  // The command waits this long for the switch to end, and then leaves the rest to the instances.
   static constexpr std::chrono::seconds conclusion_patience{40};
 
   Async<> assess() {
@@ -104,15 +104,15 @@ class PlannedSwitch final : public cutover::Operation {
   }
 
   Async<> judge() {
-    const auto uses_scram = [](const Member& replica) {
-      return std::ranges::any_of(replica.mechanisms, [](const std::string& one) { return one.starts_with("SCRAM-"); });
+    const auto uses_scram = [](const Member& instance) {
+      return std::ranges::any_of(instance.mechanisms, [](const std::string& one) { return one.starts_with("SCRAM-"); });
     };
     const auto& facts = promotion_->facts();
     cutover::Topics topics;
     for (const auto& topic : facts.topics)
       if (topic.source.exists()) topics.push_back(topic.topic);
     const auto clients = co_await context_.clients.look(topics);
-    const bool has_scram = std::ranges::any_of(clients.replicas, uses_scram);
+    const bool has_scram = std::ranges::any_of(clients.instances, uses_scram);
     auto surveyed = co_await survey(context_.cutover, topics, context_.positions, has_scram);
     surveyed.proxied_producers = clients.seen.producers;
     surveyed.last_attempt = state_.attempt;
@@ -123,7 +123,7 @@ class PlannedSwitch final : public cutover::Operation {
     judge_clusters(state_, facts, surveyed, clients, options_, report_);
 
     std::set<std::string> names;
-    for (const auto& replica : clients.replicas) names.insert(replica.name);
+    for (const auto& instance : clients.instances) names.insert(instance.name);
     std::size_t members = 0;
     for (const auto& one : clients.groups) members += one.description.members.size();
     using cutover::count_of;

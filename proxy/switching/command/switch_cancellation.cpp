@@ -8,7 +8,7 @@
 namespace proxy::switching {
 namespace {
 
-// The switch's command, or else a replica, does the rest.
+// The switch's command, or else an instance, does the rest.
 class SwitchCancellation final : public cutover::Operation {
  public:
   explicit SwitchCancellation(Command& command) : command_(command), report_(command.run.report) {}

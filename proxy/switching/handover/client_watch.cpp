@@ -54,8 +54,8 @@ std::string name_of(const kafka::GroupMember& member, const kafka::Group& group)
 }
 
 bool ClientFacts::is_seen_whole() const {
-  return !replicas.empty() && silent.empty() && seen.is_complete &&
-         std::ranges::none_of(replicas, &Member::is_outdated);
+  return !instances.empty() && silent.empty() && seen.is_complete &&
+         std::ranges::none_of(instances, &Member::is_outdated);
 }
 
 std::map<std::string, std::string> ClientFacts::unseen_members() const {
@@ -66,7 +66,7 @@ std::map<std::string, std::string> ClientFacts::unseen_members() const {
   return unseen;
 }
 
-// A member that has just joined, or whose replica has just restarted, is seen with its next heartbeat.
+// A member that has just joined, or whose instance has just restarted, is seen with its next heartbeat.
 Async<ClientFacts> ClientWatch::look(cutover::Topics topics) {
   const auto first = co_await look_once(topics);
   const auto suspects = first.unseen_members();
@@ -86,7 +86,7 @@ Async<> ClientWatch::sample(TopicPartition partition, Sample& into) {
       into[{partition, one.producer_id}] = one;
 }
 
-// The brokers are asked first, so the replicas' reports cover all that those have told.
+// The brokers are asked first, so the instances' reports cover all that those have told.
 Async<ClientFacts> ClientWatch::look_once(const cutover::Topics& topics) {
   constexpr std::int64_t recent_ms = 60'000;
   auto& source = source_.site().client;
@@ -116,7 +116,7 @@ Async<ClientFacts> ClientWatch::look_once(const cutover::Topics& topics) {
   co_return facts;
 }
 
-// The journal still has the heartbeats of replicas that were killed. Only time tells those from the others.
+// The journal still has the heartbeats of instances that were killed. Only time tells those from the others.
 Async<> ClientWatch::inquire(ClientFacts& facts) {
   auto& scheduler = target_.scheduler();
   co_await source_.inquire();
@@ -128,15 +128,15 @@ Async<> ClientWatch::inquire(ClientFacts& facts) {
   do {
     co_await scheduler.sleep(100ms);
     co_await source_.read();
-    facts.replicas = only_replicas(source_.members(running_silence));
-  } while (!std::ranges::all_of(facts.replicas, is_settled) && scheduler.now() < began_at + 15s);
+    facts.instances = only_instances(source_.members(running_silence));
+  } while (!std::ranges::all_of(facts.instances, is_settled) && scheduler.now() < began_at + 15s);
 
-  for (const auto& replica : facts.replicas) {
-    const auto content = has_answered(replica) ? source_.find(*replica.report) : std::nullopt;
+  for (const auto& instance : facts.instances) {
+    const auto content = has_answered(instance) ? source_.find(*instance.report) : std::nullopt;
     if (auto report = content ? parse_client_report(*content) : std::nullopt)
       merge_into(facts.seen, std::move(*report));
-    else if (!replica.is_outdated())
-      facts.silent.insert(replica.name);
+    else if (!instance.is_outdated())
+      facts.silent.insert(instance.name);
   }
 }
 

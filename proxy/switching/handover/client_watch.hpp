@@ -9,7 +9,7 @@
 #include "proxy/mirror/cutover/run.hpp"
 #include "proxy/switching/journal/journal.hpp"
 
-// Compares the clients that the brokers know with those that the replicas see.
+// Compares the clients that the brokers know with those that the instances see.
 namespace proxy::switching {
 
 struct ActiveGroup {
@@ -21,11 +21,11 @@ struct ActiveGroup {
 std::string name_of(const kafka::GroupMember& member, const kafka::Group& group);
 
 struct ClientFacts {
-  std::vector<Member> replicas = {};
+  std::vector<Member> instances = {};
   std::set<std::string> silent = {};  // the names of those that send heartbeats, but have not answered
   ClientReport seen = {};
   std::vector<ActiveGroup> groups = {};
-  std::map<std::string, std::set<std::int64_t>> writers = {};  // by topic: producers that a replica must have seen
+  std::map<std::string, std::set<std::int64_t>> writers = {};  // by topic: producers that an instance must have seen
   kafka::LowestVersions source_versions = {}, target_versions = {};
 
   // Whether `seen` has all clients of the proxy.

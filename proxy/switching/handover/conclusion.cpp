@@ -97,12 +97,12 @@ Async<> Conclusion::step(State state, std::string reason) {
   co_await journals_.advance(next);
 }
 
-// A placeholder leaves after the replicas have stopped carrying members, so a late one keeps no partition that is
+// A placeholder leaves after the instances have stopped carrying members, so a late one keeps no partition that is
 // another's by then. One that cannot be removed expires.
 Async<> Conclusion::release_groups(State state) {
   auto* to = journals_.find(state.attempt.to);
   if (to == nullptr) co_return;
-  if (state.attempt.to == state.active) co_await failure_of(*to, lease, await_replicas(*to, state));
+  if (state.attempt.to == state.active) co_await failure_of(*to, lease, await_instances(*to, state));
   const auto failure = co_await failure_of(*to, rejoin_max, remove_placeholders(to->site().client));
   if (!failure.empty()) log::warn("some groups may keep a placeholder until its session expires: " + failure);
 }

@@ -21,7 +21,7 @@ Async<> report_unfinished(Journal& cluster, cutover::Report& report);
 Async<bool> cancel_promotions(Journal& from, Journal& to, kafka::AdminMode mode);
 
 // Takes a switch that nobody leads any more to its end: an undecided one is cancelled, and a committed one finished.
-// The command does that with its own switch, and a replica if the command is gone.
+// The command does that with its own switch, and an instance if the command is gone.
 class Conclusion {
  public:
   Conclusion(Journals& journals, Presence& presence) : journals_(journals), presence_(presence) {}

@@ -64,7 +64,7 @@ bool Handover::needs_alert() const {
                              [](const auto& entry) { return entry.second.group.type != kafka::GroupType::classic; });
 }
 
-// The replicas let nobody join from now on, so the members are those that the coordinators have at the beginning.
+// The instances let nobody join from now on, so the members are those that the coordinators have at the beginning.
 Async<> Handover::await_held(Scheduler::Time deadline) {
   auto& scheduler = target_.scheduler();
   const auto active = co_await find_application_groups(journal_.site().client);
@@ -84,7 +84,7 @@ Async<> Handover::await_held(Scheduler::Time deadline) {
       next_look = scheduler.now() + 1s;
     }
     held = still_held(groups_, held);
-    for (auto& replica : journal_.members(running_silence)) held.merge(replica.held);
+    for (auto& instance : journal_.members(running_silence)) held.merge(instance.held);
     bool are_all_held = true;
     for (auto& entry : groups_) {
       entry.second.late = late_members(entry.second, held);

@@ -6,7 +6,7 @@
 
 namespace proxy::switching {
 
-// Takes the groups of a planned switch through one rebalance, from the source to the target. The replicas apply
+// Takes the groups of a planned switch through one rebalance, from the source to the target. The instances apply
 // filters/switch/group_rules.hpp to the members' requests.
 class Handover {
  public:

@@ -31,7 +31,7 @@ using MovingGroups = std::map<std::string, MovingGroup>;  // by id
 // Streams begins each transactional id with its group's.
 bool is_exactly_once_streams(const ActiveGroup& group, const std::set<std::string>& transactional_ids);
 
-// `held`: what the replicas report.
+// `held`: what the instances report.
 std::set<std::string> late_members(const MovingGroup& group, const std::set<std::uint64_t>& held);
 
 // Those that stay held without another report. A member of the newer protocols gets nothing back during `settle`, and

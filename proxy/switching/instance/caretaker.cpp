@@ -25,7 +25,7 @@ bool Caretaker::is_in_charge(const State& state) {
   if (!journal->state() || journal->state()->rank < state.rank) return false;
   const auto members = journal->members(takeover_silence);
   const auto precedes = [&](const Member& other) {
-    if (!other.is_replica) return other.id == state.attempt.id && state.phase != Phase::idle;
+    if (!other.is_instance) return other.id == state.attempt.id && state.phase != Phase::idle;
     return other.id < self_.id && (self_.standby.empty() || !other.standby.empty());
   };
   return std::ranges::count(members, self_.id, &Member::id) > 0 && std::ranges::none_of(members, precedes);
@@ -95,19 +95,19 @@ Async<> Caretaker::tidy(State state) {
   const bool are_available = std::ranges::all_of(journals, [this](auto* one) { return presence_.is_available(*one); });
   if (are_available && !state.is_former_fenced && journals_.find(state.former) != nullptr)
     co_return co_await conclusion_.fence_former(state);
-  const auto replicas = only_replicas(journals_.of(state.active).members(lease));
+  const auto instances = only_instances(journals_.of(state.active).members(lease));
   if (are_available) {
-    co_await record_pairing(replicas);
-    co_await align_transaction_version(state, replicas);
+    co_await record_pairing(instances);
+    co_await align_transaction_version(state, instances);
   }
   if (finished_term_ == state.rank.term) co_return;
   co_await conclusion_.finish_promotions(state);
   finished_term_ = state.rank.term;
 }
 
-// While the replicas have different files, the record stays, so that each of them can restart.
-Async<> Caretaker::record_pairing(std::vector<Member> replicas) {
-  if (std::ranges::any_of(replicas, [this](const Member& other) { return other.standby != self_.standby; })) co_return;
+// While the instances have different files, the record stays, so that each of them can restart.
+Async<> Caretaker::record_pairing(std::vector<Member> instances) {
+  if (std::ranges::any_of(instances, [this](const Member& other) { return other.standby != self_.standby; })) co_return;
   const auto journals = journals_.all();
   Pairing pairing;
   for (const auto* journal : journals) pairing.servers[journal->cluster_id()] = journal->sighting().servers;
@@ -119,12 +119,12 @@ Async<> Caretaker::record_pairing(std::vector<Member> replicas) {
 }
 
 // Lowering the version under a producer that uses it would fence that.
-Async<> Caretaker::align_transaction_version(State state, std::vector<Member> replicas) {
+Async<> Caretaker::align_transaction_version(State state, std::vector<Member> instances) {
   const auto version = co_await common_transaction_version();
   const auto is_against = [&](const Member& other) {
     return other.standby != self_.standby || (other.uses_transaction_version_2 && version.value_or(2) < 2);
   };
-  if (version == state.transaction_version || std::ranges::any_of(replicas, is_against)) co_return;
+  if (version == state.transaction_version || std::ranges::any_of(instances, is_against)) co_return;
   auto next = successor(state);
   next.transaction_version = version;
   co_await journals_.advance(next);

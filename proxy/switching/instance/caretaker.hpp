@@ -5,7 +5,7 @@
 
 namespace proxy::switching {
 
-// The work that only the first of the replicas does: it creates the journal, concludes a switch whose command is gone,
+// The work that only the first of the instances does: it creates the journal, concludes a switch whose command is gone,
 // and tidies up between switches.
 class Caretaker {
  public:
@@ -18,8 +18,8 @@ class Caretaker {
   Async<> work(State state);
   Async<> initialise();
   Async<> tidy(State state);
-  Async<> record_pairing(std::vector<Member> replicas);
-  Async<> align_transaction_version(State state, std::vector<Member> replicas);
+  Async<> record_pairing(std::vector<Member> instances);
+  Async<> align_transaction_version(State state, std::vector<Member> instances);
   Async<std::optional<std::int16_t>> common_transaction_version();
 
   Journals& journals_;

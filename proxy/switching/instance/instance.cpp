@@ -13,7 +13,7 @@ namespace proxy::switching {
 
 using namespace std::chrono_literals;
 
-Replica::Replica(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name)
+Instance::Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name)
     : host_(host),
       usage_(usage),
       journals_(sites),
@@ -29,33 +29,33 @@ Replica::Replica(const std::vector<Site>& sites, Host& host, ClientUsage& usage,
   start_work();
 }
 
-void Replica::start_work() {
+void Instance::start_work() {
   caretaker_.emplace(journals_, presence_, member_);
   reporting_ = report();
 }
 
-void Replica::withdraw() {
+void Instance::withdraw() {
   has_withdrawn_ = true;
   watching_ = {};
   caretaker_.reset();
   follow();
 }
 
-Async<> Replica::leave() {
+Async<> Instance::leave() {
   return presence_.leave();
 }
 
-Journal* Replica::active() {
+Journal* Instance::active() {
   const auto& state = journals_.state();
   return state ? journals_.find(state->active) : nullptr;
 }
 
-Journal* Replica::standby() {
+Journal* Instance::standby() {
   const auto* journal = active();
   return journal != nullptr ? journals_.other_than(*journal) : nullptr;
 }
 
-Member Replica::describe() {
+Member Instance::describe() {
   member_.mechanisms = usage_.mechanisms();
   member_.uses_transaction_version_2 = usage_.uses_transaction_version_2();
   const auto* other = standby();
@@ -64,7 +64,7 @@ Member Replica::describe() {
 }
 
 // Only the site that has changed begins anew, so the clients of the other one notice nothing.
-Async<> Replica::watch_sites() {
+Async<> Instance::watch_sites() {
   auto pause = 250ms;
   for (auto aged_at = scheduler_.now();;) {
     co_await scheduler_.sleep(std::exchange(pause, 250ms));
@@ -93,7 +93,7 @@ Async<> Replica::watch_sites() {
 
 // ---- Steering the host
 
-ClientView Replica::view_of(const State& state, const Journal& active) {
+ClientView Instance::view_of(const State& state, const Journal& active) {
   ClientView view{journals_.translation(), state.first_cluster, state.transaction_version, active.topic_id()};
   if (orders_ && orders_->view.translation == view.translation) {
     view.first_batches = orders_->view.first_batches;
@@ -108,12 +108,12 @@ ClientView Replica::view_of(const State& state, const Journal& active) {
   return view;
 }
 
-void Replica::follow() {
+void Instance::follow() {
   has_read_.notify();
   const auto& state = journals_.state();
   if (auto damage = journals_.damage(); damage != damage_) {
     damage_ = std::move(damage);
-    // A replica that has not started says this as it exits.
+    // An instance that has not started says this as it exits.
     if (!damage_.empty() && orders_) log::error("this configuration cannot be served: " + damage_);
   }
   const auto* serving = damage_.empty() && !has_withdrawn_ ? active() : nullptr;
@@ -155,7 +155,7 @@ void Replica::follow() {
 }
 
 // The command ends `settle` by these reports, so a change does not wait for the next heartbeat.
-void Replica::report_held() {
+void Instance::report_held() {
   if (phase_ != Phase::settle) return member_.held.clear();
   if (scheduler_.now() < held_reported_at_ + 50ms) return;
   held_reported_at_ = scheduler_.now();
@@ -165,7 +165,7 @@ void Replica::report_held() {
   }
 }
 
-Async<> Replica::confirm() {
+Async<> Instance::confirm() {
   for (;;) {
     if (!orders_ || member_.confirmed == ordered_) {
       co_await scheduler_.wait(has_read_);
@@ -181,7 +181,7 @@ Async<> Replica::confirm() {
 // ---- Reporting
 
 // A command's inquiry renews the check of the standby, so the answer is as fresh as the report of the clients.
-Async<> Replica::report() {
+Async<> Instance::report() {
   const auto is_asked = [this] { return active() != nullptr && active()->inquiry() != member_.inquiry; };
   for (;;) {
     while (active() == nullptr) co_await scheduler_.wait(has_read_);
@@ -203,7 +203,7 @@ Async<> Replica::report() {
   }
 }
 
-Async<> Replica::check_standby() {
+Async<> Instance::check_standby() {
   constexpr std::size_t problems_max = 5;  // they are part of every heartbeat
   std::vector<std::string> problems{"it has no `switch.peer`"};
   if (auto* other = standby()) {
@@ -224,7 +224,7 @@ Async<> Replica::check_standby() {
   member_.problems = std::move(problems);
 }
 
-Async<> Replica::answer(Journal& journal) {
+Async<> Instance::answer(Journal& journal) {
   if (journal.inquiry().empty()) co_return;  // the journal is new
   const auto content = serialize(usage_.report());
   const auto blob = describe_blob(journals_.state()->rank.term,
@@ -233,13 +233,13 @@ Async<> Replica::answer(Journal& journal) {
   member_.report = blob;
 }
 
-ReplicaStatus Replica::status() {
-  ReplicaStatus status{.state = journals_.state(),
-                       .has_lease = orders_ && scheduler_.uptime() < orders_->lease_end,
-                       .problem = !damage_.empty()            ? damage_
-                                  : !standby_problem_.empty() ? standby_problem_
-                                                              : presence_.problem(),
-                       .is_refused = !damage_.empty()};
+InstanceStatus Instance::status() {
+  InstanceStatus status{.state = journals_.state(),
+                        .has_lease = orders_ && scheduler_.uptime() < orders_->lease_end,
+                        .problem = !damage_.empty()            ? damage_
+                                   : !standby_problem_.empty() ? standby_problem_
+                                                               : presence_.problem(),
+                        .is_refused = !damage_.empty()};
   if (auto doubt = journals_.doubt(); !doubt.empty()) status.problem = std::move(doubt);
   if (!status.state || !orders_) return status;
   const auto& state = *status.state;
@@ -248,7 +248,7 @@ ReplicaStatus Replica::status() {
   if (const auto* journal = journals_.find(coordinating_cluster(state)))
     for (auto& member : journal->members(takeover_silence)) {
       if (!member.activity.empty()) status.activity = member.activity;
-      if (member.is_replica) status.replicas.push_back(std::move(member));
+      if (member.is_instance) status.instances.push_back(std::move(member));
     }
   const auto* other = standby();
   if (other == nullptr || !damage_.empty() || !journals_.is_own(*other) || other->cluster_id() == state.former)

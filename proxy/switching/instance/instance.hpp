@@ -26,7 +26,7 @@ struct Orders {
   bool operator==(const Orders&) const = default;
 };
 
-// The proxy, as a replica steers it.
+// The proxy, as an instance steers it.
 class Host {
  public:
   virtual ~Host() = default;
@@ -43,12 +43,12 @@ class Host {
 };
 
 // A proxy's part in switches. It follows the journals, steers its host, and concludes a switch whose command is gone.
-class Replica {
+class Instance {
  public:
   // `name`: host and process.
-  Replica(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name);
+  Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name);
 
-  ReplicaStatus status();
+  InstanceStatus status();
   // Gives up the lease for good.
   void withdraw();
   // Tells the others, once the host has stopped forwarding.

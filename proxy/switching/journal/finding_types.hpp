@@ -4,7 +4,7 @@
 // What the switch's commands find, beyond a promotion.
 namespace proxy::switching::found {
 
-// The journal and the replicas
+// The journal and the instances
 inline constexpr FindingType under_way{"switch_under_way"};
 inline constexpr FindingType past_commit{"past_commit"};
 inline constexpr FindingType no_standby{"no_standby", "{} ", ": "};
@@ -49,7 +49,7 @@ inline constexpr FindingType group_ahead{"group_ahead", "group {}: "};
 inline constexpr FindingType uncommitted{"uncommitted", "group {}: "};
 inline constexpr FindingType subscription_unknown{"unchecked", "group {}: "};
 
-// What the replicas see of the clients
+// What the instances see of the clients
 inline constexpr FindingType member_bypass{"bypass", "client {}: "};
 inline constexpr FindingType producer_bypass{"bypass", "topic {}: "};
 inline constexpr FindingType api_version{"api_version", "client {}: "};

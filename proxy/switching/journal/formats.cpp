@@ -224,13 +224,13 @@ std::optional<State> parse_switch_state(std::string_view text) {
   return parse_object(text, read_state);
 }
 
-// The command of release 0.3 knows neither the longer lease nor the reports. It refuses a replica with `problems`.
+// The command of release 0.3 knows neither the longer lease nor the reports. It refuses an instance with `problems`.
 std::string serialize(const Member& member) {
   auto problems = member.problems;
-  if (member.is_replica) problems.emplace_back("it runs a later release than this command. Upgrade mirrorpid here");
+  if (member.is_instance) problems.emplace_back("it runs a later release than this command. Upgrade mirrorpid here");
   return json::serialize(json::object{{"version", format_version},
                                       {"id", member.id},
-                                      {"replica", member.is_replica},
+                                      {"replica", member.is_instance},
                                       {"name", member.name},
                                       {"heartbeat", member.heartbeat},
                                       {"term", member.confirmed.term.value},

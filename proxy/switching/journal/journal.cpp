@@ -24,7 +24,7 @@ constexpr std::size_t chunk_size = 256 << 10;
 constexpr std::string_view blob_prefix = "blob/";
 constexpr const char *pairing_key = "pairing", *inquiry_key = "inquiry";
 
-// Every replica reads the whole topic when it starts, so it must not depend on the cluster's defaults to stay short.
+// Every instance reads the whole topic when it starts, so it must not depend on the cluster's defaults to stay short.
 // Only closed segments are compacted.
 kafka::Configs compaction_settings() {
   return {{"cleanup.policy", "compact"},
@@ -40,7 +40,7 @@ kafka::Configs journal_settings() {
   return settings;
 }
 
-// A replica that cannot be understood may still forward, so it has to keep a switch from going on.
+// An instance that cannot be understood may still forward, so it has to keep a switch from going on.
 Member member_in(const std::string& key, const std::string& text) {
   return parse_member(text).value_or(
       Member{.id = key, .name = key, .problems = {"its heartbeat is damaged or from a later release"}});
@@ -175,11 +175,11 @@ void Journal::apply(const codec::Record& record, std::int64_t offset) {
   const auto key = record.key.value_or("");
   if (record.value.empty()) {
     if (key.starts_with("member/")) {
-      // A command's heartbeats say nothing about the clients. Without the last one, it may have been a replica.
+      // A command's heartbeats say nothing about the clients. Without the last one, it may have been an instance.
       const auto gone = content_.members.extract(key);
       if (gone.empty())
         content_.last_departure = std::max(content_.last_departure, record.timestamp);
-      else if (member_in(key, gone.mapped().text).is_replica)
+      else if (member_in(key, gone.mapped().text).is_instance)
         content_.last_departure = std::max(content_.last_departure, gone.mapped().timestamp);
     }
     content_.chunks.erase(key);
@@ -258,7 +258,7 @@ std::vector<Member> Journal::members(Scheduler::Duration silence) const {
 std::vector<Member> Journal::lease_holders() const {
   std::vector<Member> holders;
   for (const auto& [key, heartbeat] : content_.members)
-    if (auto member = member_in(key, heartbeat.text); member.is_replica && silence_of(heartbeat) <= member.lease)
+    if (auto member = member_in(key, heartbeat.text); member.is_instance && silence_of(heartbeat) <= member.lease)
       holders.push_back(std::move(member));
   return holders;
 }
@@ -267,12 +267,12 @@ void Journal::note_outage() {
   for (auto& entry : content_.members) entry.second.read_at = scheduler_.uptime();
 }
 
-// What a replica has seen is lost with it, and it forwards for a moment after its last heartbeat.
+// What an instance has seen is lost with it, and it forwards for a moment after its last heartbeat.
 std::int64_t Journal::observed_since() const {
   constexpr std::chrono::milliseconds last_moment = 2 * heartbeat_interval;
   auto first_arrival = scheduler_.timestamp(), last_departure = content_.last_departure;
   for (const auto& [key, heartbeat] : content_.members) {
-    if (!member_in(key, heartbeat.text).is_replica) continue;
+    if (!member_in(key, heartbeat.text).is_instance) continue;
     first_arrival = std::min(first_arrival, heartbeat.first_timestamp);
     if (silence_of(heartbeat) > last_moment) last_departure = std::max(last_departure, heartbeat.timestamp);
   }

@@ -36,7 +36,7 @@ class Journal {
   Async<> propose(State state);
   Async<> announce(Member member);
   Async<> record(const Pairing& pairing);
-  // Asks the replicas for their reports.
+  // Asks the instances for their reports.
   Async<> inquire();
   Async<> erase(std::vector<std::string> keys);
   // Writes the chunks that are missing.
@@ -60,7 +60,7 @@ class Journal {
   // These three are timestamps of records, in milliseconds since 1970.
   std::int64_t state_written_at() const { return content_.state_written_at; }
   std::int64_t term_began_at() const { return content_.term_began_at; }
-  // The replicas that still report have seen all requests since then.
+  // The instances that still report have seen all requests since then.
   std::int64_t observed_since() const;
   bool is_damaged() const { return !content_.damage.empty(); }
   const mapping::TopicId& topic_id() const { return content_.topic_id; }
@@ -70,9 +70,9 @@ class Journal {
   // Those that had a heartbeat within `silence` before the last read, as far as this reader can tell. One that has
   // left is not among them.
   std::vector<Member> members(Scheduler::Duration silence) const;
-  // The replicas whose leases may still run.
+  // The instances whose leases may still run.
   std::vector<Member> lease_holders() const;
-  // The cluster has said that the topic takes no writes. Replicas renew their leases on that, so silence counts anew.
+  // The cluster has said that the topic takes no writes. Instances renew their leases on that, so silence counts anew.
   void note_outage();
   // The keys of members that are long gone, and of blobs that no state needs any more.
   std::vector<std::string> garbage() const;

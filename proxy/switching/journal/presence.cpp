@@ -108,7 +108,7 @@ Async<> Presence::send_heartbeat(Link& link) {
 bool Presence::has_waited_for_both() {
   constexpr std::chrono::seconds patience{5}, gap_max{3};
   const auto now = scheduler_.uptime();
-  if (now < lease_end() || !describe_().is_replica) return true;
+  if (now < lease_end() || !describe_().is_instance) return true;
   std::uint64_t progress = 0;
   std::size_t responding = 0;
   for (const auto* journal : journals_.all()) {

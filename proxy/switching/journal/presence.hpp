@@ -21,7 +21,7 @@ class Presence {
   // Ends the heartbeats and tells the others, for a limited time.
   Async<> leave();
 
-  // The uptime up to which a replica may forward under the current state.
+  // The uptime up to which an instance may forward under the current state.
   Scheduler::Duration lease_end();
   // Holds while the state is `state`, and the active cluster's journal has confirmed that a moment ago.
   kafka::SendGuard guard(const State& state);

@@ -126,7 +126,7 @@ GroupOrders group_orders_of(const State& state, bool is_overdue) {
   return state.phase == Phase::open ? *groups : GroupOrders{groups->deferred_groups};
 }
 
-// The command waits only for the replicas that it hears in the active cluster's journal.
+// The command waits only for the instances that it hears in the active cluster's journal.
 bool renews_lease(const State& state, const std::string& cluster_id) {
   return !state.is_undecided() || cluster_id == state.active;
 }

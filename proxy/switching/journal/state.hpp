@@ -16,7 +16,7 @@
 // docs/internals/architecture.md why it is safe. This file is its state machine, without I/O.
 namespace proxy::switching {
 
-// A replica may forward for this long after it has sent a heartbeat that it then read back.
+// An instance may forward for this long after it has sent a heartbeat that it then read back.
 inline constexpr std::chrono::seconds lease{10};
 // The same between switches. It outlasts the election of a new leader for the journal.
 inline constexpr std::chrono::seconds idle_lease{45};
@@ -34,7 +34,7 @@ inline constexpr std::chrono::seconds rejoin_max{15};
 
 enum class Phase {
   idle,
-  prepare,  // replicas report, and take leases only from the active cluster
+  prepare,  // instances report, and take leases only from the active cluster
   settle,
   drain,
   hold,
@@ -115,10 +115,10 @@ struct State {
   bool operator==(const State&) const = default;
 };
 
-// What a replica or a command says in its heartbeats.
+// What an instance or a command says in its heartbeats.
 struct Member {
   std::string id = {};
-  bool is_replica = true;
+  bool is_instance = true;
   std::string name = {};  // host and process
   std::int64_t heartbeat = 0;
   Rank confirmed = {};                     // the state that it has carried out
@@ -173,7 +173,7 @@ State failed_over(const State& state, Attempt attempt);
 Gate gate_of(const State& state);
 // `is_overdue`: the time to rejoin has passed, whatever the state says.
 GroupOrders group_orders_of(const State& state, bool is_overdue);
-// Whether a heartbeat in this cluster's journal renews a replica's lease.
+// Whether a heartbeat in this cluster's journal renews an instance's lease.
 bool renews_lease(const State& state, const std::string& cluster_id);
 // The cluster whose journal says who is alive to do the next step.
 const std::string& coordinating_cluster(const State& state);

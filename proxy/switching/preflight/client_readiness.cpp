@@ -1,4 +1,4 @@
-// What the preflight makes of the replicas and their reports.
+// What the preflight makes of the instances and their reports.
 #include <fmt/format.h>
 
 #include "codec/api_names.hpp"
@@ -40,13 +40,13 @@ void judge_versions(const ClientFacts& clients, cutover::Report& report) {
 
 }  // namespace
 
-void judge_replicas(const std::vector<Member>& replicas, const config::Mirror& config, cutover::Report& report) {
-  for (const auto& replica : replicas) {
-    if (replica.is_outdated())
-      report.refuse(found::old_replica, {replica.name}, "runs another release, which a switch is not safe with",
+void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report) {
+  for (const auto& instance : instances) {
+    if (instance.is_outdated())
+      report.refuse(found::old_replica, {instance.name}, "runs another release, which a switch is not safe with",
                     "Upgrade all instances and this command");
-    else if (replica.selection != selection_of(config))
-      report.refuse(found::selection, {replica.name},
+    else if (instance.selection != selection_of(config))
+      report.refuse(found::selection, {instance.name},
                     "its `switch.topics` or `switch.exclude` differ from this file's, and its clients would move too",
                     "Give all instances the same file: a pair of clusters can have only one deployment");
   }
@@ -54,21 +54,21 @@ void judge_replicas(const std::vector<Member>& replicas, const config::Mirror& c
 
 void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
                    const SwitchOptions& options, cutover::Report& report) {
-  judge_replicas(clients.replicas, config, report);
+  judge_instances(clients.instances, config, report);
   Finding::Subjects names;  // a process has several members while it reloads
-  for (const auto& replica : clients.replicas) {
-    names.insert(replica.name);
-    for (const auto& problem : replica.problems) report.refuse(found::replica_problem, {replica.name}, problem);
-    if (replica.standby != target &&
-        (replica.problems.empty() || options.accepted.contains(found::replica_problem.code)))
-      report.refuse(found::other_standby, {replica.name}, "its standby is another cluster",
+  for (const auto& instance : clients.instances) {
+    names.insert(instance.name);
+    for (const auto& problem : instance.problems) report.refuse(found::replica_problem, {instance.name}, problem);
+    if (instance.standby != target &&
+        (instance.problems.empty() || options.accepted.contains(found::replica_problem.code)))
+      report.refuse(found::other_standby, {instance.name}, "its standby is another cluster",
                     "Give all instances the same file");
   }
   if (names.empty())
     report.refuse(found::no_replicas, {}, "no instance is running", "Start `mirrorpid serve` with this file");
-  else if (options.replicas && *options.replicas != names.size())
+  else if (options.instances && *options.instances != names.size())
     report.refuse(found::replica_count, {},
-                  fmt::format("--replicas is {}, but these report: {}", *options.replicas, list_of(names)),
+                  fmt::format("--replicas is {}, but these report: {}", *options.instances, list_of(names)),
                   "Start or stop instances until they agree, or correct --replicas");
   if (!clients.silent.empty())
     report.refuse(found::unanswered, {}, "instance " + list_of(clients.silent) + " has not reported its clients",

@@ -10,7 +10,7 @@
 namespace proxy::switching {
 
 struct SwitchOptions {
-  std::optional<std::size_t> replicas = {};
+  std::optional<std::size_t> instances = {};
   std::chrono::milliseconds settle = std::chrono::seconds(6);
   std::chrono::milliseconds timeout = std::chrono::seconds(30);  // for which producers may be held
   std::set<std::string> accepted = {};                           // the codes of refusals that are to be warnings

@@ -134,7 +134,7 @@ void judge_listing(const SwitchSurvey& survey, const ClientFacts& clients, cutov
     report.warn(found::transactions_unlisted, {}, risk + ". The instances see none");
 }
 
-void judge_transactions(const State& state, const SwitchSurvey& survey, const std::vector<Member>& replicas,
+void judge_transactions(const State& state, const SwitchSurvey& survey, const std::vector<Member>& instances,
                         const SwitchOptions& options, cutover::Report& report) {
   Names old, patient, in_use, hanging, ids;
   for (const auto& one : survey.source.transactions) {
@@ -161,16 +161,16 @@ void judge_transactions(const State& state, const SwitchSurvey& survey, const st
 
   const auto offered = level_of(survey.target_features, codec::transaction_version_feature);
   const bool is_shown = state.transaction_version.value_or(INT16_MAX) >= 2;
-  if (offered < 2 && (is_shown || std::ranges::any_of(replicas, &Member::uses_transaction_version_2)))
+  if (offered < 2 && (is_shown || std::ranges::any_of(instances, &Member::uses_transaction_version_2)))
     report.refuse(found::transaction_version, {},
                   "clients may be using transaction.version 2, which the destination lacks",
                   "Upgrade it, or stop the transactional producers of Kafka 4 for 15 minutes");
 }
 
-void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& replicas, const SwitchOptions& options,
+void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& instances, const SwitchOptions& options,
                   cutover::Report& report) {
   Names mechanisms, missing, untested;
-  for (const auto& replica : replicas) mechanisms.insert(replica.mechanisms.begin(), replica.mechanisms.end());
+  for (const auto& instance : instances) mechanisms.insert(instance.mechanisms.begin(), instance.mechanisms.end());
   for (const auto& mechanism : mechanisms)
     if (!mechanism.starts_with("SCRAM-") || !survey.source.scram_users) untested.insert("any of " + mechanism);
   for (const auto& user : survey.source.scram_users.value_or(kafka::ScramUsers())) {
@@ -235,8 +235,8 @@ void judge_clusters(const State& state, const assessment::Facts& facts, const Sw
   judge_groups(survey, report);
   judge_positions(survey, report);
   judge_listing(survey, clients, report);
-  judge_transactions(state, survey, clients.replicas, options, report);
-  judge_logins(survey, clients.replicas, options, report);
+  judge_transactions(state, survey, clients.instances, options, report);
+  judge_logins(survey, clients.instances, options, report);
   constexpr std::size_t denials_max = 5;
   for (std::size_t i = 0; i < std::min(survey.denials.size(), denials_max); ++i)
     report.refuse(found::not_permitted, {}, survey.denials[i]);

@@ -29,7 +29,7 @@ struct ClusterSurvey {
 
 struct SwitchSurvey {
   std::int64_t timestamp = 0;
-  std::set<std::int64_t> proxied_producers = {};  // that the replicas have seen
+  std::set<std::int64_t> proxied_producers = {};  // that the instances have seen
   Attempt last_attempt = {};
   std::int64_t last_attempt_end = 0;  // until then, the switch's own transactions ran at the target
   ClusterSurvey source = {}, target = {};
@@ -48,7 +48,7 @@ Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, Po
 Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::Client& source, cutover::Topics topics);
 
 // Each of these adds what it finds to the report's problems and warnings.
-void judge_replicas(const std::vector<Member>& replicas, const config::Mirror& config, cutover::Report& report);
+void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report);
 void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
                    const SwitchOptions& options, cutover::Report& report);
 void judge_clusters(const State& state, const assessment::Facts& facts, const SwitchSurvey& survey,

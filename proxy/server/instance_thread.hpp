@@ -17,17 +17,17 @@ namespace proxy {
 // The host and the process, as a switch lists them.
 std::string process_name();
 
-// Runs a server's switching::Replica on sockets, and passes its orders to the workers.
-class ReplicaThread {
+// Runs a server's switching::Instance on sockets, and passes its orders to the workers.
+class InstanceThread {
  public:
   using Workers = std::vector<std::unique_ptr<Worker>>;
 
   // The arguments outlive it, and do not change while it runs.
-  ReplicaThread(const ServerContext& server, std::deque<Upstream>& upstreams, const std::deque<SourceContext>& sources,
-                const Workers& workers);
-  ReplicaThread(const ReplicaThread&) = delete;
-  ReplicaThread& operator=(const ReplicaThread&) = delete;
-  ~ReplicaThread();
+  InstanceThread(const ServerContext& server, std::deque<Upstream>& upstreams, const std::deque<SourceContext>& sources,
+                 const Workers& workers);
+  InstanceThread(const InstanceThread&) = delete;
+  InstanceThread& operator=(const InstanceThread&) = delete;
+  ~InstanceThread();
 
   Result<> start();
   // Once the workers forward nothing any more. It tells the other members.
@@ -36,7 +36,7 @@ class ReplicaThread {
   // On any thread.
   bool has_lease() const { return uptime() < lease_end_.load(); }
   std::size_t active_site() const { return site_; }
-  switching::ReplicaStatus status() const;
+  switching::InstanceStatus status() const;
 
  private:
   class Runner;
@@ -50,7 +50,7 @@ class ReplicaThread {
   std::atomic<std::size_t> site_ = 0;
   std::atomic<bool> is_stopping_ = false;
   mutable std::mutex mutex_;
-  switching::ReplicaStatus status_;
+  switching::InstanceStatus status_;
   std::unique_ptr<Runner> runner_;
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-#include "tests/switching/replica.hpp"
+#include "tests/switching/instance.hpp"
 
 #include <fmt/format.h>
 
@@ -6,13 +6,13 @@ namespace switch_simulation {
 
 using namespace std::chrono_literals;
 
-SimulatedReplica::SimulatedReplica(World& world, SwitchFile file, Oracle& oracle)
+SimulatedInstance::SimulatedInstance(World& world, SwitchFile file, Oracle& oracle)
     : SiteProcess(world, std::move(file)),
-      context_{world, clusters_, oracle, *faults, std::bind_front(&SimulatedReplica::advertise, this)},
-      replica_(sites_, *this, context_.usage, fmt::format("replica-{}", ++world.processes)),
+      context_{world, clusters_, oracle, *faults, std::bind_front(&SimulatedInstance::advertise, this)},
+      instance_(sites_, *this, context_.usage, fmt::format("instance-{}", ++world.processes)),
       mirroring_(run_mirror()) {}
 
-std::unique_ptr<wire::Socket> SimulatedReplica::accept(std::uint16_t port) {
+std::unique_ptr<wire::Socket> SimulatedInstance::accept(std::uint16_t port) {
   if (!context_.orders || (context_.has_lost_lease() && !context_.is_frozen)) return nullptr;
   sessions_.remove_if(std::mem_fn(&SimulatedSession::is_closed));
   auto [near, far] = wire::Socket::pair(world_.clock);
@@ -20,22 +20,22 @@ std::unique_ptr<wire::Socket> SimulatedReplica::accept(std::uint16_t port) {
   return std::move(near);
 }
 
-const switching::Orders* SimulatedReplica::forwarding() const {
+const switching::Orders* SimulatedInstance::forwarding() const {
   return !context_.is_frozen && context_.has_lease() ? &*context_.orders : nullptr;
 }
 
-void SimulatedReplica::set_frozen(bool is_frozen) {
+void SimulatedInstance::set_frozen(bool is_frozen) {
   context_.is_frozen = is_frozen;
   cut_off(is_frozen ? std::vector<const Cluster*>(clusters_.begin(), clusters_.end()) : std::vector<const Cluster*>());
   for (auto& session : sessions_) session.follow_context();
   if (!is_frozen) thawed_.notify();
 }
 
-bool SimulatedReplica::has_request_in_flight() const {
+bool SimulatedInstance::has_request_in_flight() const {
   return std::ranges::any_of(sessions_, &SimulatedSession::has_request_in_flight);
 }
 
-void SimulatedReplica::apply(const switching::Orders& orders) {
+void SimulatedInstance::apply(const switching::Orders& orders) {
   const bool had_lease = context_.has_lease();
   const auto before = std::exchange(context_.orders, orders);
   context_.gate = orders.gate;
@@ -49,7 +49,7 @@ void SimulatedReplica::apply(const switching::Orders& orders) {
 }
 
 // As proxy::Worker does it.
-Async<> SimulatedReplica::await_quiet() {
+Async<> SimulatedInstance::await_quiet() {
   while (context_.is_frozen) co_await world_.clock.wait(thawed_);
   const auto deadline = world_.clock.now() + 3s;
   for (bool is_quiet = false; !is_quiet;) {
@@ -61,21 +61,21 @@ Async<> SimulatedReplica::await_quiet() {
   }
 }
 
-Async<> SimulatedReplica::stop() {
+Async<> SimulatedInstance::stop() {
   sessions_.clear();
-  replica_.withdraw();
-  return replica_.leave();
+  instance_.withdraw();
+  return instance_.leave();
 }
 
-const codec::Endpoint* SimulatedReplica::advertise(std::int32_t node) {
+const codec::Endpoint* SimulatedInstance::advertise(std::int32_t node) {
   return &endpoints_.try_emplace(node, codec::Endpoint{"balancer", port_of(node)}).first->second;
 }
 
-Async<> SimulatedReplica::run_mirror() {
+Async<> SimulatedInstance::run_mirror() {
   for (std::pair<std::optional<std::size_t>, std::string> running;;) {
     co_await world_.clock.sleep(250ms);
     // The model of the mirror's group has no faults, so a frozen instance leaves it like a dead one.
-    const auto status = context_.is_frozen ? switching::ReplicaStatus() : replica_.status();
+    const auto status = context_.is_frozen ? switching::InstanceStatus() : instance_.status();
     const auto source = status.mirrored_site;
     if (const std::pair wanted(source, status.standby); std::exchange(running, wanted) == wanted) continue;
     mirror_.reset();

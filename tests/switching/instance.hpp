@@ -3,12 +3,12 @@
 
 namespace switch_simulation {
 
-// The real switching::Replica and its mirror, and the sessions that it steers.
-class SimulatedReplica final : public SiteProcess, private switching::Host {
+// The real switching::Instance and its mirror, and the sessions that it steers.
+class SimulatedInstance final : public SiteProcess, private switching::Host {
  public:
-  SimulatedReplica(World& world, SwitchFile file, Oracle& oracle);
+  SimulatedInstance(World& world, SwitchFile file, Oracle& oracle);
 
-  // Returns the client's end of a new connection. Null if the replica has lost its lease.
+  // Returns the client's end of a new connection. Null if the instance has lost its lease.
   std::unique_ptr<wire::Socket> accept(std::uint16_t port);
   // The orders under which it forwards at this moment, if it does.
   const switching::Orders* forwarding() const;
@@ -21,7 +21,7 @@ class SimulatedReplica final : public SiteProcess, private switching::Host {
   int cut_connections() const { return context_.cut_connections; }
   // As on SIGTERM. It is to be destroyed afterwards.
   Async<> stop();
-  switching::ReplicaStatus status() { return replica_.status(); }
+  switching::InstanceStatus status() { return instance_.status(); }
 
  private:
   void apply(const switching::Orders& orders) override;
@@ -37,7 +37,7 @@ class SimulatedReplica final : public SiteProcess, private switching::Host {
   std::list<SimulatedSession> sessions_;
   proxy::Signal thawed_;
   Async<> obeying_;
-  switching::Replica replica_;
+  switching::Instance instance_;
   std::unique_ptr<standby::MirrorProcess> mirror_;
   Async<> mirroring_;
 };

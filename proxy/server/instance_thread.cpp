@@ -1,4 +1,4 @@
-#include "proxy/server/replica_thread.hpp"
+#include "proxy/server/instance_thread.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -20,9 +20,9 @@ std::string process_name() {
   return fmt::format("{}/{}", host.data(), getpid());
 }
 
-class ReplicaThread::Runner final : private switching::Host {
+class InstanceThread::Runner final : private switching::Host {
  public:
-  explicit Runner(ReplicaThread& thread) : thread_(thread) {
+  explicit Runner(InstanceThread& thread) : thread_(thread) {
     for (std::size_t site = 0; site < thread_.upstreams_.size(); ++site) sites_.push_back(connect(site));
   }
 
@@ -51,18 +51,18 @@ class ReplicaThread::Runner final : private switching::Host {
   }
 
   Async<> follow() {
-    switching::Replica replica(sites_, *this, thread_.server_.usage, process_name());
-    replica_ = &replica;
+    switching::Instance instance(sites_, *this, thread_.server_.usage, process_name());
+    instance_ = &instance;
     while (!thread_.is_stopping_) {
       publish();
       co_await loop_.sleep(std::chrono::milliseconds(100));
     }
-    replica.withdraw();
-    co_await replica.leave();
+    instance.withdraw();
+    co_await instance.leave();
   }
 
   void publish() {
-    auto status = replica_->status();
+    auto status = instance_->status();
     const std::lock_guard lock(thread_.mutex_);
     thread_.status_ = std::move(status);
   }
@@ -101,26 +101,26 @@ class ReplicaThread::Runner final : private switching::Host {
     return check_forwarding_to(loop_, upstream, thread_.sources_, brokers, thread_.server_.usage.mechanisms());
   }
 
-  ReplicaThread& thread_;
+  InstanceThread& thread_;
   EventLoop loop_;
   std::list<kafka::WireClient> clients_;
   std::array<kafka::Client*, 2> current_{};  // by site
   std::array<int, 2> changes_{};             // of the cluster id, by site
   std::vector<switching::Site> sites_;       // as at the start
   Worker::Orders orders_{};
-  switching::Replica* replica_ = nullptr;  // while follow() runs
+  switching::Instance* instance_ = nullptr;  // while follow() runs
 };
 
-ReplicaThread::ReplicaThread(const ServerContext& server, std::deque<Upstream>& upstreams,
-                             const std::deque<SourceContext>& sources, const Workers& workers)
+InstanceThread::InstanceThread(const ServerContext& server, std::deque<Upstream>& upstreams,
+                               const std::deque<SourceContext>& sources, const Workers& workers)
     : server_(server), upstreams_(upstreams), sources_(sources), workers_(workers) {}
 
 // NOLINTNEXTLINE(bugprone-exception-escape): if the thread cannot be joined, it must not outlive the object
-ReplicaThread::~ReplicaThread() {
+InstanceThread::~InstanceThread() {
   stop();
 }
 
-Result<> ReplicaThread::start() {
+Result<> InstanceThread::start() {
   if (runner_) return {};
   try {
     runner_ = std::make_unique<Runner>(*this);
@@ -131,12 +131,12 @@ Result<> ReplicaThread::start() {
   return {};
 }
 
-void ReplicaThread::stop() {
+void InstanceThread::stop() {
   is_stopping_ = true;
   if (thread_.joinable()) thread_.join();
 }
 
-switching::ReplicaStatus ReplicaThread::status() const {
+switching::InstanceStatus InstanceThread::status() const {
   const std::lock_guard lock(mutex_);
   return status_;
 }
