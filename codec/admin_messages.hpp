@@ -21,7 +21,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Topics", Type::structs, {}, Role::none, creatable_topic_result_fields},
 };
-inline constexpr Message response{"CreateTopicsResponse", 19, {4, 5}, 5, response_fields};
+inline constexpr Message response{"CreateTopicsResponse", {4, 5}, 5, response_fields};
 }  // namespace create_topics
 
 namespace delete_topics {  // 20
@@ -35,7 +35,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Responses", Type::structs, {}, Role::none, deletable_topic_result_fields},
 };
-inline constexpr Message response{"DeleteTopicsResponse", 20, {1, 6}, 4, response_fields};
+inline constexpr Message response{"DeleteTopicsResponse", {1, 6}, 4, response_fields};
 }  // namespace delete_topics
 
 namespace describe_configs {  // 32
@@ -65,7 +65,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Results", Type::structs, {}, Role::none, result_fields},
 };
-inline constexpr Message response{"DescribeConfigsResponse", 32, {1, 4}, 4, response_fields};
+inline constexpr Message response{"DescribeConfigsResponse", {1, 4}, 4, response_fields};
 }  // namespace describe_configs
 
 namespace describe_log_dirs {  // 35
@@ -89,7 +89,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorCode", Type::int16},
     {"Results", Type::structs, {}, Role::none, result_fields},
 };
-inline constexpr Message response{"DescribeLogDirsResponse", 35, {3, 3}, 2, response_fields};
+inline constexpr Message response{"DescribeLogDirsResponse", {3, 3}, 2, response_fields};
 }  // namespace describe_log_dirs
 
 namespace create_partitions {  // 37
@@ -102,7 +102,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Results", Type::structs, {}, Role::none, topic_result_fields},
 };
-inline constexpr Message response{"CreatePartitionsResponse", 37, {1, 2}, 2, response_fields};
+inline constexpr Message response{"CreatePartitionsResponse", {1, 2}, 2, response_fields};
 }  // namespace create_partitions
 
 namespace incremental_alter_configs {  // 44
@@ -116,7 +116,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Responses", Type::structs, {}, Role::none, alter_configs_resource_fields},
 };
-inline constexpr Message response{"IncrementalAlterConfigsResponse", 44, {0, 1}, 1, response_fields};
+inline constexpr Message response{"IncrementalAlterConfigsResponse", {0, 1}, 1, response_fields};
 }  // namespace incremental_alter_configs
 
 namespace alter_partition_reassignments {  // 45
@@ -135,7 +135,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorMessage", Type::string},
     {"Responses", Type::structs, {}, Role::none, topic_fields},
 };
-inline constexpr Message response{"AlterPartitionReassignmentsResponse", 45, {0, 0}, 0, response_fields};
+inline constexpr Message response{"AlterPartitionReassignmentsResponse", {0, 0}, 0, response_fields};
 }  // namespace alter_partition_reassignments
 
 }  // namespace codec

@@ -120,4 +120,9 @@ constexpr std::optional<std::int16_t> api_key(std::string_view name) {
   return std::nullopt;
 }
 
+// The key of an API that the code names. A name that Kafka does not have fails to compile.
+consteval std::int16_t api(std::string_view name) {
+  return api_key(name).value();
+}
+
 }  // namespace codec

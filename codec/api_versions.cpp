@@ -12,7 +12,7 @@ namespace {
 using boost::endian::big_int16_t;
 using Bytes = std::span<std::byte>;
 
-constexpr auto& api = *find_api(api_versions::response.api_key);
+constexpr auto& own_api = *find_api(api_versions::response.api_key);
 
 struct Entry {
   std::int16_t key = 0;
@@ -37,8 +37,8 @@ Result<ClampedApiVersions> clamp_api_versions(Bytes frame, Version version, std:
                                               const ApiTable& table) {
   if (frame.size() < sizeof(ResponseHead) + sizeof(std::int16_t)) return Error::truncated;
   ClampedApiVersions result;
-  result.error_code = load<big_int16_t>(frame.subspan(sizeof(ResponseHead)));
-  if (result.error_code == error_unsupported_version) version = 0;
+  result.error_code = load_code(frame.subspan(sizeof(ResponseHead)));
+  if (result.error_code == Code::unsupported_version) version = 0;
 
   const auto offset_of = [&](Bytes bytes) { return static_cast<std::size_t>(bytes.data() - frame.data()); };
   std::vector<Splice> splices;
@@ -47,7 +47,7 @@ Result<ClampedApiVersions> clamp_api_versions(Bytes frame, Version version, std:
   std::uint32_t count = 0;
   std::size_t begin = 0;  // of the entry being read
   constexpr Roles roles{Role::api_versions, Role::api_key, Role::min_version, Role::max_version};
-  const auto error = walk_response(frame, api, version, roles, [&](const Walker::Step& step, Bytes content) {
+  const auto error = walk_response(frame, own_api, version, roles, [&](const Walker::Step& step, Bytes content) {
     if (step.role == Role::api_key) entry.key = load<big_int16_t>(step.value);
     if (step.role == Role::min_version) entry.min = step.value;
     if (step.role == Role::max_version) entry.max = step.value;
@@ -63,7 +63,7 @@ Result<ClampedApiVersions> clamp_api_versions(Bytes frame, Version version, std:
   });
   if (error) return error;
   if (splices.empty()) return result;
-  Writer left(api.response->is_flexible(version));
+  Writer left(own_api.response->is_flexible(version));
   left.array(count - splices.size());
   splices.insert(splices.begin(), Splice{offset_of(count_bytes), count_bytes.size(), std::move(left.data())});
   result.frame = apply_splices(frame, splices);
@@ -71,10 +71,10 @@ Result<ClampedApiVersions> clamp_api_versions(Bytes frame, Version version, std:
 }
 
 std::vector<std::byte> unsupported_api_versions(std::int32_t correlation_id, const ApiTable& table) {
-  const auto served = table.find(api.key)->served;
+  const auto served = table.find(own_api.key)->served;
   Writer out(false);
-  out.integer(correlation_id).integer(error_unsupported_version).array(1);
-  out.integer(api.key).integer(served.first).integer(served.last);
+  out.integer(correlation_id).integer(to_wire(Code::unsupported_version)).array(1);
+  out.integer(own_api.key).integer(served.first).integer(served.last);
   return out.frame();
 }
 

@@ -5,15 +5,13 @@
 #include <vector>
 
 #include "codec/error.hpp"
+#include "codec/error_codes.hpp"
 #include "codec/messages.hpp"
 
 namespace codec {
 
-inline constexpr std::int16_t error_unsupported_version = 35;
-inline constexpr std::int16_t error_rebootstrap_required = 129;  // KIP-1242: the broker is another one than was meant
-
 struct ClampedApiVersions {
-  std::int16_t error_code = 0;
+  Code error_code = Code::none;
   std::vector<std::byte> frame;  // empty: the frame that came in, which was changed in place at most, goes on
 };
 

@@ -20,7 +20,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32, since(2)},
     {"Topics", Type::structs, {}, Role::none, topic},
 };
-inline constexpr Message response{"ListOffsetsResponse", 2, {1, 11}, 6, response_fields};
+inline constexpr Message response{"ListOffsetsResponse", {1, 11}, 6, response_fields};
 }  // namespace list_offsets
 
 namespace delete_records {  // 21
@@ -37,7 +37,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Topics", Type::structs, {}, Role::none, deleted_topic},
 };
-inline constexpr Message response{"DeleteRecordsResponse", 21, {0, 2}, 2, response_fields};
+inline constexpr Message response{"DeleteRecordsResponse", {0, 2}, 2, response_fields};
 }  // namespace delete_records
 
 namespace offset_for_leader_epoch {  // 23
@@ -55,7 +55,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32, since(2)},
     {"Topics", Type::structs, {}, Role::none, topic},
 };
-inline constexpr Message response{"OffsetForLeaderEpochResponse", 23, {2, 4}, 4, response_fields};
+inline constexpr Message response{"OffsetForLeaderEpochResponse", {2, 4}, 4, response_fields};
 }  // namespace offset_for_leader_epoch
 
 namespace sasl_authenticate {  // 36
@@ -65,7 +65,7 @@ inline constexpr Field response_fields[] = {
     {"AuthBytes", Type::bytes},
     {"SessionLifetimeMs", Type::int64, since(1)},
 };
-inline constexpr Message response{"SaslAuthenticateResponse", 36, {0, 2}, 2, response_fields};
+inline constexpr Message response{"SaslAuthenticateResponse", {0, 2}, 2, response_fields};
 }  // namespace sasl_authenticate
 
 inline constexpr const Message* client_messages[] = {&list_offsets::response, &delete_records::response,

@@ -4,13 +4,13 @@
 #include <optional>
 #include <utility>
 
+#include "codec/error_codes.hpp"
 #include "codec/walk.hpp"
 #include "codec/writer.hpp"
 
 namespace codec {
 namespace {
 
-constexpr std::int16_t coordinator_not_available = 15;
 constexpr std::int8_t controllers = 2;  // DescribeCluster's EndpointType
 using Bytes = std::span<std::byte>;
 
@@ -119,7 +119,7 @@ class Rewriter {
       edits_.nodes_left_out.push_back(id);
       if (!is_coordinator_) return false;
       replace(node_.id_bytes, Writer(is_flexible_).integer(std::int32_t{-1}).data());
-      replace(node_.error_bytes, Writer(is_flexible_).integer(coordinator_not_available).data());
+      replace(node_.error_bytes, Writer(is_flexible_).integer(to_wire(Code::coordinator_not_available)).data());
     }
     for (const auto& address : node_.addresses) {
       replace(address.host, Writer(is_flexible_).string(endpoint ? endpoint->host : "").data());

@@ -7,6 +7,7 @@
 #include <span>
 #include <type_traits>
 
+#include "codec/error_codes.hpp"
 #include "codec/messages.hpp"
 
 namespace codec {
@@ -41,6 +42,14 @@ template <typename Wire>
 void store(std::span<std::byte> bytes, const Wire& wire) {
   static_assert(std::is_trivially_copyable_v<Wire> && alignof(Wire) == 1);
   std::memcpy(bytes.data(), &wire, sizeof wire);
+}
+
+inline Code load_code(std::span<const std::byte> bytes) {
+  return Code{load<boost::endian::big_int16_t>(bytes).value()};
+}
+
+inline void store_code(std::span<std::byte> bytes, Code code) {
+  store(bytes, boost::endian::big_int16_t(to_wire(code)));
 }
 
 // The bytes as they lie there, to be read and changed in place: a copy would cost more than the work on it.

@@ -206,12 +206,12 @@ Result<HeartbeatResponse> HeartbeatResponse::read(std::span<std::byte> frame, st
   return response;
 }
 
-std::int16_t HeartbeatResponse::error_code() const {
-  return load<boost::endian::big_int16_t>(frame_.subspan(error_code_));
+Code HeartbeatResponse::error_code() const {
+  return load_code(frame_.subspan(error_code_));
 }
 
-void HeartbeatResponse::set_error_code(std::int16_t code) {
-  store(frame_.subspan(error_code_), boost::endian::big_int16_t(code));
+void HeartbeatResponse::set_error_code(Code code) {
+  store_code(frame_.subspan(error_code_), code);
 }
 
 std::vector<std::byte> HeartbeatResponse::with_empty_assignment(std::int32_t endpoint_epoch) const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "codec/error.hpp"
+#include "codec/error_codes.hpp"
 #include "codec/schema.hpp"
 
 // Reads and edits the frames of the group protocols. Each frame is whole, with its size field.
@@ -46,8 +47,8 @@ class HeartbeatResponse {
  public:
   static Result<HeartbeatResponse> read(std::span<std::byte> frame, std::int16_t api_key, Version version);
 
-  std::int16_t error_code() const;
-  void set_error_code(std::int16_t code);
+  Code error_code() const;
+  void set_error_code(Code code);
   bool has_assignment() const { return has_assignment_; }
   // Only the streams protocol has `endpoint_epoch`.
   std::vector<std::byte> with_empty_assignment(std::int32_t endpoint_epoch) const;

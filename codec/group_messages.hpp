@@ -19,7 +19,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32, since(3)},
     {"Topics", Type::structs, {}, Role::none, response_topic},
 };
-inline constexpr Message response{"OffsetCommitResponse", 8, {2, 10}, 8, response_fields};
+inline constexpr Message response{"OffsetCommitResponse", {2, 10}, 8, response_fields};
 
 }  // namespace offset_commit
 
@@ -59,7 +59,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorCode", Type::int16, {2, 7}},
     {"Groups", Type::structs, since(8), Role::none, response_group},
 };
-inline constexpr Message response{"OffsetFetchResponse", 9, {1, 10}, 6, response_fields};
+inline constexpr Message response{"OffsetFetchResponse", {1, 10}, 6, response_fields};
 
 }  // namespace offset_fetch
 
@@ -81,7 +81,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Groups", Type::structs, {}, Role::none, described_group_fields},
 };
-inline constexpr Message response{"DescribeGroupsResponse", 15, {4, 5}, 5, response_fields};
+inline constexpr Message response{"DescribeGroupsResponse", {4, 5}, 5, response_fields};
 }  // namespace describe_groups
 
 namespace list_groups {  // 16
@@ -96,7 +96,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorCode", Type::int16},
     {"Groups", Type::structs, {}, Role::none, listed_group_fields},
 };
-inline constexpr Message response{"ListGroupsResponse", 16, {2, 5}, 3, response_fields};
+inline constexpr Message response{"ListGroupsResponse", {2, 5}, 3, response_fields};
 }  // namespace list_groups
 
 namespace consumer_group_describe {  // 69
@@ -137,7 +137,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Groups", Type::structs, {}, Role::none, response_group},
 };
-inline constexpr Message response{"ConsumerGroupDescribeResponse", 69, {0, 1}, 0, response_fields};
+inline constexpr Message response{"ConsumerGroupDescribeResponse", {0, 1}, 0, response_fields};
 
 }  // namespace consumer_group_describe
 
@@ -237,7 +237,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Groups", Type::structs, {}, Role::none, response_group},
 };
-inline constexpr Message response{"StreamsGroupDescribeResponse", 89, {0, 1}, 0, response_fields};
+inline constexpr Message response{"StreamsGroupDescribeResponse", {0, 1}, 0, response_fields};
 
 }  // namespace streams_group_describe
 
@@ -261,7 +261,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Groups", Type::structs, {}, Role::none, group_fields},
 };
-inline constexpr Message response{"DescribeShareGroupOffsetsResponse", 90, {0, 0}, 0, response_fields};
+inline constexpr Message response{"DescribeShareGroupOffsetsResponse", {0, 0}, 0, response_fields};
 }  // namespace describe_share_group_offsets
 
 namespace alter_share_group_offsets {  // 91
@@ -281,7 +281,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorMessage", Type::string},
     {"Responses", Type::structs, {}, Role::none, topic_fields},
 };
-inline constexpr Message response{"AlterShareGroupOffsetsResponse", 91, {0, 0}, 0, response_fields};
+inline constexpr Message response{"AlterShareGroupOffsetsResponse", {0, 0}, 0, response_fields};
 }  // namespace alter_share_group_offsets
 
 }  // namespace codec

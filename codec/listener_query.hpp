@@ -5,6 +5,7 @@
 #include <string>
 
 #include "codec/cursor.hpp"
+#include "codec/error_codes.hpp"
 #include "codec/schema.hpp"
 #include "codec/writer.hpp"
 
@@ -16,7 +17,8 @@ namespace codec::listener_query {
 inline constexpr Version version = 0x6d70;
 
 inline constexpr Field response_fields[] = {{"ErrorCode", Type::int16}};
-inline constexpr Message response{"ListenerQueryResponse", 18, {version, version}, never_flexible, response_fields};
+inline constexpr Message response{
+    "ListenerQueryResponse", {version, version}, never_flexible, response_fields, api("ApiVersions")};
 
 // Brokers expect a flexible request header for this version, which ends with its tagged fields.
 inline void write_request(Writer& body) {
@@ -25,16 +27,16 @@ inline void write_request(Writer& body) {
 
 inline std::vector<std::byte> response_frame(std::int32_t correlation_id, std::string_view source_cluster_id) {
   Writer out(false);
-  return out.integer(correlation_id).integer(std::int16_t{0}).string(source_cluster_id).frame();
+  return out.integer(correlation_id).integer(to_wire(Code::none)).string(source_cluster_id).frame();
 }
 
 // `bytes` begins with the correlation id. Nothing: the response is not a listener's.
 inline std::optional<std::string> source_in(std::span<std::byte> bytes) {
   Cursor in(bytes);
   in.integer<std::int32_t>();
-  const auto error_code = in.integer<std::int16_t>();
+  const Code error_code{in.integer<std::int16_t>()};
   const auto id = in.take(in.integer<std::uint16_t>());
-  if (error_code != 0 || !in.good() || in.remaining() > 0) return std::nullopt;
+  if (error_code != Code::none || !in.good() || in.remaining() > 0) return std::nullopt;
   return std::string(reinterpret_cast<const char*>(id.data()), id.size());
 }
 
@@ -57,7 +59,8 @@ struct Producer {
 
 // `Ids` has an INT64 for each producer: -1 if its batches would be refused, as before its salt is stored.
 inline constexpr Field response_fields[] = {{"ErrorCode", Type::int16}, {"Ids", Type::bytes}};
-inline constexpr Message response{"IdQueryResponse", 18, {version, version}, never_flexible, response_fields};
+inline constexpr Message response{
+    "IdQueryResponse", {version, version}, never_flexible, response_fields, api("ApiVersions")};
 
 inline void write_request(Writer& body, std::span<const Producer> producers) {
   listener_query::write_request(body);
@@ -84,7 +87,7 @@ inline std::vector<Producer> producers_in(std::span<std::byte> bytes) {
 
 inline std::vector<std::byte> response_frame(std::int32_t correlation_id, std::span<const std::int64_t> ids) {
   Writer out(false);
-  out.integer(correlation_id).integer(std::int16_t{0}).integer(static_cast<std::int32_t>(ids.size_bytes()));
+  out.integer(correlation_id).integer(to_wire(Code::none)).integer(static_cast<std::int32_t>(ids.size_bytes()));
   for (const auto id : ids) out.integer(id);
   return out.frame();
 }

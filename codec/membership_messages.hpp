@@ -22,7 +22,7 @@ inline constexpr Field response_fields[] = {
     {"MemberId", Type::string},
     {"Members", Type::structs, {}, Role::none, response_member},
 };
-inline constexpr Message response{"JoinGroupResponse", 11, {0, 9}, 6, response_fields};
+inline constexpr Message response{"JoinGroupResponse", {0, 9}, 6, response_fields};
 
 }  // namespace join_group
 
@@ -32,7 +32,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32, since(1)},
     {"ErrorCode", Type::int16, {}, Role::error_code},
 };
-inline constexpr Message response{"HeartbeatResponse", 12, {0, 4}, 4, response_fields};
+inline constexpr Message response{"HeartbeatResponse", {0, 4}, 4, response_fields};
 
 }  // namespace heartbeat
 
@@ -48,7 +48,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorCode", Type::int16},
     {"Members", Type::structs, since(3), Role::none, response_member},
 };
-inline constexpr Message response{"LeaveGroupResponse", 13, {0, 5}, 4, response_fields};
+inline constexpr Message response{"LeaveGroupResponse", {0, 5}, 4, response_fields};
 
 }  // namespace leave_group
 
@@ -58,7 +58,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32, since(1)}, {"ErrorCode", Type::int16},  {"ProtocolType", Type::string, since(5)},
     {"ProtocolName", Type::string, since(5)},  {"Assignment", Type::bytes},
 };
-inline constexpr Message response{"SyncGroupResponse", 14, {0, 5}, 4, response_fields};
+inline constexpr Message response{"SyncGroupResponse", {0, 5}, 4, response_fields};
 
 }  // namespace sync_group
 

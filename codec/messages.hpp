@@ -22,8 +22,8 @@ inline constexpr Field leader_and_epoch[] = {
 namespace headers {
 inline constexpr Field request_fields[] = {{"ClientId", Type::classic_string}};
 // Behind api_key, api_version and correlation_id, which codec/frame.hpp lays over the bytes.
-inline constexpr Message request{"RequestHeader", -1, {1, 2}, 2, request_fields};
-inline constexpr Message response{"ResponseHeader", -1, {0, 1}, 1, {}};
+inline constexpr Message request{"RequestHeader", {1, 2}, 2, request_fields, no_api_key};
+inline constexpr Message response{"ResponseHeader", {0, 1}, 1, {}, no_api_key};
 }  // namespace headers
 
 namespace produce {  // 0
@@ -43,7 +43,7 @@ inline constexpr Field request_fields[] = {
     {"TopicData", Type::structs, {}, Role::none, request_topic},
 };
 // From 0: brokers before 4.0 take batches of magic 2 in version 2, and all brokers claim a minimum of 0.
-inline constexpr Message request{"ProduceRequest", 0, {0, 13}, 9, request_fields};
+inline constexpr Message request{"ProduceRequest", {0, 13}, 9, request_fields};
 
 inline constexpr Field record_error[] = {
     {"BatchIndex", Type::int32},
@@ -69,7 +69,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32, since(1)},
     {"NodeEndpoints", Type::structs, since(10), Role::endpoints, node_endpoint, 0},
 };
-inline constexpr Message response{"ProduceResponse", 0, {0, 13}, 9, response_fields};
+inline constexpr Message response{"ProduceResponse", {0, 13}, 9, response_fields};
 }  // namespace produce
 
 namespace fetch {  // 1
@@ -110,7 +110,7 @@ inline constexpr Field response_fields[] = {
     {"Responses", Type::structs, {}, Role::none, topic},
     {"NodeEndpoints", Type::structs, since(16), Role::endpoints, node_endpoint, 0},
 };
-inline constexpr Message response{"FetchResponse", 1, {0, 18}, 12, response_fields};
+inline constexpr Message response{"FetchResponse", {0, 18}, 12, response_fields};
 }  // namespace fetch
 
 namespace metadata {  // 3
@@ -147,7 +147,7 @@ inline constexpr Field response_fields[] = {
     {"ClusterAuthorizedOperations", Type::int32, {8, 10}},
     {"ErrorCode", Type::int16, since(13)},
 };
-inline constexpr Message response{"MetadataResponse", 3, {0, 13}, 9, response_fields};
+inline constexpr Message response{"MetadataResponse", {0, 13}, 9, response_fields};
 }  // namespace metadata
 
 namespace find_coordinator {  // 10
@@ -168,19 +168,19 @@ inline constexpr Field response_fields[] = {
     {"Port", Type::int32, until(3), Role::port},
     {"Coordinators", Type::structs, since(4), Role::endpoints, coordinator},
 };
-inline constexpr Message response{"FindCoordinatorResponse", 10, {0, 6}, 3, response_fields};
+inline constexpr Message response{"FindCoordinatorResponse", {0, 6}, 3, response_fields};
 }  // namespace find_coordinator
 
 namespace sasl_handshake {  // 17
 inline constexpr Field request_fields[] = {{"Mechanism", Type::string, {}, Role::mechanism}};
-inline constexpr Message request{"SaslHandshakeRequest", 17, {0, 1}, never_flexible, request_fields};
+inline constexpr Message request{"SaslHandshakeRequest", {0, 1}, never_flexible, request_fields};
 
 inline constexpr Field mechanism[] = {{"", Type::string}};
 inline constexpr Field response_fields[] = {
     {"ErrorCode", Type::int16, {}, Role::error_code},
     {"Mechanisms", Type::scalars, {}, Role::none, mechanism},
 };
-inline constexpr Message response{"SaslHandshakeResponse", 17, {0, 1}, never_flexible, response_fields};
+inline constexpr Message response{"SaslHandshakeResponse", {0, 1}, never_flexible, response_fields};
 }  // namespace sasl_handshake
 
 namespace api_versions {  // 18
@@ -208,7 +208,7 @@ inline constexpr Field response_fields[] = {
     {"FinalizedFeatures", Type::structs, since(3), Role::nested, finalized_feature, 2},
     {"ZkMigrationReady", Type::int8, since(3), Role::none, {}, 3},
 };
-inline constexpr Message response{"ApiVersionsResponse", 18, {0, 5}, 3, response_fields};
+inline constexpr Message response{"ApiVersionsResponse", {0, 5}, 3, response_fields};
 }  // namespace api_versions
 
 namespace describe_quorum {  // 55
@@ -248,7 +248,7 @@ inline constexpr Field response_fields[] = {
     {"Topics", Type::structs, {}, Role::none, topic},
     {"Nodes", Type::structs, since(2), Role::endpoints, node},
 };
-inline constexpr Message response{"DescribeQuorumResponse", 55, {0, 2}, 0, response_fields};
+inline constexpr Message response{"DescribeQuorumResponse", {0, 2}, 0, response_fields};
 }  // namespace describe_quorum
 
 namespace describe_cluster {  // 60
@@ -267,7 +267,7 @@ inline constexpr Field response_fields[] = {
     {"Brokers", Type::structs, {}, Role::endpoints, broker},
     {"ClusterAuthorizedOperations", Type::int32},
 };
-inline constexpr Message response{"DescribeClusterResponse", 60, {0, 2}, 0, response_fields};
+inline constexpr Message response{"DescribeClusterResponse", {0, 2}, 0, response_fields};
 }  // namespace describe_cluster
 
 namespace share_fetch {  // 78
@@ -298,7 +298,7 @@ inline constexpr Field response_fields[] = {
     {"Responses", Type::structs, {}, Role::none, topic},
     {"NodeEndpoints", Type::structs, {}, Role::endpoints, node_endpoint},
 };
-inline constexpr Message response{"ShareFetchResponse", 78, {1, 2}, 0, response_fields};
+inline constexpr Message response{"ShareFetchResponse", {1, 2}, 0, response_fields};
 }  // namespace share_fetch
 
 namespace share_acknowledge {  // 79
@@ -320,12 +320,11 @@ inline constexpr Field response_fields[] = {
     {"Responses", Type::structs, {}, Role::none, topic},
     {"NodeEndpoints", Type::structs, {}, Role::endpoints, node_endpoint},
 };
-inline constexpr Message response{"ShareAcknowledgeResponse", 79, {1, 2}, 0, response_fields};
+inline constexpr Message response{"ShareAcknowledgeResponse", {1, 2}, 0, response_fields};
 }  // namespace share_acknowledge
 
 // An API that the proxy must read, in one direction or in both.
 struct Api {
-  std::int16_t key;
   std::string_view name;
   Versions served;          // what clients may speak: the ApiVersions answer is clamped to it
   const Message* request;   // read in every served version; nothing: requests pass as opaque bytes
@@ -333,35 +332,36 @@ struct Api {
   Versions response_read;   // versions whose response has something to rewrite, or to be known
   Version flexible_since;   // of both headers, but for the response header of ApiVersions
   bool tells_ids = false;   // the response is read for its producer ids, and for nothing else
+  std::int16_t key = api_key(name).value();
 };
 
 inline constexpr Versions no_version{0, -1};
 
 inline constexpr std::array apis = {
-    Api{0, "Produce", {0, 13}, &produce::request, &produce::response, {10, 13}, 9},
-    Api{1, "Fetch", {0, 18}, nullptr, &fetch::response, {16, 18}, 12},
-    Api{3, "Metadata", {0, 13}, nullptr, &metadata::response, {0, 13}, 9},
-    Api{10, "FindCoordinator", {0, 6}, nullptr, &find_coordinator::response, {0, 6}, 3},
-    Api{17, "SaslHandshake", {0, 1}, &sasl_handshake::request, &sasl_handshake::response, {0, 1}, never_flexible},
-    Api{18, "ApiVersions", {0, 5}, nullptr, &api_versions::response, {0, 5}, 3},
-    Api{20, "DeleteTopics", {0, 6}, &delete_topics::request, nullptr, no_version, 4},
-    Api{21, "DeleteRecords", {0, 2}, &delete_records::request, nullptr, no_version, 2},
-    Api{22, "InitProducerId", {0, 6}, &init_producer_id::request, &init_producer_id::response, {0, 6}, 2, true},
-    Api{24, "AddPartitionsToTxn", {0, 5}, &add_partitions_to_txn::request, nullptr, no_version, 3},
-    Api{25, "AddOffsetsToTxn", {0, 4}, &add_offsets_to_txn::request, nullptr, no_version, 3},
-    Api{26, "EndTxn", {0, 5}, &end_txn::request, &end_txn::response, {5, 5}, 3, true},
-    Api{27, "WriteTxnMarkers", {0, 2}, &write_txn_markers::request, &write_txn_markers::response, {0, 2}, 1, true},
-    Api{28, "TxnOffsetCommit", {0, 6}, &txn_offset_commit::request, nullptr, no_version, 3},
-    Api{33, "AlterConfigs", {0, 2}, &alter_configs::request, nullptr, no_version, 2},
-    Api{37, "CreatePartitions", {0, 3}, &create_partitions::request, nullptr, no_version, 2},
-    Api{44, "IncrementalAlterConfigs", {0, 1}, &incremental_alter_configs::request, nullptr, no_version, 1},
-    Api{55, "DescribeQuorum", {0, 2}, nullptr, &describe_quorum::response, {2, 2}, 0},
-    Api{60, "DescribeCluster", {0, 2}, nullptr, &describe_cluster::response, {0, 2}, 0},
-    Api{61, "DescribeProducers", {0, 0}, nullptr, &describe_producers::response, {0, 0}, 0, true},
-    Api{65, "DescribeTransactions", {0, 0}, nullptr, &describe_transactions::response, {0, 0}, 0, true},
-    Api{66, "ListTransactions", {0, 2}, &list_transactions::request, &list_transactions::response, {0, 2}, 0, true},
-    Api{78, "ShareFetch", {1, 2}, nullptr, &share_fetch::response, {1, 2}, 0},
-    Api{79, "ShareAcknowledge", {1, 2}, nullptr, &share_acknowledge::response, {1, 2}, 0},
+    Api{"Produce", {0, 13}, &produce::request, &produce::response, {10, 13}, 9},
+    Api{"Fetch", {0, 18}, nullptr, &fetch::response, {16, 18}, 12},
+    Api{"Metadata", {0, 13}, nullptr, &metadata::response, {0, 13}, 9},
+    Api{"FindCoordinator", {0, 6}, nullptr, &find_coordinator::response, {0, 6}, 3},
+    Api{"SaslHandshake", {0, 1}, &sasl_handshake::request, &sasl_handshake::response, {0, 1}, never_flexible},
+    Api{"ApiVersions", {0, 5}, nullptr, &api_versions::response, {0, 5}, 3},
+    Api{"DeleteTopics", {0, 6}, &delete_topics::request, nullptr, no_version, 4},
+    Api{"DeleteRecords", {0, 2}, &delete_records::request, nullptr, no_version, 2},
+    Api{"InitProducerId", {0, 6}, &init_producer_id::request, &init_producer_id::response, {0, 6}, 2, true},
+    Api{"AddPartitionsToTxn", {0, 5}, &add_partitions_to_txn::request, nullptr, no_version, 3},
+    Api{"AddOffsetsToTxn", {0, 4}, &add_offsets_to_txn::request, nullptr, no_version, 3},
+    Api{"EndTxn", {0, 5}, &end_txn::request, &end_txn::response, {5, 5}, 3, true},
+    Api{"WriteTxnMarkers", {0, 2}, &write_txn_markers::request, &write_txn_markers::response, {0, 2}, 1, true},
+    Api{"TxnOffsetCommit", {0, 6}, &txn_offset_commit::request, nullptr, no_version, 3},
+    Api{"AlterConfigs", {0, 2}, &alter_configs::request, nullptr, no_version, 2},
+    Api{"CreatePartitions", {0, 3}, &create_partitions::request, nullptr, no_version, 2},
+    Api{"IncrementalAlterConfigs", {0, 1}, &incremental_alter_configs::request, nullptr, no_version, 1},
+    Api{"DescribeQuorum", {0, 2}, nullptr, &describe_quorum::response, {2, 2}, 0},
+    Api{"DescribeCluster", {0, 2}, nullptr, &describe_cluster::response, {0, 2}, 0},
+    Api{"DescribeProducers", {0, 0}, nullptr, &describe_producers::response, {0, 0}, 0, true},
+    Api{"DescribeTransactions", {0, 0}, nullptr, &describe_transactions::response, {0, 0}, 0, true},
+    Api{"ListTransactions", {0, 2}, &list_transactions::request, &list_transactions::response, {0, 2}, 0, true},
+    Api{"ShareFetch", {1, 2}, nullptr, &share_fetch::response, {1, 2}, 0},
+    Api{"ShareAcknowledge", {1, 2}, nullptr, &share_acknowledge::response, {1, 2}, 0},
 };
 
 // The APIs that a listener reads, and whose versions it therefore caps.
@@ -380,7 +380,7 @@ class ApiTable {
   }
 
  private:
-  std::array<const Api*, 89> by_key_{};
+  std::array<const Api*, api_names.size()> by_key_{};
 };
 
 inline constexpr ApiTable proxy_apis{apis};

@@ -16,7 +16,7 @@ inline constexpr Field request_fields[] = {
     {"Enable2Pc", Type::int8, since(6)},
     {"KeepPreparedTxn", Type::int8, since(6)},
 };
-inline constexpr Message request{"InitProducerIdRequest", 22, {0, 6}, 2, request_fields};
+inline constexpr Message request{"InitProducerIdRequest", {0, 6}, 2, request_fields};
 
 inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
@@ -26,7 +26,7 @@ inline constexpr Field response_fields[] = {
     {"OngoingTxnProducerId", Type::int64, since(6), Role::producer_id},
     {"OngoingTxnProducerEpoch", Type::int16, since(6)},
 };
-inline constexpr Message response{"InitProducerIdResponse", 22, {0, 6}, 2, response_fields};
+inline constexpr Message response{"InitProducerIdResponse", {0, 6}, 2, response_fields};
 }  // namespace init_producer_id
 
 namespace add_partitions_to_txn {  // 24
@@ -48,7 +48,7 @@ inline constexpr Field request_fields[] = {
     {"V3AndBelowProducerEpoch", Type::int16, until(3), Role::producer_epoch},
     {"V3AndBelowTopics", Type::structs, until(3), Role::none, topic},
 };
-inline constexpr Message request{"AddPartitionsToTxnRequest", 24, {0, 5}, 3, request_fields};
+inline constexpr Message request{"AddPartitionsToTxnRequest", {0, 5}, 3, request_fields};
 }  // namespace add_partitions_to_txn
 
 namespace add_offsets_to_txn {  // 25
@@ -58,13 +58,13 @@ inline constexpr Field request_fields[] = {
     {"ProducerEpoch", Type::int16, {}, Role::producer_epoch},
     {"GroupId", Type::string},
 };
-inline constexpr Message request{"AddOffsetsToTxnRequest", 25, {0, 4}, 3, request_fields};
+inline constexpr Message request{"AddOffsetsToTxnRequest", {0, 4}, 3, request_fields};
 
 inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"ErrorCode", Type::int16},
 };
-inline constexpr Message response{"AddOffsetsToTxnResponse", 25, {0, 4}, 3, response_fields};
+inline constexpr Message response{"AddOffsetsToTxnResponse", {0, 4}, 3, response_fields};
 }  // namespace add_offsets_to_txn
 
 namespace end_txn {  // 26
@@ -74,7 +74,7 @@ inline constexpr Field request_fields[] = {
     {"ProducerEpoch", Type::int16, {}, Role::producer_epoch},
     {"Committed", Type::int8},
 };
-inline constexpr Message request{"EndTxnRequest", 26, {0, 5}, 3, request_fields};
+inline constexpr Message request{"EndTxnRequest", {0, 5}, 3, request_fields};
 
 inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
@@ -82,7 +82,7 @@ inline constexpr Field response_fields[] = {
     {"ProducerId", Type::int64, since(5), Role::producer_id},
     {"ProducerEpoch", Type::int16, since(5)},
 };
-inline constexpr Message response{"EndTxnResponse", 26, {0, 5}, 3, response_fields};
+inline constexpr Message response{"EndTxnResponse", {0, 5}, 3, response_fields};
 }  // namespace end_txn
 
 namespace write_txn_markers {  // 27
@@ -99,7 +99,7 @@ inline constexpr Field request_marker[] = {
     {"TransactionVersion", Type::int8, since(2)},
 };
 inline constexpr Field request_fields[] = {{"Markers", Type::structs, {}, Role::none, request_marker}};
-inline constexpr Message request{"WriteTxnMarkersRequest", 27, {0, 2}, 1, request_fields};
+inline constexpr Message request{"WriteTxnMarkersRequest", {0, 2}, 1, request_fields};
 
 inline constexpr Field response_partition[] = {
     {"PartitionIndex", Type::int32},
@@ -114,7 +114,7 @@ inline constexpr Field response_marker[] = {
     {"Topics", Type::structs, {}, Role::none, response_topic},
 };
 inline constexpr Field response_fields[] = {{"Markers", Type::structs, {}, Role::none, response_marker}};
-inline constexpr Message response{"WriteTxnMarkersResponse", 27, {0, 2}, 1, response_fields};
+inline constexpr Message response{"WriteTxnMarkersResponse", {0, 2}, 1, response_fields};
 }  // namespace write_txn_markers
 
 namespace txn_offset_commit {  // 28
@@ -139,7 +139,7 @@ inline constexpr Field request_fields[] = {
     {"GroupInstanceId", Type::string, since(3)},
     {"Topics", Type::structs, {}, Role::none, topic},
 };
-inline constexpr Message request{"TxnOffsetCommitRequest", 28, {0, 6}, 3, request_fields};
+inline constexpr Message request{"TxnOffsetCommitRequest", {0, 6}, 3, request_fields};
 }  // namespace txn_offset_commit
 
 namespace describe_producers {  // 61
@@ -165,7 +165,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Topics", Type::structs, {}, Role::none, topic},
 };
-inline constexpr Message response{"DescribeProducersResponse", 61, {0, 0}, 0, response_fields};
+inline constexpr Message response{"DescribeProducersResponse", {0, 0}, 0, response_fields};
 }  // namespace describe_producers
 
 namespace describe_transactions {  // 65
@@ -188,7 +188,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"TransactionStates", Type::structs, {}, Role::none, state},
 };
-inline constexpr Message response{"DescribeTransactionsResponse", 65, {0, 0}, 0, response_fields};
+inline constexpr Message response{"DescribeTransactionsResponse", {0, 0}, 0, response_fields};
 }  // namespace describe_transactions
 
 namespace list_transactions {  // 66
@@ -200,7 +200,7 @@ inline constexpr Field request_fields[] = {
     {"DurationFilter", Type::int64, since(1)},
     {"TransactionalIdPattern", Type::string, since(2)},
 };
-inline constexpr Message request{"ListTransactionsRequest", 66, {0, 2}, 0, request_fields};
+inline constexpr Message request{"ListTransactionsRequest", {0, 2}, 0, request_fields};
 
 inline constexpr Field state[] = {
     {"TransactionalId", Type::string},
@@ -213,7 +213,7 @@ inline constexpr Field response_fields[] = {
     {"UnknownStateFilters", Type::scalars, {}, Role::none, text},
     {"TransactionStates", Type::structs, {}, Role::none, state},
 };
-inline constexpr Message response{"ListTransactionsResponse", 66, {0, 2}, 0, response_fields};
+inline constexpr Message response{"ListTransactionsResponse", {0, 2}, 0, response_fields};
 }  // namespace list_transactions
 
 // Those that name topics which are to go or to change.
@@ -228,7 +228,7 @@ inline constexpr Field request_fields[] = {
     {"TopicNames", Type::scalars, until(5), Role::none, name},
     {"TimeoutMs", Type::int32},
 };
-inline constexpr Message request{"DeleteTopicsRequest", 20, {0, 6}, 4, request_fields};
+inline constexpr Message request{"DeleteTopicsRequest", {0, 6}, 4, request_fields};
 }  // namespace delete_topics
 
 namespace create_partitions {  // 37
@@ -244,7 +244,7 @@ inline constexpr Field request_fields[] = {
     {"TimeoutMs", Type::int32},
     {"ValidateOnly", Type::int8},
 };
-inline constexpr Message request{"CreatePartitionsRequest", 37, {0, 3}, 2, request_fields};
+inline constexpr Message request{"CreatePartitionsRequest", {0, 3}, 2, request_fields};
 }  // namespace create_partitions
 
 namespace delete_records {  // 21
@@ -260,7 +260,7 @@ inline constexpr Field request_fields[] = {
     {"Topics", Type::structs, {}, Role::none, topic},
     {"TimeoutMs", Type::int32},
 };
-inline constexpr Message request{"DeleteRecordsRequest", 21, {0, 2}, 2, request_fields};
+inline constexpr Message request{"DeleteRecordsRequest", {0, 2}, 2, request_fields};
 }  // namespace delete_records
 
 // What has a topic's name may also be a group, a client or a broker: nobody calls those as the state topic.
@@ -278,7 +278,7 @@ inline constexpr Field request_fields[] = {
     {"Resources", Type::structs, {}, Role::none, resource},
     {"ValidateOnly", Type::int8},
 };
-inline constexpr Message request{"AlterConfigsRequest", 33, {0, 2}, 2, request_fields};
+inline constexpr Message request{"AlterConfigsRequest", {0, 2}, 2, request_fields};
 }  // namespace alter_configs
 
 namespace incremental_alter_configs {  // 44
@@ -296,7 +296,7 @@ inline constexpr Field request_fields[] = {
     {"Resources", Type::structs, {}, Role::none, resource},
     {"ValidateOnly", Type::int8},
 };
-inline constexpr Message request{"IncrementalAlterConfigsRequest", 44, {0, 1}, 1, request_fields};
+inline constexpr Message request{"IncrementalAlterConfigsRequest", {0, 1}, 1, request_fields};
 }  // namespace incremental_alter_configs
 
 }  // namespace codec

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "codec/api_names.hpp"
 #include "codec/frame.hpp"
 
 namespace codec {
@@ -15,15 +16,13 @@ struct MemberIdLayout {
 };
 
 std::optional<MemberIdLayout> member_id_layout(std::int16_t api_key, std::int16_t version) {
-  constexpr std::int16_t commit = 8, join = 11, classic_heartbeat = 12, txn_commit = 28, consumer_heartbeat = 68,
-                         streams_heartbeat = 88;
   switch (api_key) {
-    case commit: return version >= 1 ? std::optional(MemberIdLayout{version >= 8, 4}) : std::nullopt;
-    case join: return MemberIdLayout{version >= 6, version >= 1 ? 8U : 4U};
-    case classic_heartbeat: return MemberIdLayout{version >= 4, 4};
-    case txn_commit: return version >= 3 ? std::optional(MemberIdLayout{true, 14, true}) : std::nullopt;
-    case consumer_heartbeat:
-    case streams_heartbeat: return MemberIdLayout{true, 0};
+    case api("OffsetCommit"): return version >= 1 ? std::optional(MemberIdLayout{version >= 8, 4}) : std::nullopt;
+    case api("JoinGroup"): return MemberIdLayout{version >= 6, version >= 1 ? 8U : 4U};
+    case api("Heartbeat"): return MemberIdLayout{version >= 4, 4};
+    case api("TxnOffsetCommit"): return version >= 3 ? std::optional(MemberIdLayout{true, 14, true}) : std::nullopt;
+    case api("ConsumerGroupHeartbeat"):
+    case api("StreamsGroupHeartbeat"): return MemberIdLayout{true, 0};
     default: return std::nullopt;
   }
 }

@@ -5,6 +5,8 @@
 #include <span>
 #include <string_view>
 
+#include "codec/api_names.hpp"
+
 namespace codec {
 
 using Version = std::int16_t;
@@ -110,12 +112,19 @@ struct Field {
 inline constexpr Field string_element[] = {{"Value", Type::string}};
 inline constexpr Field int32_element[] = {{"Value", Type::int32}};
 
+// The key of the API that a message such as "FetchRequest" or "FetchResponse" belongs to.
+constexpr std::int16_t api_key_of_message(std::string_view name) {
+  return api_key(name.substr(0, name.rfind(name.ends_with("Request") ? "Request" : "Response"))).value();
+}
+
+inline constexpr std::int16_t no_api_key = -1;
+
 struct Message {
   std::string_view name;
-  std::int16_t api_key;
   Versions versions;
   Version flexible_since;
   std::span<const Field> fields;
+  std::int16_t api_key = api_key_of_message(name);
   constexpr bool is_flexible(Version version) const { return version >= flexible_since; }
 };
 

@@ -23,7 +23,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorMessage", Type::string},
     {"Resources", Type::structs, {}, Role::none, resource_fields},
 };
-inline constexpr Message response{"DescribeAclsResponse", 29, {1, 3}, 2, response_fields};
+inline constexpr Message response{"DescribeAclsResponse", {1, 3}, 2, response_fields};
 }  // namespace describe_acls
 
 namespace create_acls {  // 30
@@ -35,7 +35,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Results", Type::structs, {}, Role::none, result_fields},
 };
-inline constexpr Message response{"CreateAclsResponse", 30, {1, 3}, 2, response_fields};
+inline constexpr Message response{"CreateAclsResponse", {1, 3}, 2, response_fields};
 }  // namespace create_acls
 
 namespace delete_acls {  // 31
@@ -53,7 +53,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"FilterResults", Type::structs, {}, Role::none, filter_result_fields},
 };
-inline constexpr Message response{"DeleteAclsResponse", 31, {1, 3}, 2, response_fields};
+inline constexpr Message response{"DeleteAclsResponse", {1, 3}, 2, response_fields};
 }  // namespace delete_acls
 
 namespace describe_client_quotas {  // 48
@@ -76,7 +76,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorMessage", Type::string},
     {"Entries", Type::structs, {}, Role::none, entry_fields},
 };
-inline constexpr Message response{"DescribeClientQuotasResponse", 48, {0, 1}, 1, response_fields};
+inline constexpr Message response{"DescribeClientQuotasResponse", {0, 1}, 1, response_fields};
 }  // namespace describe_client_quotas
 
 namespace alter_client_quotas {  // 49
@@ -89,7 +89,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Entries", Type::structs, {}, Role::none, entry_fields},
 };
-inline constexpr Message response{"AlterClientQuotasResponse", 49, {0, 1}, 1, response_fields};
+inline constexpr Message response{"AlterClientQuotasResponse", {0, 1}, 1, response_fields};
 }  // namespace alter_client_quotas
 
 namespace describe_user_scram_credentials {  // 50
@@ -109,7 +109,7 @@ inline constexpr Field response_fields[] = {
     {"ErrorMessage", Type::string},
     {"Results", Type::structs, {}, Role::none, result_fields},
 };
-inline constexpr Message response{"DescribeUserScramCredentialsResponse", 50, {0, 0}, 0, response_fields};
+inline constexpr Message response{"DescribeUserScramCredentialsResponse", {0, 0}, 0, response_fields};
 }  // namespace describe_user_scram_credentials
 
 }  // namespace codec

@@ -45,7 +45,7 @@ inline constexpr Field request_fields[] = {
     {"ClusterId", Type::string, since(12), Role::none, {}, 0},
     {"ReplicaState", Type::structure, since(15), Role::none, request_replica_state, 1},
 };
-inline constexpr Message request{"FetchRequest", 1, {4, 18}, 12, request_fields};
+inline constexpr Message request{"FetchRequest", {4, 18}, 12, request_fields};
 
 }  // namespace fetch
 
@@ -66,7 +66,7 @@ inline constexpr Field request_fields[] = {
     {"Topics", Type::structs, {}, Role::none, request_topic},
     {"TimeoutMs", Type::int32, since(10)},
 };
-inline constexpr Message request{"ListOffsetsRequest", 2, {1, 11}, 6, request_fields};
+inline constexpr Message request{"ListOffsetsRequest", {1, 11}, 6, request_fields};
 
 }  // namespace list_offsets
 
@@ -82,7 +82,7 @@ inline constexpr Field request_fields[] = {
     {"IncludeClusterAuthorizedOperations", Type::int8, {8, 10}},
     {"IncludeTopicAuthorizedOperations", Type::int8, since(8)},
 };
-inline constexpr Message request{"MetadataRequest", 3, {0, 13}, 9, request_fields};
+inline constexpr Message request{"MetadataRequest", {0, 13}, 9, request_fields};
 
 }  // namespace metadata
 
@@ -107,7 +107,7 @@ inline constexpr Field request_fields[] = {
     {"RetentionTimeMs", Type::int64, until(4)},
     {"Topics", Type::structs, {}, Role::none, request_topic},
 };
-inline constexpr Message request{"OffsetCommitRequest", 8, {2, 10}, 8, request_fields};
+inline constexpr Message request{"OffsetCommitRequest", {2, 10}, 8, request_fields};
 
 }  // namespace offset_commit
 
@@ -134,7 +134,7 @@ inline constexpr Field request_fields[] = {
     {"Groups", Type::structs, since(8), Role::none, request_group},
     {"RequireStable", Type::int8, since(7)},
 };
-inline constexpr Message request{"OffsetFetchRequest", 9, {1, 10}, 6, request_fields};
+inline constexpr Message request{"OffsetFetchRequest", {1, 10}, 6, request_fields};
 
 }  // namespace offset_fetch
 
@@ -150,7 +150,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Responses", Type::structs, {}, Role::none, response_topic},
 };
-inline constexpr Message response{"DeleteTopicsResponse", 20, {1, 6}, 4, response_fields};
+inline constexpr Message response{"DeleteTopicsResponse", {1, 6}, 4, response_fields};
 
 }  // namespace delete_topics
 
@@ -169,7 +169,7 @@ inline constexpr Field request_fields[] = {
     {"ReplicaId", Type::int32, since(3)},
     {"Topics", Type::structs, {}, Role::none, request_topic},
 };
-inline constexpr Message request{"OffsetForLeaderEpochRequest", 23, {2, 4}, 4, request_fields};
+inline constexpr Message request{"OffsetForLeaderEpochRequest", {2, 4}, 4, request_fields};
 
 }  // namespace offset_for_leader_epoch
 
@@ -188,7 +188,7 @@ inline constexpr Field response_fields[] = {
     {"ThrottleTimeMs", Type::int32},
     {"Topics", Type::structs, {}, Role::none, response_topic},
 };
-inline constexpr Message response{"TxnOffsetCommitResponse", 28, {0, 6}, 3, response_fields};
+inline constexpr Message response{"TxnOffsetCommitResponse", {0, 6}, 3, response_fields};
 
 }  // namespace txn_offset_commit
 
@@ -210,7 +210,7 @@ inline constexpr Field request_fields[] = {
     {"ServerAssignor", Type::string},
     {"TopicPartitions", Type::structs, {}, Role::none, request_topic_partitions},
 };
-inline constexpr Message request{"ConsumerGroupHeartbeatRequest", 68, {0, 1}, 0, request_fields};
+inline constexpr Message request{"ConsumerGroupHeartbeatRequest", {0, 1}, 0, request_fields};
 
 inline constexpr Field response_topic_partitions[] = {
     {"TopicId", Type::uuid, {}, Role::topic_id},
@@ -228,7 +228,7 @@ inline constexpr Field response_fields[] = {
     {"HeartbeatIntervalMs", Type::int32, {}, Role::heartbeat_interval},
     {"Assignment", Type::nullable_structure, {}, Role::none, response_assignment},
 };
-inline constexpr Message response{"ConsumerGroupHeartbeatResponse", 68, {0, 1}, 0, response_fields};
+inline constexpr Message response{"ConsumerGroupHeartbeatResponse", {0, 1}, 0, response_fields};
 
 }  // namespace consumer_group_heartbeat
 
@@ -262,7 +262,7 @@ inline constexpr Field response_fields[] = {
     {"Topics", Type::structs, {}, Role::none, response_topic},
     {"NextCursor", Type::nullable_structure, {}, Role::none, response_cursor},
 };
-inline constexpr Message response{"DescribeTopicPartitionsResponse", 75, {0, 0}, 0, response_fields};
+inline constexpr Message response{"DescribeTopicPartitionsResponse", {0, 0}, 0, response_fields};
 
 }  // namespace describe_topic_partitions
 
@@ -307,7 +307,7 @@ inline constexpr Field response_fields[] = {
     {"EndpointInformationEpoch", Type::int32},
     {"PartitionsByUserEndpoint", Type::structs, {}, Role::none, response_endpoint_to_partitions},
 };
-inline constexpr Message response{"StreamsGroupHeartbeatResponse", 88, {0, 1}, 0, response_fields};
+inline constexpr Message response{"StreamsGroupHeartbeatResponse", {0, 1}, 0, response_fields};
 
 }  // namespace streams_group_heartbeat
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "codec/client_messages.hpp"
+#include "codec/error_codes.hpp"
 #include "codec/frame.hpp"
 #include "codec/listener_query.hpp"
 #include "proxy/base/log.hpp"
@@ -72,7 +73,7 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
   if (!sent) co_return sent.error();
   const auto answer = co_await opened->receive(*sent, deadline);
   if (!answer) co_return answer.error();
-  if (const auto error = answer->fields["ErrorCode"].number; error != 0)
+  if (const auto error = answer->fields["ErrorCode"].number; error != codec::to_wire(codec::Code::none))
     co_return Failure{fmt::format("the broker answers with error {}", error)};
   for (const auto& api : answer->fields["ApiKeys"].elements)
     opened->spoken_[static_cast<std::int16_t>(api["ApiKey"].number)] = {

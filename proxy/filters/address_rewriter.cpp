@@ -16,7 +16,7 @@ codec::ErrorCode AddressRewriter::edit(const codec::Api& api, const PendingRespo
   } else if (api.response == &codec::api_versions::response) {
     auto clamped = codec::clamp_api_versions(response.frame(), pending.version, setup_.hidden_apis, setup_.apis);
     if (!clamped) return clamped.error();
-    if (clamped->error_code == codec::error_rebootstrap_required) setup_.observer.on_rebootstrap_required();
+    if (clamped->error_code == codec::Code::rebootstrap_required) setup_.observer.on_rebootstrap_required();
     response.replace(std::move(clamped->frame));
   } else {
     const auto edits = codec::rewrite_endpoints(response.frame(), api, pending.version, setup_.advertise);

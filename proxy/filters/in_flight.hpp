@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "codec/error_codes.hpp"
 #include "codec/schema.hpp"
 #include "mapping/state/state.hpp"
 #include "proxy/base/loop_time.hpp"
@@ -33,8 +34,8 @@ struct MappedMarker {
 // A partition whose response has to be made up for a request that concerns a former cluster.
 struct CarriedPartition {
   PartitionKey key;
-  std::int64_t end_offset = -1;  // for OffsetForLeaderEpoch
-  std::int16_t error_code = 0;   // for Produce: what becomes of INVALID_RECORD
+  std::int64_t end_offset = -1;                // for OffsetForLeaderEpoch
+  codec::Code error_code = codec::Code::none;  // for Produce: what becomes of INVALID_RECORD
 };
 
 // A request whose response has still to begin: a response does not say what it answers.

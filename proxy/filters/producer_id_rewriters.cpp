@@ -101,15 +101,15 @@ std::string ProducerIdRequests::problem() const {
 codec::Roles ProducerIdResponses::begin(const codec::Api& api, const PendingResponse& pending) {
   if (!api.tells_ids || !api.response_read.contain(pending.version)) return {};
   pending_ = &pending;
-  error_code_ = 0;
+  error_code_ = codec::Code::none;
   return {codec::Role::error_code, codec::Role::producer_id};
 }
 
 // Markers get back the id that the client sent. An error's id is no id.
 bool ProducerIdResponses::on_field(const codec::Walker::Step& step, const BatchPlace&) {
   using boost::endian::big_int64_t;
-  if (step.role == codec::Role::error_code) error_code_ = codec::load<boost::endian::big_int16_t>(step.value);
-  if (step.role != codec::Role::producer_id || error_code_ != 0) return true;
+  if (step.role == codec::Role::error_code) error_code_ = codec::load_code(step.value);
+  if (step.role != codec::Role::producer_id || error_code_ != codec::Code::none) return true;
 
   const mapping::ProducerId pid{codec::load<big_int64_t>(step.value)};
   const auto& markers = pending_->markers;

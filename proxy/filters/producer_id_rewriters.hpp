@@ -46,7 +46,7 @@ class ProducerIdResponses final : public ResponseRewriter {
  private:
   const StreamSetup& setup_;
   const PendingResponse* pending_ = nullptr;
-  std::int16_t error_code_ = 0;  // the last one, which is about the next id
+  codec::Code error_code_ = codec::Code::none;  // the last one, which is about the next id
 };
 
 }  // namespace proxy

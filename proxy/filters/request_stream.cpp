@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/api_names.hpp"
 #include "codec/listener_query.hpp"
 #include "proxy/filters/switch/gate_rules.hpp"
 
@@ -34,7 +35,7 @@ mapping::ProducerId stored_id(const StreamSetup& setup, const codec::id_query::P
 }
 
 bool is_sasl(std::int16_t api_key) {
-  return api_key == gate::sasl_handshake || api_key == gate::sasl_authenticate;
+  return api_key == codec::api("SaslHandshake") || api_key == codec::api("SaslAuthenticate");
 }
 
 // What people point at a Kafka port by mistake; its first four bytes, read as a size, are far over any limit.
@@ -135,7 +136,7 @@ RequestStream::Status RequestStream::read_head(Bytes rest) {
   if (setup_.in_flight.full()) return Status::full;
   head_ = codec::load<RequestHead>(rest);
   const auto frame_size = static_cast<std::size_t>(head_.size) + codec::frame_prefix_size;
-  if (groups_ != nullptr && head_.api_key == groups::join_group) {
+  if (groups_ != nullptr && head_.api_key == codec::api("JoinGroup")) {
     if (rest.size() < std::min(frame_size, GroupRewriter::join_prefix_size)) return Status::more;
     groups_->note_join(rest);
   }
@@ -183,7 +184,7 @@ RequestStream::Status RequestStream::read_whole(Bytes rest, Sink& out) {
 
 bool RequestStream::is_gated() const {
   return gate::holds_request(setup_, head_.api_key) ||
-         (groups_ != nullptr && head_.api_key == groups::join_group && groups_->holds_join());
+         (groups_ != nullptr && head_.api_key == codec::api("JoinGroup") && groups_->holds_join());
 }
 
 bool RequestStream::is_held() const {
@@ -251,7 +252,7 @@ RequestStream::Status RequestStream::route() {
 
   if (frame_left_ == sizeof(RequestHead)) return fail(make_error_code(codec::Error::truncated).message());
   if (!visitors.roles().contain(codec::Role::acks)) expect_response(false);
-  if (api->key == gate::sasl_handshake && request_.version == 0) setup_.in_flight.tokens.expect_answer();
+  if (api->key == codec::api("SaslHandshake") && request_.version == 0) setup_.in_flight.tokens.expect_answer();
   if (!walk_) walk_ = std::make_unique<MessageWalk>(Direction::request);
   walk_->begin(*api, request_.version, frame_left_ - sizeof(RequestHead), visitors);
   part_ = Part::walk;

@@ -10,14 +10,13 @@ namespace {
 
 using Bytes = std::span<std::byte>;
 using boost::endian::big_int16_t;
+using codec::Code;
 using codec::Role;
 using codec::Walker;
 
-constexpr std::int16_t invalid_record = 87;
-constexpr std::int16_t not_enough_replicas = 19;
-constexpr std::int16_t unknown_topic = 3;
 // Unknown topic, not the leader, fenced leader epoch, unknown topic id: the client turns to another broker, or to none.
-constexpr std::int16_t elsewhere[] = {unknown_topic, 6, 74, 100};
+constexpr Code elsewhere[] = {Code::unknown_topic_or_partition, Code::not_leader_or_follower, Code::fenced_leader_epoch,
+                              Code::unknown_topic_id};
 constexpr codec::Version topic_ids_since = 10;  // of Metadata
 
 std::string text_of(Bytes bytes) {
@@ -46,11 +45,11 @@ codec::Result<std::size_t> retry_deferred(Bytes frame, const PendingResponse& pe
     if (step.role != Role::error_code) return;
     const auto deferred = std::ranges::lower_bound(pending.deferred, key, {}, &DeferredPartition::key);
     if (deferred == pending.deferred.end() || deferred->key != key) return;
-    const std::int16_t code = codec::load<big_int16_t>(step.value);
-    if (code == 0) ++appended;
+    const auto code = codec::load_code(step.value);
+    if (code == Code::none) ++appended;
     if (std::ranges::find(elsewhere, code) != std::end(elsewhere)) collisions.forget_waiting(key);
-    if (code != invalid_record) return;
-    codec::store(step.value, big_int16_t(not_enough_replicas));
+    if (code != Code::invalid_record) return;
+    codec::store_code(step.value, Code::not_enough_replicas);
     if (deferred->work) collisions.request_work(*deferred->work);
   });
   if (error) return error;
@@ -58,7 +57,7 @@ codec::Result<std::size_t> retry_deferred(Bytes frame, const PendingResponse& pe
 }
 
 codec::Result<std::int16_t> read_error_code(Bytes frame, const PendingResponse& pending) {
-  std::int16_t code = 0;
+  auto code = codec::to_wire(Code::none);
   const auto error = walk(frame, pending, [&](const Walker::Step& step) {
     if (step.role == Role::error_code) code = codec::load<big_int16_t>(step.value);
   });
@@ -67,13 +66,13 @@ codec::Result<std::int16_t> read_error_code(Bytes frame, const PendingResponse& 
 }
 
 codec::ErrorCode learn_topics(Bytes frame, const PendingResponse& pending, Collisions& collisions) {
-  std::int16_t error_code = 0;
+  auto error_code = Code::none;
   std::string name;
   return walk(frame, pending, [&](const Walker::Step& step) {
-    if (step.role == Role::error_code) error_code = codec::load<big_int16_t>(step.value);
+    if (step.role == Role::error_code) error_code = codec::load_code(step.value);
     if (step.role == Role::topic_name) {
       name = text_of(step.value);
-      if (error_code == unknown_topic) collisions.forget_topic(name);
+      if (error_code == Code::unknown_topic_or_partition) collisions.forget_topic(name);
       if (pending.version < topic_ids_since) collisions.saw_name_alone(name);
     }
     if (step.role != Role::topic_id || name.empty()) return;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "codec/api_names.hpp"
 #include "codec/api_versions.hpp"
 #include "codec/listener_query.hpp"
 #include "codec/writer.hpp"
@@ -23,7 +24,7 @@ std::vector<std::byte> empty_fetch_response(const PendingResponse& request) {
   codec::Writer out(codec::fetch::response.is_flexible(request.version));
   out.integer(request.correlation_id).no_tags();
   if (request.version >= 1) out.integer(std::int32_t{1});
-  if (request.version >= 7) out.integer(std::int16_t{0}).integer(std::int32_t{0});  // no error, and no session
+  if (request.version >= 7) out.integer(codec::to_wire(codec::Code::none)).integer(std::int32_t{0});  // no session
   return out.array(0).no_tags().frame();
 }
 
@@ -55,7 +56,7 @@ void ResponseStream::answer_local(Sink& out, EmptyFetches fetches) {
   std::vector<std::byte> responses;  // in one write
   while (!in_flight.empty() && in_flight.front().is_local) {
     const auto& asked = in_flight.front();
-    if (asked.api_key == gate::fetch && fetches == EmptyFetches::delayed) break;
+    if (asked.api_key == codec::api("Fetch") && fetches == EmptyFetches::delayed) break;
     const auto response = local_response(asked);
     responses.insert(responses.end(), response.begin(), response.end());
     setup_.observer.on_response(in_flight.pop().size + response.size());
@@ -64,7 +65,7 @@ void ResponseStream::answer_local(Sink& out, EmptyFetches fetches) {
 }
 
 std::vector<std::byte> ResponseStream::local_response(const PendingResponse& request) const {
-  if (request.api_key == gate::fetch) return empty_fetch_response(request);
+  if (request.api_key == codec::api("Fetch")) return empty_fetch_response(request);
   if (request.version == codec::listener_query::version)
     return codec::listener_query::response_frame(request.correlation_id, setup_.source_cluster_id);
   if (!request.stored_ids.empty()) return codec::id_query::response_frame(request.correlation_id, request.stored_ids);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "codec/error_codes.hpp"
 #include "codec/frame.hpp"
 
 namespace proxy {
@@ -29,7 +30,7 @@ void SaslTokens::choose(std::string_view mechanism) {
 }
 
 void SaslTokens::handshake_answered(std::int16_t error_code) {
-  if (phase_ == Phase::handshake) phase_ = error_code == 0 ? Phase::tokens : Phase::none;
+  if (phase_ == Phase::handshake) phase_ = codec::Code{error_code} == codec::Code::none ? Phase::tokens : Phase::none;
 }
 
 SaslTokens::Next SaslTokens::next(std::span<const std::byte> frame) {

@@ -1,3 +1,4 @@
+#include "codec/api_names.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/session/session.hpp"
 
@@ -7,8 +8,8 @@ namespace {
 
 // Until there are records, or other members of a group: how long that takes says nothing of the broker.
 bool waits_for_others(std::int16_t api_key) {
-  constexpr std::int16_t fetch = 1, join_group = 11, sync_group = 14, share_fetch = 78;
-  return api_key == fetch || api_key == join_group || api_key == sync_group || api_key == share_fetch;
+  return api_key == codec::api("Fetch") || api_key == codec::api("JoinGroup") || api_key == codec::api("SyncGroup") ||
+         api_key == codec::api("ShareFetch");
 }
 
 }  // namespace

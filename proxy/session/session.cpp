@@ -21,8 +21,8 @@ Ends ends_of(const tcp::socket& socket, const tcp::endpoint& from) {
 
 // Answered by brokers at once, whatever they are busy with.
 bool is_quick(std::int16_t api_key) {
-  constexpr std::int16_t metadata = 3, sasl_handshake = 17, api_versions = 18;
-  return api_key == metadata || api_key == sasl_handshake || api_key == api_versions;
+  return api_key == codec::api("Metadata") || api_key == codec::api("SaslHandshake") ||
+         api_key == codec::api("ApiVersions");
 }
 
 std::optional<Collisions> make_collisions(const ServerContext& server, const SourceContext& source, const Ends& ends) {
@@ -261,7 +261,7 @@ Task Session::wait_for_memory() {
 }
 
 void Session::ask_for_topic_ids() {
-  constexpr std::int16_t metadata = 3, version = 11;  // of brokers from 2.8 on
+  constexpr std::int16_t metadata = codec::api("Metadata"), version = 11;  // of brokers from 2.8 on
   constexpr std::int32_t correlation_id = -1;
   if (!collisions_ || collisions_->questions().empty() || in_flight_.has_own()) return;
   const auto now = Clock::now();

@@ -1,5 +1,5 @@
 add_folder_tests(codec
-  api_versions_test.cpp crc32c_test.cpp cursor_test.cpp endpoints_drawn_test.cpp endpoints_test.cpp
+  api_names_test.cpp api_versions_test.cpp crc32c_test.cpp cursor_test.cpp endpoints_drawn_test.cpp endpoints_test.cpp
   message_reader_test.cpp messages_test.cpp record_batch_test.cpp records_test.cpp share_fetch_tail_test.cpp
   splice_test.cpp translated_fields_test.cpp walker_test.cpp
   batch_writer_test.cpp record_reader_test.cpp ../fuzz/record_reader_fuzz.cpp

@@ -135,7 +135,7 @@ TEST_CASE("an answer of unsupported version has the form of version 0 whatever w
     auto frame = support::frame("S1");
     const auto result = clamp_api_versions(frame, version);
     REQUIRE(result.has_value());
-    CHECK(result->error_code == error_unsupported_version);
+    CHECK(result->error_code == Code::unsupported_version);
     CHECK(result->frame.empty());
     CHECK(frame == support::frame("S1"));
     // A broker that knows more than the proxy does.
@@ -147,7 +147,7 @@ TEST_CASE("an answer of another broker than was meant passes and is told") {
   auto frame = support::frame("S1b");
   const auto result = clamp_api_versions(frame, 5);
   REQUIRE(result.has_value());
-  CHECK(result->error_code == error_rebootstrap_required);
+  CHECK(result->error_code == Code::rebootstrap_required);
   CHECK(result->frame.empty());
   CHECK(frame == support::frame("S1b"));
 }

@@ -39,7 +39,7 @@ void api_versions(Input input) {
   require(frame.size() == size && has_right_size(frame), "the frame keeps its size");
   auto& out = clamped->frame.empty() ? frame : clamped->frame;
   require(has_right_size(out), "the answer is of the size it says");
-  require_clamped(out, clamped->error_code == codec::error_unsupported_version ? codec::Version{0} : version);
+  require_clamped(out, clamped->error_code == codec::Code::unsupported_version ? codec::Version{0} : version);
   const auto before = out;
   const auto again = codec::clamp_api_versions(out, version);
   require(again.has_value() && again->frame.empty() && out == before, "clamping twice is clamping once");

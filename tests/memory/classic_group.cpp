@@ -35,7 +35,7 @@ proxy::Promise<ClassicGroup::Joined> ClassicGroup::join(Join request, const std:
   else if (known == members_.end() && pending_.erase(request.member_id) == 0)
     refuse(kafka::Code::unknown_member_id);
   else if (known != members_.end() && known->id() != request.member_id)
-    refuse(code::fenced_instance_id);
+    refuse(Code::fenced_instance_id);
 
   if (is_new && !is_static && request.requires_member_id) {
     pending_[request.member_id] = now + request.session_timeout;
@@ -53,7 +53,7 @@ proxy::Promise<ClassicGroup::Joined> ClassicGroup::join(Join request, const std:
   const bool is_same = !is_new && known->request.protocol.metadata == request.protocol.metadata;
   const bool keeps_generation =
       phase_ == Phase::stable ? is_new || (is_same && !was_leader) : phase_ == Phase::completing && is_same;
-  known->fail(is_new ? code::fenced_instance_id : code::rebalance_in_progress);
+  known->fail(is_new ? Code::fenced_instance_id : Code::rebalance_in_progress);
   known->request = std::move(request);
   known->seen_at = now;
   if (keeps_generation) result.set(result_for(*known));
@@ -78,7 +78,7 @@ void ClassicGroup::rebalance(Time now) {
     phase_ = Phase::preparing;
     join_deadline_ = now;
     for (auto& member : members_) {
-      fail_waiting(member.syncing, code::rebalance_in_progress);
+      fail_waiting(member.syncing, Code::rebalance_in_progress);
       join_deadline_ = std::max(join_deadline_, now + member.request.rebalance_timeout);
     }
     if (is_initial_) join_deadline_ = now + initial_rebalance_delay;
@@ -107,7 +107,7 @@ void ClassicGroup::complete_join(Time now) {
 ClassicGroup::Member& ClassicGroup::current(const kafka::Membership& sender) {
   const auto member = std::ranges::find(members_, sender.member_id, &Member::id);
   if (member == members_.end()) refuse(kafka::Code::unknown_member_id);
-  if (sender.generation != generation_) refuse(code::illegal_generation);
+  if (sender.generation != generation_) refuse(Code::illegal_generation);
   return *member;
 }
 
@@ -130,14 +130,14 @@ proxy::Promise<std::string> ClassicGroup::sync(const kafka::Membership& sender, 
 
 void ClassicGroup::heartbeat(const kafka::Membership& sender, Time now) {
   current(sender).seen_at = now;
-  if (phase_ == Phase::preparing) refuse(code::rebalance_in_progress);
+  if (phase_ == Phase::preparing) refuse(Code::rebalance_in_progress);
 }
 
 kafka::Code ClassicGroup::commit_error(const kafka::Membership& sender) const {
   if (sender.generation < 0 && is_empty()) return kafka::Code::none;
   if (std::ranges::count(members_, sender.member_id, &Member::id) == 0) return kafka::Code::unknown_member_id;
-  if (sender.generation != generation_) return code::illegal_generation;
-  return phase_ == Phase::completing ? code::rebalance_in_progress : kafka::Code::none;
+  if (sender.generation != generation_) return Code::illegal_generation;
+  return phase_ == Phase::completing ? Code::rebalance_in_progress : kafka::Code::none;
 }
 
 void ClassicGroup::remove_if(const std::function<bool(const Member&)>& condition, Time now) {
@@ -169,7 +169,7 @@ void ClassicGroup::expire(Time now) {
 void ClassicGroup::reload(Time now) {
   pending_.clear();
   for (auto& member : members_) {
-    member.fail(code::not_coordinator);
+    member.fail(Code::not_coordinator);
     member.seen_at = now;
   }
 }

@@ -9,7 +9,7 @@ ConsumerGroup::Reply ConsumerGroup::heartbeat(const Heartbeat& request, std::int
   auto& member = members_.at(id);
   const bool has_missed_response =
       epoch == member.previous_epoch && request.owned && std::ranges::includes(member.assigned, *request.owned);
-  if (epoch != 0 && epoch != member.epoch && !has_missed_response) refuse(code::fenced_member_epoch);
+  if (epoch != 0 && epoch != member.epoch && !has_missed_response) refuse(Code::fenced_member_epoch);
   member.seen_at = now;
   const auto before = member.assigned;
   reconcile(request, partitions);
@@ -44,7 +44,7 @@ void ConsumerGroup::reconcile(const Heartbeat& request, std::int32_t partitions)
 kafka::Code ConsumerGroup::commit_error(const kafka::Membership& sender) const {
   if (sender.generation < 0 && is_empty()) return kafka::Code::none;
   if (!members_.contains(sender.member_id)) return kafka::Code::unknown_member_id;
-  return members_.at(sender.member_id).epoch == sender.generation ? kafka::Code::none : code::stale_member_epoch;
+  return members_.at(sender.member_id).epoch == sender.generation ? kafka::Code::none : Code::stale_member_epoch;
 }
 
 void ConsumerGroup::expire(Time now) {

@@ -107,15 +107,15 @@ void Transactions::fence(Transaction& transaction) const {
 
 Transactions::Transaction& Transactions::owned_by(const std::string& id, std::int64_t producer_id) {
   const auto found = by_id.find(id);
-  if (found == by_id.end() || found->second.producer_id != producer_id) refuse(code::invalid_producer_id_mapping);
+  if (found == by_id.end() || found->second.producer_id != producer_id) refuse(Code::invalid_producer_id_mapping);
   return found->second;
 }
 
 Transactions::Transaction& Transactions::ready_for(const std::string& id, kafka::ProducerEpoch producer) {
   auto& transaction = owned_by(id, producer.producer_id);
-  if (transaction.epoch != producer.epoch) refuse(code::producer_fenced);
+  if (transaction.epoch != producer.epoch) refuse(Code::producer_fenced);
   if (transaction.phase != Phase::complete && transaction.phase != Phase::ongoing)
-    refuse(code::concurrent_transactions);
+    refuse(Code::concurrent_transactions);
   return transaction;
 }
 
@@ -127,14 +127,14 @@ kafka::ProducerEpoch Transactions::initialise(const std::string& id, std::int32_
   }
   auto& transaction = by_id.at(id);
   const bool is_new_producer = current.producer_id < 0;
-  if (!is_new_producer && current.producer_id != transaction.producer_id) refuse(code::producer_fenced);
+  if (!is_new_producer && current.producer_id != transaction.producer_id) refuse(Code::producer_fenced);
   // Kafka aborts an ongoing transaction before it looks at the epoch, so even a zombie's request has that effect.
   if (transaction.phase == Phase::ongoing) {
     fence(transaction);
     end(id, false);
-    refuse(code::concurrent_transactions);
+    refuse(Code::concurrent_transactions);
   }
-  if (transaction.phase != Phase::complete) refuse(code::concurrent_transactions);
+  if (transaction.phase != Phase::complete) refuse(Code::concurrent_transactions);
 
   Transaction next{transaction.producer_id, transaction.epoch};
   next.timeout_ms = timeout_ms;
@@ -142,7 +142,7 @@ kafka::ProducerEpoch Transactions::initialise(const std::string& id, std::int32_
   if (is_new_producer || current.epoch == transaction.epoch)
     ++next.epoch;
   else if (current.epoch != transaction.last_epoch)
-    refuse(code::producer_fenced);
+    refuse(Code::producer_fenced);
   transaction = std::move(next);
   return {transaction.producer_id, transaction.epoch};
 }
@@ -156,7 +156,7 @@ Transactions::Transaction& Transactions::extend(const std::string& id, kafka::Pr
 
 void Transactions::verify(const std::string& id, kafka::ProducerEpoch producer,
                           const kafka::TopicPartition& partition) {
-  if (!ready_for(id, producer).partitions.contains(partition)) refuse(code::transaction_abortable);
+  if (!ready_for(id, producer).partitions.contains(partition)) refuse(Code::transaction_abortable);
 }
 
 // Version 5 raises the epoch, so its retry has the epoch before the current one. A retry of an earlier version has the
@@ -169,14 +169,14 @@ kafka::ProducerEpoch Transactions::finish(const std::string& id, const kafka::Tr
   const bool is_retry =
       has_ended && (request.raises_epoch ? request.producer.epoch + 1 == transaction.epoch : is_current);
   if (is_retry) {
-    if (transaction.outcome != request.outcome) refuse(code::invalid_txn_state);
-    if (transaction.phase != Phase::complete) refuse(code::concurrent_transactions);
+    if (transaction.outcome != request.outcome) refuse(Code::invalid_txn_state);
+    if (transaction.phase != Phase::complete) refuse(Code::concurrent_transactions);
     return {transaction.producer_id, transaction.epoch};
   }
-  if (!is_current || (has_ended && transaction.phase != Phase::complete)) refuse(code::producer_fenced);
+  if (!is_current || (has_ended && transaction.phase != Phase::complete)) refuse(Code::producer_fenced);
   // Version 5 may abort a transaction that has not begun.
   if (request.raises_epoch && request.outcome == TransactionOutcome::abort) extend(id, request.producer);
-  if (transaction.phase != Phase::ongoing) refuse(code::invalid_txn_state);
+  if (transaction.phase != Phase::ongoing) refuse(Code::invalid_txn_state);
   if (request.raises_epoch) transaction.last_epoch = transaction.epoch++;
   end(id, request.outcome == TransactionOutcome::commit);
   return {transaction.producer_id, transaction.epoch};

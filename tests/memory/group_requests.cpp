@@ -14,7 +14,7 @@ bool Handler::coordinates(const std::string& internal_topic, const std::string& 
 
 const Groups::Group* Handler::described_group(const std::string& id) const {
   require(Permission::describe, Resource::group, id);
-  if (!coordinates(offsets_topic, id)) refuse(code::not_coordinator);
+  if (!coordinates(offsets_topic, id)) refuse(Code::not_coordinator);
   return cluster_.groups.find(id);
 }
 
@@ -25,7 +25,7 @@ config::HostPort Handler::find_coordinator(const std::string& key, kafka::Coordi
   const auto& topic = is_group ? offsets_topic : transactions_topic;
   const auto* partition = cluster_.coordinator(topic, key).partition;
   cluster_.create_internal_topic(topic);
-  if (partition == nullptr) refuse(code::coordinator_not_available);
+  if (partition == nullptr) refuse(Code::coordinator_not_available);
   return cluster_.node(partition->leader).advertised;
 }
 
@@ -56,14 +56,14 @@ std::map<kafka::TopicPartition, kafka::Error> Handler::commit_offsets(const kafk
   require(Permission::read, Resource::group, group.id);
   const bool is_share = group.type == GroupType::share;
   const auto error_of_group = [&] {
-    if (!coordinates(offsets_topic, group.id)) return code::not_coordinator;
+    if (!coordinates(offsets_topic, group.id)) return Code::not_coordinator;
     const auto* found = cluster_.groups.find(group.id);
     if (found != nullptr && (found->type == GroupType::share) != is_share) return Code::group_id_not_found;
     if (found == nullptr && group.committer.generation >= 0) return Code::group_id_not_found;
     if (const auto error = found != nullptr ? found->commit_error(group.committer) : Code::none; error != Code::none)
       return error;
     return cluster_.has_min_isr(cluster_.coordinator(offsets_topic, group.id)) ? Code::none
-                                                                               : code::coordinator_not_available;
+                                                                               : Code::coordinator_not_available;
   }();
   const auto error_of = [&](const TopicPartition& partition, const kafka::CommittedOffset& committed) {
     if (!may(Permission::read, Resource::topic, partition.topic)) return Code::topic_authorization_failed;
@@ -128,7 +128,7 @@ kafka::GroupDescription Handler::describe_group(const kafka::Group& group) const
 
 Groups::Group* Handler::joined_group(const std::string& id, std::optional<GroupType> joins_as) const {
   require(Permission::read, Resource::group, id);
-  if (!coordinates(offsets_topic, id)) refuse(code::not_coordinator);
+  if (!coordinates(offsets_topic, id)) refuse(Code::not_coordinator);
   auto& groups = cluster_.groups;
   if (!joins_as) return groups.by_id.contains(id) ? &groups.by_id.at(id) : nullptr;
   auto& group = groups.by_id[id];
@@ -185,7 +185,7 @@ std::vector<std::string> Handler::list_transactions(const kafka::TransactionFilt
 
 kafka::Transaction Handler::describe_transaction(const std::string& id) const {
   require(Permission::describe, Resource::transactional_id, id);
-  if (!coordinates(transactions_topic, id)) refuse(code::not_coordinator);
+  if (!coordinates(transactions_topic, id)) refuse(Code::not_coordinator);
   kafka::Transaction described{id};
   const auto found = cluster_.transactions.by_id.find(id);
   if (found == cluster_.transactions.by_id.end()) return described;
@@ -213,7 +213,7 @@ kafka::ProducerEpoch Handler::init_producer_id(const std::string& id, std::int32
 
 Transactions& Handler::coordinator_of(const std::string& id) const {
   require(Permission::write, Resource::transactional_id, id);
-  if (!coordinates(transactions_topic, id)) refuse(code::not_coordinator);
+  if (!coordinates(transactions_topic, id)) refuse(Code::not_coordinator);
   return cluster_.transactions;
 }
 

@@ -108,7 +108,7 @@ std::optional<Log::Appended> Log::check_sequence(const Header& header) const {
   const auto found = producers_.find(header.producer_id);
   if (found == producers_.end()) return std::nullopt;
   const auto& producer = found->second;
-  if (header.producer_epoch < producer.epoch) return Appended{code::invalid_producer_epoch};
+  if (header.producer_epoch < producer.epoch) return Appended{Code::invalid_producer_epoch};
   std::int32_t expected = 0;
   if (header.producer_epoch == producer.epoch) {
     const auto last = add_to_sequence(header.base_sequence, header.last_offset_delta);
@@ -117,9 +117,9 @@ std::optional<Log::Appended> Log::check_sequence(const Header& header) const {
         return Appended{Code::none, {earlier.base_offset, earlier.timestamp}};
     expected = add_to_sequence(producer.last_sequence(), 1);
   }
-  if (header.base_sequence != expected) return Appended{code::out_of_order_sequence};
+  if (header.base_sequence != expected) return Appended{Code::out_of_order_sequence_number};
   if (!header.is_transactional() && open_transactions_.contains(header.producer_id))
-    return Appended{code::invalid_txn_state};
+    return Appended{Code::invalid_txn_state};
   return std::nullopt;
 }
 
@@ -127,8 +127,8 @@ Code Log::append(const Marker& marker, const Settings& settings, std::int64_t no
   if (marker_size > settings.max_message_bytes) return Code::message_too_large;
   if (marker_size > settings.segment_bytes) return Code::record_list_too_large;
   if (const auto found = producers_.find(marker.producer_id); found != producers_.end()) {
-    if (marker.producer_epoch < found->second.epoch) return code::invalid_producer_epoch;
-    if (marker.coordinator_epoch < found->second.coordinator_epoch) return code::coordinator_fenced;
+    if (marker.producer_epoch < found->second.epoch) return Code::invalid_producer_epoch;
+    if (marker.coordinator_epoch < found->second.coordinator_epoch) return Code::transaction_coordinator_fenced;
   }
   write(marker, settings, now);
   return Code::none;

@@ -14,7 +14,7 @@ State::Located Handler::hosted(const TopicPartition& partition, Role role, std::
   const auto at = cluster_.locate(partition);
   if (std::ranges::count(at.partition->replicas, node_) == 0) refuse(Code::not_leader_or_follower);
   if (const auto current = at.partition->log.epoch(); epoch >= 0 && epoch != current)
-    refuse(epoch < current ? code::fenced_leader_epoch : code::unknown_leader_epoch);
+    refuse(epoch < current ? Code::fenced_leader_epoch : Code::unknown_leader_epoch);
   if (at.partition->leader < 0 || (role == Role::leader && at.partition->leader != node_))
     refuse(Code::not_leader_or_follower);
   return at;
@@ -110,7 +110,7 @@ kafka::Produced Handler::produce_in_transaction(const std::string& id, const Top
   const auto& log = at.partition->log;
   if (!log.has_open_transaction(producer)) ask_coordinator(id, producer, partition, adds_partition);
   if (adds_partition && !log.knows(producer.producer_id) && header.base_sequence != 0)
-    refuse(code::out_of_order_sequence);
+    refuse(Code::out_of_order_sequence_number);
   return write(at, batch, MinIsr::required);
 }
 
@@ -124,8 +124,8 @@ void Handler::ask_coordinator(const std::string& id, kafka::ProducerEpoch produc
     else
       cluster_.transactions.verify(id, producer, partition);
   } catch (const kafka::Error& error) {
-    if (error.code() == code::producer_fenced) refuse(code::invalid_producer_epoch);
-    if (error.code() == code::concurrent_transactions && !adds_partition) refuse(Code::not_enough_replicas);
+    if (error.code() == Code::producer_fenced) refuse(Code::invalid_producer_epoch);
+    if (error.code() == Code::concurrent_transactions && !adds_partition) refuse(Code::not_enough_replicas);
     throw;
   }
 }

@@ -38,7 +38,7 @@ Async<kafka::Produced> append_run(std::shared_ptr<Connection> link, Run run, std
   auto appended_in = run.leader;
   appended_in.epoch = peer.cluster->locate(run.partition).partition->log.epoch();
   for (const auto deadline = clock.now() + 5s;;) {
-    if (clock.now() > deadline) refuse(code::request_timed_out);
+    if (clock.now() > deadline) refuse(Code::request_timed_out);
     if (link->handler(peer).list_offset(run.partition, appended_in, kafka::OffsetSpec::high_watermark) >
         produced.base_offset)
       co_return produced;

@@ -15,7 +15,13 @@ using codec::Version;
 using codec::Writer;
 using support::Bytes;
 using support::to_hex;
-namespace code = groups::error;
+
+// As they are on the wire, independent of the program's table.
+namespace code {
+constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinator = 16, unknown_member_id = 25,
+                       rebalance_in_progress = 27, group_id_not_found = 69, fenced_instance_id = 82,
+                       fenced_member_epoch = 110;
+}
 
 const std::set<std::uint64_t> only_m{member_hash("m")};
 
@@ -106,7 +112,8 @@ codec::MessageValue fields_of(Bytes& frame, const codec::Message& message, Versi
 }  // namespace
 
 TEST_CASE("a carried static member is not fenced by its own JoinGroup") {
-  using groups::error::fenced_instance_id, groups::error::rebalance_in_progress, groups::Standing;
+  using enum codec::Code;
+  using groups::Standing;
   CHECK(groups::commit_error(Standing::carried, fenced_instance_id) == rebalance_in_progress);
   CHECK(groups::heartbeat_error(Gate::alert, Standing::carried, fenced_instance_id) == rebalance_in_progress);
   CHECK(groups::commit_error(Standing::ordinary, fenced_instance_id) == fenced_instance_id);
@@ -118,13 +125,13 @@ TEST_CASE("a late static member that has joined without knowing it is told to jo
     auto out = Writer(version >= 6).integer(7).no_tags().integer(0).integer(error).integer(-1);
     return out.string("").string("").string("").array(0).no_tags().frame();
   };
-  const auto fenced = join_response(groups::error::fenced_instance_id);
+  const auto fenced = join_response(code::fenced_instance_id);
   Member member;
   member.groups.late_members = only_m;
-  CHECK(member.exchange(join(version, "m", true), fenced) == join_response(groups::error::unknown_member_id));
+  CHECK(member.exchange(join(version, "m", true), fenced) == join_response(code::unknown_member_id));
   CHECK(member.exchange(join(version, "other", true), fenced) == fenced);
-  CHECK(member.exchange(heartbeat(), heartbeat_response(groups::error::fenced_instance_id)) ==
-        heartbeat_response(groups::error::unknown_member_id));
+  CHECK(member.exchange(heartbeat(), heartbeat_response(code::fenced_instance_id)) ==
+        heartbeat_response(code::unknown_member_id));
 }
 
 TEST_CASE("from settle on, a classic member is told to rebalance, and its JoinGroup is held") {

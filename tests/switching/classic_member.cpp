@@ -64,8 +64,8 @@ class ClassicMember final : public Consumer {
     if (error == Code::none) return true;
     must_join_ = true;
     if (error == Code::unknown_member_id) sender_.member.member_id.clear();
-    if (error != Code::unknown_member_id && error != memory::code::illegal_generation)
-      return error == memory::code::rebalance_in_progress;
+    if (error != Code::unknown_member_id && error != Code::illegal_generation)
+      return error == Code::rebalance_in_progress;
     sender_.member.generation = -1;
     is_prepared_ = false;
     return true;
@@ -85,10 +85,10 @@ class ClassicMember final : public Consumer {
                                         memory::Subscription{ledger_.topic, owned()}.serialize()};
     const auto joined = co_await to_coordinator(wire::join_group_request(sender_, protocol));
     if (!joined) co_return;
-    if (joined->error() == Code::none || joined->error() == memory::code::member_id_required)
+    if (joined->error() == Code::none || joined->error() == Code::member_id_required)
       sender_.member = {std::string((*joined)["MemberId"].text()),
                         static_cast<std::int32_t>((*joined)["GenerationId"].number)};
-    if (joined->error() == memory::code::member_id_required || !has_succeeded(*joined)) co_return;
+    if (joined->error() == Code::member_id_required || !has_succeeded(*joined)) co_return;
 
     const auto assignments = assign_partitions(*joined, ledger_);
     const auto synced = co_await to_coordinator(wire::sync_group_request(sender_, protocol, assignments));

@@ -36,13 +36,12 @@ Async<NetworkClient::Response> Consumer::to_coordinator(wire::Request request) {
     const auto sent_at = clock_.now();
     auto calling = client_.call(coordinator_, request);
     auto response = co_await calling;
-    const auto error = response ? response->error() : memory::code::not_coordinator;
-    if (request.key != wire::ApiKey::offset_commit &&
-        (error == Code::none || error == memory::code::rebalance_in_progress))
+    const auto error = response ? response->error() : Code::not_coordinator;
+    if (request.key != wire::ApiKey::offset_commit && (error == Code::none || error == Code::rebalance_in_progress))
       renewed_at_ = sent_at;
-    if (error == memory::code::not_coordinator || error == memory::code::coordinator_not_available) {
+    if (error == Code::not_coordinator || error == Code::coordinator_not_available) {
       coordinator_.reset();
-    } else if (error != memory::code::coordinator_load_in_progress) {
+    } else if (error != Code::coordinator_load_in_progress) {
       failures_ = 0;
       co_return response;
     }

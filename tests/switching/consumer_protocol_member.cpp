@@ -51,7 +51,7 @@ class ConsumerProtocolMember final : public Consumer {
   void handle_failure(const NetworkClient::Response& response) {
     stated_.reset();
     if (!response) return;
-    if (response->error() != Code::unknown_member_id && response->error() != memory::code::fenced_member_epoch)
+    if (response->error() != Code::unknown_member_id && response->error() != Code::fenced_member_epoch)
       report(*response);
     lose_partitions();
     target_.clear();

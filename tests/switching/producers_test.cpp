@@ -114,10 +114,10 @@ TEST_CASE_METHOD(ScriptedProducer, "a zombie stays fenced after a switch") {
   const auto zombie = to_coordinator(wire::init_producer_id_request("pay")).producer();
   const auto successor = to_coordinator(wire::init_producer_id_request("pay")).producer();
   REQUIRE(commit(successor, 0, "before") == Code::none);
-  REQUIRE(to_coordinator(wire::init_producer_id_request("pay", zombie)).error() == memory::code::producer_fenced);
+  REQUIRE(to_coordinator(wire::init_producer_id_request("pay", zombie)).error() == Code::producer_fenced);
   move_to_b();
-  CHECK(commit(zombie, 0, "zombie") == memory::code::producer_fenced);
-  CHECK(to_coordinator(wire::init_producer_id_request("pay", zombie)).error() == memory::code::producer_fenced);
+  CHECK(commit(zombie, 0, "zombie") == Code::producer_fenced);
+  CHECK(to_coordinator(wire::init_producer_id_request("pay", zombie)).error() == Code::producer_fenced);
   CHECK(commit(successor, 1, "after") == Code::none);
   CHECK(values_at_b() == "before after");
 }

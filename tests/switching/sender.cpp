@@ -172,7 +172,7 @@ bool Sender::may_retry(Partition& partition, const Batch& batch, Code error) con
   if (error != Code::out_of_order_sequence_number)
     return error == Code::no_response || error == Code::not_leader_or_follower || error == Code::not_enough_replicas ||
            error == Code::unknown_topic_or_partition || error == Code::unknown_topic_id ||
-           error == memory::code::concurrent_transactions;
+           error == Code::concurrent_transactions;
   // Unless the batch follows the last acknowledged one, the error is put down to an earlier batch.
   if (!partition.unresolved && (batch.is_renumbered || batch.sequence != partition.last_acknowledged + 1)) return true;
   if (is_transactional()) return false;

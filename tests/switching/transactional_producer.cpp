@@ -81,10 +81,10 @@ Async<wire::Message> TransactionalProducer::to_coordinator(wire::Request request
     }
     auto calling = client.call(coordinator_, request);
     auto response = co_await calling;
-    const auto error = response ? response->error() : memory::code::not_coordinator;
-    if (error == memory::code::not_coordinator || error == memory::code::coordinator_not_available)
+    const auto error = response ? response->error() : Code::not_coordinator;
+    if (error == Code::not_coordinator || error == Code::coordinator_not_available)
       coordinator_.reset();
-    else if (error != memory::code::concurrent_transactions && error != Code::unknown_topic_or_partition)
+    else if (error != Code::concurrent_transactions && error != Code::unknown_topic_or_partition)
       co_return std::move(*response);
   }
 }

@@ -4,6 +4,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "codec/client_messages.hpp"
+#include "codec/error_codes.hpp"
 #include "codec/messages.hpp"
 #include "proxy/clusters/auth/credential_cache.hpp"
 #include "proxy/clusters/auth/kerberos.hpp"
@@ -59,7 +60,7 @@ class Authentication {
     };
     const auto response = co_await broker_.ask(sasl_handshake, write);
     if (!response) co_return response.error();
-    if (response->fields["ErrorCode"].number == 0) co_return Result<>{};
+    if (response->fields["ErrorCode"].number == codec::to_wire(codec::Code::none)) co_return Result<>{};
     std::string offered;
     for (const auto& mechanism : response->fields["Mechanisms"].elements)
       offered.append(offered.empty() ? "" : ", ").append(mechanism.elements[0].text());
@@ -103,7 +104,7 @@ class Authentication {
     };
     const auto response = co_await broker_.ask(sasl_authenticate, write);
     if (!response) co_return response.error();
-    if (response->fields["ErrorCode"].number != 0)
+    if (response->fields["ErrorCode"].number != codec::to_wire(codec::Code::none))
       co_return refusal(fmt::format("login refused: {}", response->fields["ErrorMessage"].text()));
     challenge_ = response->fields["AuthBytes"].text();
     lifetime_ = milliseconds(response->fields["SessionLifetimeMs"].number);

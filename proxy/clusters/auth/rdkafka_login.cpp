@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "codec/api_names.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/credential_cache.hpp"
 #include "proxy/clusters/auth/kerberos.hpp"
@@ -60,8 +61,7 @@ void refresh_token(rd_kafka_t* client, const char*, void*) {
 // Runs on a broker's thread, which calls Cyrus SASL as soon as its SaslHandshake request has a response.
 rd_kafka_resp_err_t select_ticket(rd_kafka_t* client, int, const char*, std::int32_t, std::int16_t api_key,
                                   std::int16_t, std::int32_t, std::size_t, void*) {
-  constexpr std::int16_t sasl_handshake = 17;
-  if (api_key == sasl_handshake) {
+  if (api_key == codec::api("SaslHandshake")) {
     const auto ticket = wait_for_token(client);
     // The default cache is no fallback: it may hold another principal.
     use_ticket_cache(ticket ? ticket->text : "MEMORY:empty");

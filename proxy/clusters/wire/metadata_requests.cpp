@@ -1,4 +1,5 @@
 // The requests about the cluster and a broker's APIs.
+#include "codec/api_names.hpp"
 #include "codec/security_messages.hpp"
 #include "proxy/clusters/wire/metadata_api.hpp"
 #include "proxy/clusters/wire/wire_broker.hpp"
@@ -90,7 +91,7 @@ Async<FeatureLevels> WireBroker::feature_levels() {
 
 Async<LowestVersions> WireBroker::lowest_versions() {
   static constexpr Call call{"ApiVersions", {0, 2}, &codec::api_versions::response};
-  constexpr std::int16_t produce = 0, fetch = 1;
+  constexpr std::int16_t produce = codec::api("Produce"), fetch = codec::api("Fetch");
   const BrokerConnection::WriteBody write = [](codec::Writer&, codec::Version) {};
   auto& connection = channel(Lane::metadata);
   co_await connection.ready(call);

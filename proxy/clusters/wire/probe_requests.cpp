@@ -47,7 +47,7 @@ struct AuthorizedOperations : Api<Lane::admin, std::string, Nothing, Permissions
 };
 
 constexpr codec::Field heartbeat_fields[] = {{"ThrottleTimeMs", codec::Type::int32}, {"ErrorCode", codec::Type::int16}};
-constexpr codec::Message heartbeat_response{"HeartbeatResponse", 12, {1, 2}, 4, heartbeat_fields};
+constexpr codec::Message heartbeat_response{"HeartbeatResponse", {1, 2}, 4, heartbeat_fields};
 
 // Any broker checks Read on the group before it rejects the heartbeat of a member that does not exist. DescribeGroups
 // reports Read only at the coordinator, and FindCoordinator creates the offsets topic.

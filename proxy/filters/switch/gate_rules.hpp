@@ -3,24 +3,23 @@
 #include <chrono>
 #include <cstdint>
 
+#include "codec/api_names.hpp"
 #include "proxy/filters/stream_setup.hpp"
 
 // What the gate of a switch does with each frame.
 namespace proxy::gate {
-
-inline constexpr std::int16_t fetch = 1, sync_group = 14, sasl_handshake = 17, api_versions = 18,
-                              add_offsets_to_txn = 25, end_txn = 26, sasl_authenticate = 36;
 
 // When a lease lapses, connections wait this long for the next one, and are then closed.
 inline constexpr std::chrono::seconds lapse_hold_max{15};
 
 // These change nothing in a cluster. They always pass, so that clients can connect and health checks succeed.
 constexpr bool is_handshake(std::int16_t api_key) {
-  return api_key == api_versions || api_key == sasl_handshake || api_key == sasl_authenticate;
+  return api_key == codec::api("ApiVersions") || api_key == codec::api("SaslHandshake") ||
+         api_key == codec::api("SaslAuthenticate");
 }
 
 inline bool withholds_end_txn(const StreamSetup& setup, const PendingResponse& pending) {
-  if (pending.api_key != end_txn || setup.gate == Gate::releasing) return false;
+  if (pending.api_key != codec::api("EndTxn") || setup.gate == Gate::releasing) return false;
   return setup.gate >= Gate::draining ||
          (setup.paused != nullptr && std::ranges::count(*setup.paused, pending.producer_id) > 0);
 }
@@ -38,7 +37,7 @@ inline bool holds_request(const StreamSetup& setup, std::int16_t api_key) {
 
 // The proxy responds itself, because a Fetch that is held would block the commits behind it.
 constexpr bool empties_fetch(Gate gate, std::int16_t api_key) {
-  return gate >= Gate::quiet && api_key == fetch;
+  return gate >= Gate::quiet && api_key == codec::api("Fetch");
 }
 
 // Whether a held connection still has a request in flight that could change the cluster.
@@ -53,10 +52,10 @@ inline Traffic traffic_of(const InFlight& in_flight) {
   bool is_behind_a_wait = false;
   for (const auto& pending : in_flight) {
     const auto key = pending.api_key;
-    if (key == groups::join_group || key == sync_group)
+    if (key == codec::api("JoinGroup") || key == codec::api("SyncGroup"))
       is_behind_a_wait = true;
-    else if (key != fetch && key != end_txn && key != groups::consumer_heartbeat && !is_handshake(key) &&
-             !pending.is_token)
+    else if (key != codec::api("Fetch") && key != codec::api("EndTxn") && key != codec::api("ConsumerGroupHeartbeat") &&
+             !is_handshake(key) && !pending.is_token)
       traffic = is_behind_a_wait ? Traffic::blocked : Traffic::ending;
   }
   return traffic;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/api_names.hpp"
 #include "codec/frame.hpp"
 #include "codec/request_peek.hpp"
 
@@ -10,7 +11,7 @@ namespace proxy {
 namespace {
 
 bool is_modern_heartbeat(std::int16_t api_key) {
-  return api_key == groups::consumer_heartbeat || api_key == groups::streams_heartbeat;
+  return api_key == codec::api("ConsumerGroupHeartbeat") || api_key == codec::api("StreamsGroupHeartbeat");
 }
 
 }  // namespace
@@ -35,9 +36,10 @@ bool GroupRewriter::holds_join() const {
 }
 
 bool GroupRewriter::edits_request(std::int16_t api_key) const {
-  if (api_key == groups::heartbeat || is_modern_heartbeat(api_key)) return true;
+  if (api_key == codec::api("Heartbeat") || is_modern_heartbeat(api_key)) return true;
   return setup_.groups != nullptr && !(setup_.groups->carried_members.empty() && setup_.groups->late_members.empty()) &&
-         (api_key == groups::join_group || api_key == groups::offset_commit || api_key == groups::txn_offset_commit);
+         (api_key == codec::api("JoinGroup") || api_key == codec::api("OffsetCommit") ||
+          api_key == codec::api("TxnOffsetCommit"));
 }
 
 // A malformed request stays as it is, for the broker to refuse.
@@ -53,9 +55,9 @@ groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
   }
   if (request.standing != groups::Standing::carried) return request;
 
-  auto edited = head.api_key == groups::join_group          ? codec::join_as_new_member(frame)
-                : head.api_key == groups::txn_offset_commit ? codec::commit_without_member(frame)
-                                                            : std::nullopt;
+  auto edited = head.api_key == codec::api("JoinGroup")         ? codec::join_as_new_member(frame)
+                : head.api_key == codec::api("TxnOffsetCommit") ? codec::commit_without_member(frame)
+                                                                : std::nullopt;
   if (!edited) return request;
   frame = std::move(*edited);
   if (codec::load<codec::RequestHead>(frame).api_version != head.api_version) request.client_version = head.api_version;
@@ -64,37 +66,35 @@ groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
 
 codec::Roles GroupRewriter::begin(const codec::Api& api, const PendingResponse& pending) {
   pending_ = &pending;
-  if (api.key == groups::heartbeat || (api.key == groups::offset_commit && has_switched_))
+  if (api.key == codec::api("Heartbeat") || (api.key == codec::api("OffsetCommit") && has_switched_))
     return {codec::Role::error_code};
   if (is_modern_heartbeat(api.key) && setup_.gate >= Gate::alert) return {codec::Role::heartbeat_interval};
   return {};
 }
 
 bool GroupRewriter::on_field(const codec::Walker::Step& step, const BatchPlace&) {
-  using boost::endian::big_int16_t;
   using boost::endian::big_int32_t;
   if (step.role == codec::Role::heartbeat_interval) {
     const std::int32_t interval = codec::load<big_int32_t>(step.value);
     codec::store(step.value, big_int32_t(std::min(interval, groups::alert_heartbeat_interval_ms)));
     return true;
   }
-  const std::int16_t code = codec::load<big_int16_t>(step.value);
+  const auto code = codec::load_code(step.value);
   const auto standing = pending_->group.standing;
-  codec::store(step.value,
-               big_int16_t(pending_->api_key == groups::heartbeat ? groups::heartbeat_error(setup_.gate, standing, code)
-                                                                  : groups::commit_error(standing, code)));
+  codec::store_code(step.value, pending_->api_key == codec::api("Heartbeat")
+                                    ? groups::heartbeat_error(setup_.gate, standing, code)
+                                    : groups::commit_error(standing, code));
   return true;
 }
 
 codec::ErrorCode GroupRewriter::edit(const codec::Api& api, const PendingResponse& pending, WholeResponse& response) {
   if (is_modern_heartbeat(api.key)) return edit_heartbeat(pending, response);
-  if (api.key != groups::join_group) return {};
+  if (api.key != codec::api("JoinGroup")) return {};
   usage_.note_held(ConnectionUsage::nobody);
   if (pending.group.standing == groups::Standing::late) {
     const auto field = codec::join_error_field(response.frame(), pending.version);
     if (!field) return field.error();
-    const std::int16_t code = codec::load<boost::endian::big_int16_t>(*field);
-    codec::store(*field, boost::endian::big_int16_t(groups::member_error(groups::Standing::late, code)));
+    codec::store_code(*field, groups::member_error(groups::Standing::late, codec::load_code(*field)));
   }
   if (pending.group.client_version < 0) return {};
   auto converted = codec::convert_join_response(response.frame(), pending.group.client_version);

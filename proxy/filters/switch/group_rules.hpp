@@ -1,6 +1,8 @@
 #pragma once
 #include <cstdint>
 
+#include "codec/api_names.hpp"
+#include "codec/error_codes.hpp"
 #include "codec/group_frames.hpp"
 #include "proxy/filters/switch/gate.hpp"
 
@@ -9,14 +11,7 @@
 // has the reasons.
 namespace proxy::groups {
 
-inline constexpr std::int16_t offset_commit = 8, join_group = 11, heartbeat = 12, txn_offset_commit = 28,
-                              consumer_heartbeat = 68, streams_heartbeat = 88;
-
-namespace error {
-inline constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinator = 16, illegal_generation = 22,
-                              unknown_member_id = 25, rebalance_in_progress = 27, group_id_not_found = 69,
-                              fenced_instance_id = 82, fenced_member_epoch = 110;
-}
+using codec::Code;
 
 // A streams member repeats its last EndpointInformationEpoch. This one says that the proxy has taken its tasks.
 inline constexpr std::int32_t emptied_endpoint_epoch = INT32_MIN;
@@ -38,26 +33,26 @@ constexpr bool is_rebalancing(Gate gate, Standing standing) {
 }
 
 // What a coordinator says to a carried member's former id. A static member is fenced by its own JoinGroup.
-constexpr bool is_stale(std::int16_t code) {
-  return code == error::unknown_member_id || code == error::illegal_generation || code == error::fenced_instance_id;
+constexpr bool is_stale(Code code) {
+  return code == Code::unknown_member_id || code == Code::illegal_generation || code == Code::fenced_instance_id;
 }
 
 // A late static member may have joined without getting the response. It has to join again, and would give up at
 // FENCED_INSTANCE_ID.
-constexpr std::int16_t member_error(Standing standing, std::int16_t code) {
-  if (standing == Standing::late && code == error::fenced_instance_id) return error::unknown_member_id;
-  return is_stale(code) && standing == Standing::carried ? error::rebalance_in_progress : code;
+constexpr Code member_error(Standing standing, Code code) {
+  if (standing == Standing::late && code == Code::fenced_instance_id) return Code::unknown_member_id;
+  return is_stale(code) && standing == Standing::carried ? Code::rebalance_in_progress : code;
 }
 
-constexpr std::int16_t heartbeat_error(Gate gate, Standing standing, std::int16_t code) {
-  if (code == error::none && is_rebalancing(gate, standing)) return error::rebalance_in_progress;
+constexpr Code heartbeat_error(Gate gate, Standing standing, Code code) {
+  if (code == Code::none && is_rebalancing(gate, standing)) return Code::rebalance_in_progress;
   return member_error(standing, code);
 }
 
 // After a switch. A carried member must not conclude that it has lost its partitions. Any other one has to rejoin, and
 // would give up at GROUP_ID_NOT_FOUND.
-constexpr std::int16_t commit_error(Standing standing, std::int16_t code) {
-  if (code == error::group_id_not_found) code = error::unknown_member_id;
+constexpr Code commit_error(Standing standing, Code code) {
+  if (code == Code::group_id_not_found) code = Code::unknown_member_id;
   return member_error(standing, code);
 }
 
@@ -65,12 +60,12 @@ constexpr std::int16_t commit_error(Standing standing, std::int16_t code) {
 
 // Until it gets a response, the member repeats that it owns nothing. That is how a cancelled switch finds it.
 constexpr bool withholds_heartbeat(Gate gate, std::int16_t api_key, const Request& request) {
-  return gate >= Gate::settling && api_key == consumer_heartbeat && request.heartbeat.member_epoch >= 0 &&
-         request.heartbeat.ownership == codec::Ownership::none;
+  return gate >= Gate::settling && api_key == codec::api("ConsumerGroupHeartbeat") &&
+         request.heartbeat.member_epoch >= 0 && request.heartbeat.ownership == codec::Ownership::none;
 }
 
 struct Reply {
-  std::int16_t error_code = error::none;
+  Code error_code = Code::none;
   bool is_emptied = false;  // it has an empty assignment
 
   bool operator==(const Reply&) const = default;
@@ -81,8 +76,8 @@ struct Reply {
 constexpr Reply consumer_reply(Gate gate, const codec::HeartbeatRequest& request, bool has_assignment) {
   const bool owns_none = request.ownership == codec::Ownership::none;
   if (gate < Gate::settling)  // this error makes the member send all fields
-    return {owns_none && !request.has_all_fields && !has_assignment ? error::not_coordinator : error::none};
-  if (owns_none) return {error::coordinator_loading};
+    return {owns_none && !request.has_all_fields && !has_assignment ? Code::not_coordinator : Code::none};
+  if (owns_none) return {Code::coordinator_load_in_progress};
   // A member that owns nothing would not acknowledge an empty assignment, and so never learn of the real one.
   return {.is_emptied = request.ownership == codec::Ownership::some || !has_assignment};
 }
@@ -92,15 +87,16 @@ constexpr Reply consumer_reply(Gate gate, const codec::HeartbeatRequest& request
 constexpr Reply streams_reply(Gate gate, const codec::HeartbeatRequest& request) {
   if (gate >= Gate::settling) return {.is_emptied = true};
   if (request.endpoint_epoch != emptied_endpoint_epoch || request.member_epoch == 0) return {};
-  return {request.ownership == codec::Ownership::none ? error::fenced_member_epoch : error::coordinator_loading};
+  return {request.ownership == codec::Ownership::none ? Code::fenced_member_epoch : Code::coordinator_load_in_progress};
 }
 
 constexpr Reply reply_to_heartbeat(Gate gate, bool has_switched, std::int16_t api_key,
-                                   const codec::HeartbeatRequest& request, std::int16_t code, bool has_assignment) {
+                                   const codec::HeartbeatRequest& request, Code code, bool has_assignment) {
   // A member of a former cluster's group would give up. For one that joins, the error is real.
-  if (code == error::group_id_not_found && has_switched && request.member_epoch != 0) return {error::unknown_member_id};
-  if (code != error::none || request.member_epoch < 0) return {code};
-  return api_key == streams_heartbeat ? streams_reply(gate, request) : consumer_reply(gate, request, has_assignment);
+  if (code == Code::group_id_not_found && has_switched && request.member_epoch != 0) return {Code::unknown_member_id};
+  if (code != Code::none || request.member_epoch < 0) return {code};
+  return api_key == codec::api("StreamsGroupHeartbeat") ? streams_reply(gate, request)
+                                                        : consumer_reply(gate, request, has_assignment);
 }
 
 }  // namespace proxy::groups

@@ -123,7 +123,6 @@ bool RequestTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPla
 }
 
 void RequestTranslator::continue_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place) {
-  constexpr std::int16_t not_enough_replicas = 19, duplicate_sequence_number = 46;
   const auto partition = find_partition(place);
   const auto* row = partition ? producer_.rows.find(*partition, batch.producer_epoch) : nullptr;
   auto first_sequence = row != nullptr ? std::optional(row->next) : std::nullopt;
@@ -138,15 +137,15 @@ void RequestTranslator::continue_sequence(codec::RecordBatchHeader& batch, const
     if (before.producer_epoch < transaction->client_epoch) return;  // the broker tells a zombie that it is fenced
   } else if (row != nullptr && row->is_appended(batch.base_sequence) && timestamp() < row->expires_at) {
     // Clients take this error for success, which it is: the former cluster has appended the batch.
-    return refuse(batch, place, duplicate_sequence_number);
+    return refuse(batch, place, codec::Code::duplicate_sequence_number);
   }
   if (!partition || !view_.first_batches || view_.first_batches->has_ended()) return;
   if (!view_.first_batches->admits({mapping::mark::cleared(producer_.marked_id), *partition, batch.producer_epoch,
                                     batch.base_sequence, first_sequence, timestamp()}))
-    refuse(batch, place, not_enough_replicas);
+    refuse(batch, place, codec::Code::not_enough_replicas);
 }
 
-void RequestTranslator::refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, std::int16_t error_code) {
+void RequestTranslator::refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, codec::Code error_code) {
   codec::make_refusable(batch);
   carry({.key = place.key, .error_code = error_code});
 }

@@ -8,17 +8,12 @@
 #include "proxy/filters/switch/translators.hpp"
 
 namespace proxy {
-namespace {
 
-namespace error {
-constexpr std::int16_t fenced_leader_epoch = 74, unknown_leader_epoch = 75, invalid_record = 87;
-}
-
-}  // namespace
+using codec::Code;
 
 codec::Roles ResponseTranslator::begin(const codec::Api& api, const PendingResponse& pending) {
   pending_ = &pending;
-  error_code_ = 0;
+  error_code_ = Code::none;
   if (api.response == &codec::sasl_handshake::response) return {codec::Role::error_code};
   return term_ == mapping::Term{} ? codec::Roles() : roles_after_a_switch(api);
 }
@@ -42,29 +37,30 @@ const CarriedPartition* ResponseTranslator::find_carried(const BatchPlace& place
   return at != carried.end() && at->key == place.key ? &*at : nullptr;
 }
 
-std::int16_t ResponseTranslator::translate_error(std::int16_t code, const BatchPlace& place) {
+Code ResponseTranslator::translate_error(Code code, const BatchPlace& place) {
   const auto key = pending_->api_key;
-  if (key == codec::sasl_handshake::response.api_key && code == 0) usage_.note_mechanism(requests_.mechanism());
-  if (key == codec::produce::response.api_key && code == error::invalid_record && find_carried(place) != nullptr)
+  if (key == codec::sasl_handshake::response.api_key && code == Code::none)
+    usage_.note_mechanism(requests_.mechanism());
+  if (key == codec::produce::response.api_key && code == Code::invalid_record && find_carried(place) != nullptr)
     return find_carried(place)->error_code;
   // Only this error makes a consumer request metadata.
-  if (key == codec::fetch::response.api_key && code == error::unknown_leader_epoch) return error::fenced_leader_epoch;
+  if (key == codec::fetch::response.api_key && code == Code::unknown_leader_epoch) return Code::fenced_leader_epoch;
   return code;
 }
 
 bool ResponseTranslator::on_field(const codec::Walker::Step& step, const BatchPlace& place) {
-  using boost::endian::big_int16_t;
   using boost::endian::big_int32_t;
   using boost::endian::big_int64_t;
   // The epoch that a client has asked about has ended just before this term's first.
   const auto former_epoch = [&] {
-    const bool is_asked = pending_->api_key == codec::offset_for_leader_epoch::response.api_key && error_code_ == 0;
+    const bool is_asked =
+        pending_->api_key == codec::offset_for_leader_epoch::response.api_key && error_code_ == Code::none;
     return is_asked ? find_carried(place) : nullptr;
   };
   switch (step.role) {
     case codec::Role::error_code:
-      error_code_ = translate_error(codec::load<big_int16_t>(step.value), place);
-      codec::store(step.value, big_int16_t(error_code_));
+      error_code_ = translate_error(codec::load_code(step.value), place);
+      codec::store_code(step.value, error_code_);
       break;
     case codec::Role::topic_id:
       std::ranges::copy(view_.translation->to_client(*place.topic_id).bytes, step.value.begin());

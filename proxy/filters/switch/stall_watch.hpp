@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "codec/api_names.hpp"
 #include "proxy/filters/switch/gate_rules.hpp"
 
 namespace proxy {
@@ -18,9 +19,9 @@ class StallWatch {
   static constexpr std::chrono::minutes risk{15};
 
   void note_request(std::int16_t api_key, std::int16_t version) {
-    if (api_key == gate::add_offsets_to_txn && stage_ == Stage::before)
+    if (api_key == codec::api("AddOffsetsToTxn") && stage_ == Stage::before)
       stage_ = version == 0 ? Stage::waiting : Stage::over;
-    if (api_key == gate::end_txn && stage_ == Stage::waiting) stage_ = Stage::over;
+    if (api_key == codec::api("EndTxn") && stage_ == Stage::waiting) stage_ = Stage::over;
   }
 
   // To be called regularly while no request is in flight.

@@ -39,7 +39,7 @@ class RequestTranslator final : public RequestRewriter {
   void enter_topic(const codec::Walker::Step& step);
   void translate_epoch(const codec::Walker::Step& step, const BatchPlace& place);
   void continue_sequence(codec::RecordBatchHeader& batch, const BatchPlace& place);
-  void refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, std::int16_t error_code);
+  void refuse(codec::RecordBatchHeader& batch, const BatchPlace& place, codec::Code error_code);
   std::int64_t timestamp() const;
   void carry(CarriedPartition partition);
 
@@ -67,7 +67,7 @@ class ResponseTranslator final : public ResponseRewriter {
 
  private:
   codec::Roles roles_after_a_switch(const codec::Api& api) const;
-  std::int16_t translate_error(std::int16_t code, const BatchPlace& place);
+  codec::Code translate_error(codec::Code code, const BatchPlace& place);
   const CarriedPartition* find_carried(const BatchPlace& place) const;
 
   const ClientView& view_;
@@ -75,7 +75,7 @@ class ResponseTranslator final : public ResponseRewriter {
   ClientUsage& usage_;
   const RequestTranslator& requests_;
   const PendingResponse* pending_ = nullptr;
-  std::int16_t error_code_ = 0;  // the last one
+  codec::Code error_code_ = codec::Code::none;  // the last one
 };
 
 }  // namespace proxy

@@ -40,10 +40,8 @@ bool MissingAcls::require(Need need, const std::string& resource, const kafka::P
 
 // Any other error means that the request is allowed, because brokers authorize first.
 void MissingAcls::note_if_inconclusive(const kafka::Error& error) {
-  constexpr int unknown_server_error = -1, request_timed_out = 7;
-  const auto number = static_cast<int>(error.code());
   if (error.code() == kafka::Code::unsupported_api || error.code() == kafka::Code::unsupported_version ||
-      number == unknown_server_error || number == request_timed_out)
+      error.code() == kafka::Code::unknown_server_error || error.code() == kafka::Code::request_timed_out)
     inconclusive_.insert(error.what());
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "codec/api_names.hpp"
 #include "codec/cluster_identity.hpp"
 #include "codec/crc32c.hpp"
 #include "proxy/filters/switch/client_view.hpp"
@@ -119,10 +120,9 @@ void judge_positions(const SwitchSurvey& survey, cutover::Report& report) {
 }
 
 void judge_listing(const SwitchSurvey& survey, const ClientFacts& clients, cutover::Report& report) {
-  constexpr std::int16_t add_partitions_to_txn = 24, end_txn = 26, list_transactions = 66;
-  if (clients.source_versions.contains(list_transactions)) return;
+  if (clients.source_versions.contains(codec::api("ListTransactions"))) return;
   const auto is_transactional = [](const auto& entry) {
-    return entry.first.first >= add_partitions_to_txn && entry.first.first <= end_txn;
+    return entry.first.first >= codec::api("AddPartitionsToTxn") && entry.first.first <= codec::api("EndTxn");
   };
   const auto log = survey.source.metadata.topics.find("__transaction_state");
   const bool has_log = log != survey.source.metadata.topics.end() && log->second.partitions() > 0;

@@ -19,7 +19,6 @@ using memory::Bytes;
 using Resource = Acl::Resource;
 using Offsets = std::vector<std::int64_t>;
 using Names = std::set<std::string>;
-namespace code = memory::code;
 
 // Both in memory, or that of the real cluster.
 std::vector<Release> releases();

@@ -81,8 +81,8 @@ TEST_CASE_METHOD(Contract, "followers serve Fetch, and other brokers and other l
         Code::unknown_topic_or_partition);
   CHECK(error_of(admin.fetch(partition, stranger, {0})) == Code::not_leader_or_follower);
   CHECK(error_of(admin.log_size(partition, stranger.node)) == Code::no_response);
-  CHECK(error_of(admin.fetch(partition, early, {0})) == code::unknown_leader_epoch);
-  CHECK(error_of(admin.list_offset(partition, early, OffsetSpec::log_start)) == code::unknown_leader_epoch);
+  CHECK(error_of(admin.fetch(partition, early, {0})) == Code::unknown_leader_epoch);
+  CHECK(error_of(admin.list_offset(partition, early, OffsetSpec::log_start)) == Code::unknown_leader_epoch);
 }
 
 TEST_CASE_METHOD(Contract, "Produce checks the permission, then the size, then the CRC") {
@@ -107,15 +107,15 @@ TEST_CASE_METHOD(Contract, "a producer's sequence must continue, and its last fi
   const std::int64_t id = (std::int64_t{1} << 61) + 5;
   const auto first = batch(2, {id, 3, 40});
   CHECK(append(partition, first) == 0);
-  CHECK(error_of(produce(partition, batch(1, {id, 3, 43}))) == code::out_of_order_sequence);
+  CHECK(error_of(produce(partition, batch(1, {id, 3, 43}))) == Code::out_of_order_sequence_number);
   for (std::int32_t sequence = 42; sequence < 46; ++sequence) append(partition, batch(1, {id, 3, sequence}));
   const auto duplicate = await(produce(partition, first));
   CHECK(duplicate.base_offset == 0);
   CHECK(duplicate.log_append_time == codec::load<memory::Header>(first).max_timestamp);
   append(partition, batch(1, {id, 3, 46}));
-  CHECK(error_of(produce(partition, first)) == code::out_of_order_sequence);
-  CHECK(error_of(produce(partition, batch(1, {id, 2, 47}))) == code::invalid_producer_epoch);
-  CHECK(error_of(produce(partition, batch(1, {id, 4, 47}))) == code::out_of_order_sequence);
+  CHECK(error_of(produce(partition, first)) == Code::out_of_order_sequence_number);
+  CHECK(error_of(produce(partition, batch(1, {id, 2, 47}))) == Code::invalid_producer_epoch);
+  CHECK(error_of(produce(partition, batch(1, {id, 4, 47}))) == Code::out_of_order_sequence_number);
   CHECK(append(partition, batch(3, {id, 4, 0})) == 7);
 
   await(admin.delete_records(partition, leader(partition), 10, nullptr));
@@ -141,7 +141,7 @@ TEST_CASE_METHOD(Contract, "pipelined markers follow their batches, and are drop
     CHECK(offset(partition, OffsetSpec::log_end) == 5);
   }
   // Refused markers do not undo their batch, and a duplicate does not close the connection.
-  CHECK(write({batch(1, {7, 0, 3})}, 0) == code::coordinator_fenced);
+  CHECK(write({batch(1, {7, 0, 3})}, 0) == Code::transaction_coordinator_fenced);
   CHECK(write({batch(1, {7, 0, 3})}, 24) == Code::none);
   CHECK(offsets(partition) == Offsets{0, 1, 2, 5});
   CHECK(offset(partition, OffsetSpec::log_end) == 8);
@@ -170,8 +170,8 @@ TEST_CASE_METHOD(Contract, "a marker has 78 bytes, and is refused if its produce
   const auto marker = memory::encode_marker({7, 2, 8, false}, first_header(fetched).max_timestamp);
   CHECK(std::ranges::equal(fetched.records.first(marker.size()), marker));
 
-  CHECK(error_of(write_markers(partition, {7, 1, 99, 0, 1})) == code::invalid_producer_epoch);
-  CHECK(error_of(write_markers(partition, {7, 3, 23, 0, 1})) == code::coordinator_fenced);
+  CHECK(error_of(write_markers(partition, {7, 1, 99, 0, 1})) == Code::invalid_producer_epoch);
+  CHECK(error_of(write_markers(partition, {7, 3, 23, 0, 1})) == Code::transaction_coordinator_fenced);
   await(write_markers(partition, {7, 2, 24, 0, 1}));
   const auto producer = await(admin.describe_producers(partition, leader(partition))).at(0);
   CHECK(std::tuple(producer.producer_epoch, producer.last_sequence, producer.coordinator_epoch) ==
@@ -180,7 +180,8 @@ TEST_CASE_METHOD(Contract, "a marker has 78 bytes, and is refused if its produce
   alter("marked", {{{"max.message.bytes", "77"}}});
   CHECK(eventually([&] { return error_of(write_markers(partition, {7, 2, 24, 0, 1})) == Code::message_too_large; }));
   alter("marked", {{}, {"max.message.bytes"}});
-  CHECK(eventually([&] { return error_of(produce(partition, batch(1, {7, 2, 5}))) == code::out_of_order_sequence; }));
+  CHECK(eventually(
+      [&] { return error_of(produce(partition, batch(1, {7, 2, 5}))) == Code::out_of_order_sequence_number; }));
   CHECK(error_of(produce(partition, batch(1, {7, 2, 0}))) == Code::none);
 }
 

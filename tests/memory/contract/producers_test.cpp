@@ -67,12 +67,12 @@ TEST_CASE_METHOD(Contract, "producer epochs: InitProducerId may be retried, unti
   const auto raised = id.init(first).producer();
   CHECK((raised.producer_id == first.producer_id && raised.epoch == first.epoch + 1));
   CHECK(id.init(first).producer() == raised);
-  CHECK(id.init({first.producer_id + 1'000'000, raised.epoch}).error() == code::producer_fenced);
+  CHECK(id.init({first.producer_id + 1'000'000, raised.epoch}).error() == Code::producer_fenced);
 
   CHECK(id.init().producer().epoch == raised.epoch + 1);
-  CHECK(id.init(raised).error() == code::producer_fenced);
-  CHECK(id.add(raised) == code::producer_fenced);
-  CHECK(id.produce(raised, 0) == code::invalid_producer_epoch);
+  CHECK(id.init(raised).error() == Code::producer_fenced);
+  CHECK(id.add(raised) == Code::producer_fenced);
+  CHECK(id.produce(raised, 0) == Code::invalid_producer_epoch);
 }
 
 TEST_CASE_METHOD(Contract, "producer epochs: InitProducerId aborts an ongoing transaction, even that of a zombie") {
@@ -81,45 +81,45 @@ TEST_CASE_METHOD(Contract, "producer epochs: InitProducerId aborts an ongoing tr
   REQUIRE(id.add(zombie) == Code::none);
   const auto successor = id.init().producer();
   CHECK(successor.epoch == zombie.epoch + 2);
-  CHECK(id.end(zombie, true, false).error() == code::producer_fenced);
+  CHECK(id.end(zombie, true, false).error() == Code::producer_fenced);
 
   REQUIRE(id.add(successor) == Code::none);
-  CHECK(id.init(zombie).error() == code::producer_fenced);
+  CHECK(id.init(zombie).error() == Code::producer_fenced);
   CHECK(id.state().outcome == kafka::TransactionOutcome::abort);
-  CHECK(id.end(successor, true, false).error() == code::producer_fenced);
+  CHECK(id.end(successor, true, false).error() == Code::producer_fenced);
 }
 
 TEST_CASE_METHOD(Contract, "producer epochs: version 1 keeps the epoch, and a batch needs its partition added") {
   WireProducer id(*this, "epochs-version-1");
   const auto zombie = id.init().producer();
   const auto producer = id.init().producer();
-  CHECK(id.end(producer, false, false).error() == code::invalid_txn_state);
-  CHECK(id.produce(producer, 0) == code::transaction_abortable);
+  CHECK(id.end(producer, false, false).error() == Code::invalid_txn_state);
+  CHECK(id.produce(producer, 0) == Code::transaction_abortable);
   REQUIRE(id.add(producer) == Code::none);
   CHECK(id.produce(producer, 0) == Code::none);
   CHECK(id.end(producer, true, false).error() == Code::none);
   CHECK(id.end(producer, true, false).error() == Code::none);
-  CHECK(id.end(producer, false, false).error() == code::invalid_txn_state);
+  CHECK(id.end(producer, false, false).error() == Code::invalid_txn_state);
   CHECK(id.state().producer == producer);
-  CHECK(id.init(zombie).error() == code::producer_fenced);
+  CHECK(id.init(zombie).error() == Code::producer_fenced);
 }
 
 TEST_CASE_METHOD(Contract, "producer epochs: after EndTxn version 5, the former epoch passes for a retry") {
   WireProducer id(*this, "epochs-version-2");
   if (!id.has_version_2()) return;
   const auto first = id.init().producer();
-  CHECK(id.end(first, true, true).error() == code::invalid_txn_state);
+  CHECK(id.end(first, true, true).error() == Code::invalid_txn_state);
   const auto second = id.end(first, false, true).producer();
   CHECK(second.epoch == first.epoch + 1);
 
-  CHECK(id.produce(second, 1, wire::produce_by_topic_id) == code::out_of_order_sequence);
+  CHECK(id.produce(second, 1, wire::produce_by_topic_id) == Code::out_of_order_sequence_number);
   CHECK(id.produce(second, 0, wire::produce_by_topic_id) == Code::none);
   const auto third = id.end(second, true, true).producer();
   CHECK(third.epoch == second.epoch + 1);
   CHECK(id.end(second, true, true).producer() == third);
-  CHECK(id.end(second, false, true).error() == code::invalid_txn_state);
-  CHECK(id.end(first, true, true).error() == code::producer_fenced);
-  CHECK(id.init(first).error() == code::producer_fenced);
+  CHECK(id.end(second, false, true).error() == Code::invalid_txn_state);
+  CHECK(id.end(first, true, true).error() == Code::producer_fenced);
+  CHECK(id.init(first).error() == Code::producer_fenced);
   CHECK(id.init(second).producer() == third);
 }
 

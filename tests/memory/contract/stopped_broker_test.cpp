@@ -47,7 +47,7 @@ TEST_CASE_METHOD(Contract, "a stopped broker leaves the ISR, hands over or takes
   CHECK(after.epoch == before.epoch + 1);
   for (const auto& partition : {strict, lenient})
     REQUIRE(eventually([&] { return offset(partition, OffsetSpec::log_end) == 2; }));
-  CHECK(error_of(admin.fetch(strict, {after.node, before.epoch, after.topic_id}, {0})) == code::fenced_leader_epoch);
+  CHECK(error_of(admin.fetch(strict, {after.node, before.epoch, after.topic_id}, {0})) == Code::fenced_leader_epoch);
   CHECK(append(lenient, batch(1)) == 2);
   const auto ended = await(admin.epoch_end(lenient, leader(lenient), 0));
   CHECK(std::tuple(ended.epoch, ended.offset) == std::tuple(0, 2));

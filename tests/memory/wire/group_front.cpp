@@ -34,7 +34,7 @@ proxy::Async<> serve_join(const Handler& handler, const Message& request, codec:
   try {
     auto joining = handler.join_group(text_in(request["GroupId"]), join).get(handler.cluster().clock);
     joined = co_await joining;
-    if (joined.generation < 0) error = code::member_id_required;
+    if (joined.generation < 0) error = Code::member_id_required;
   } catch (const kafka::Error& refusal) {
     error = refusal.code();
   }

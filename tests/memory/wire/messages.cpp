@@ -14,18 +14,18 @@ using codec::since;
 using codec::Type;
 
 constexpr Field software[] = {{"ClientSoftwareName", Type::string}, {"ClientSoftwareVersion", Type::string}};
-constexpr codec::Message api_versions{"ApiVersionsRequest", 18, {3, 3}, 3, software};
+constexpr codec::Message api_versions{"ApiVersionsRequest", {3, 3}, 3, software};
 
 constexpr Field coordinator_key[] = {{"Key", Type::string}, {"KeyType", Type::int8}};
-constexpr codec::Message find_coordinator{"FindCoordinatorRequest", 10, {3, 3}, 3, coordinator_key};
+constexpr codec::Message find_coordinator{"FindCoordinatorRequest", {3, 3}, 3, coordinator_key};
 
 constexpr Field member[] = {{"GroupId", Type::string},
                             {"GenerationId", Type::int32},
                             {"MemberId", Type::string},
                             {"GroupInstanceId", Type::string}};
-constexpr codec::Message heartbeat{"HeartbeatRequest", 12, {4, 4}, 4, member};
+constexpr codec::Message heartbeat{"HeartbeatRequest", {4, 4}, 4, member};
 constexpr Field result[] = {{"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16}};
-constexpr codec::Message heartbeat_result{"HeartbeatResponse", 12, {4, 4}, 4, result};
+constexpr codec::Message heartbeat_result{"HeartbeatResponse", {4, 4}, 4, result};
 
 constexpr Field protocol[] = {{"Name", Type::string}, {"Metadata", Type::bytes}};
 constexpr Field joining[] = {
@@ -38,7 +38,7 @@ constexpr Field joining[] = {
     {"Protocols", Type::structs, {}, {}, protocol},
     {"Reason", Type::string, since(8)},
 };
-constexpr codec::Message join{"JoinGroupRequest", 11, {3, 9}, 6, joining};
+constexpr codec::Message join{"JoinGroupRequest", {3, 9}, 6, joining};
 constexpr Field peer[] = {
     {"MemberId", Type::string}, {"GroupInstanceId", Type::string, since(5)}, {"Metadata", Type::bytes}};
 constexpr Field joined[] = {
@@ -46,7 +46,7 @@ constexpr Field joined[] = {
     {"ProtocolType", Type::string, since(7)}, {"ProtocolName", Type::string}, {"Leader", Type::string},
     {"SkipAssignment", Type::int8, since(9)}, {"MemberId", Type::string},     {"Members", Type::structs, {}, {}, peer},
 };
-constexpr codec::Message join_result{"JoinGroupResponse", 11, {3, 9}, 6, joined};
+constexpr codec::Message join_result{"JoinGroupResponse", {3, 9}, 6, joined};
 
 constexpr Field assignment[] = {{"MemberId", Type::string}, {"Assignment", Type::bytes}};
 constexpr Field syncing[] = {
@@ -58,17 +58,17 @@ constexpr Field syncing[] = {
     {"ProtocolName", Type::string},
     {"Assignments", Type::structs, {}, {}, assignment},
 };
-constexpr codec::Message sync{"SyncGroupRequest", 14, {5, 5}, 4, syncing};
+constexpr codec::Message sync{"SyncGroupRequest", {5, 5}, 4, syncing};
 constexpr Field synced[] = {
     {"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16},  {"ProtocolType", Type::string},
     {"ProtocolName", Type::string},  {"Assignment", Type::bytes},
 };
-constexpr codec::Message sync_result{"SyncGroupResponse", 14, {5, 5}, 4, synced};
+constexpr codec::Message sync_result{"SyncGroupResponse", {5, 5}, 4, synced};
 
 constexpr Field partition[] = {{"PartitionIndex", Type::int32}, {"ErrorCode", Type::int16}};
 constexpr Field topic[] = {{"Name", Type::string}, {"PartitionResponses", Type::structs, {}, {}, partition}};
 constexpr Field added[] = {{"ThrottleTimeMs", Type::int32}, {"Responses", Type::structs, {}, {}, topic}};
-constexpr codec::Message add_partitions{"AddPartitionsToTxnResponse", 24, {3, 3}, 3, added};
+constexpr codec::Message add_partitions{"AddPartitionsToTxnResponse", {3, 3}, 3, added};
 }  // namespace unread
 
 const codec::Api& api_of(ApiKey key) {
