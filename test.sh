@@ -113,8 +113,8 @@ first_part() {
   done
   build build-release release
   unit_tests unit-tests release
-  step standby-simulation check 3600 build/release/tests/standby/standby_simulation ${all:+1 20000}
-  step merge-simulation check 3600 build/release/tests/standby/merge_simulation ${all:+1 20000}
+  step standby-simulation check 3600 build/release/tests/mirror/standby_simulation ${all:+1 20000}
+  step merge-simulation check 3600 build/release/tests/merge/merge_simulation ${all:+1 20000}
   step switch-simulation check 3600 build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
   python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
@@ -155,11 +155,11 @@ rest() {
 long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
-  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
-  step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
-  step merge-planted-bugs check 7200 tests/simulation/planted_bugs.py merge build/release
-  step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
-  step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
+  step planted-bugs check 7200 tests/planted_bugs.py replicator build/release
+  step standby-planted-bugs check 7200 tests/planted_bugs.py standby build/release
+  step merge-planted-bugs check 7200 tests/planted_bugs.py merge build/release
+  step switch-planted-bugs check 7200 tests/planted_bugs.py switch build/release
+  step scale check 1800 build/release/tests/mirror/replication/simulation_tests '[.scale]'
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan
   python_tests proxy-tests-tsan 10800 build/tsan/mirrorpid "$jobs" tests/proxy

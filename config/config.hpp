@@ -60,8 +60,9 @@ struct Cluster {
 };
 
 struct Destination : Cluster {
-  std::uint64_t fingerprint = 0;          // see fingerprint.hpp
-  std::vector<std::int16_t> hidden_apis;  // API keys that clients are not told of
+  std::uint64_t fingerprint = 0;             // see fingerprint.hpp
+  std::uint64_t fingerprint_with_files = 0;  // for the program's own connections, which read those files once
+  std::vector<std::int16_t> hidden_apis;     // API keys that clients are not told of
 };
 
 struct StateTopic {
@@ -159,52 +160,60 @@ struct Start {
 // What a merge does with the batches that were merged into its source. `automatic` leaves out those of its destination.
 enum class Chained { automatic, copy, skip };
 
-// What a merge has beside the settings that it shares with a mirror.
-struct Merge {
-  std::string into = {};                        // the topic at the destination; empty: each topic keeps its name
-  std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
-  Chained chained = Chained::automatic;
-  std::optional<std::uint32_t> region = {};  // as a source's
-  std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
-};
-
-// Where a mirror is defined. That decides which commands and keys its user has.
+// Where a mirror or merge is defined. That decides which commands and keys its user has.
 enum class Origin { command_line, mirrors, switching };
 
-// Topics that are copied from a cluster into the destination: with the same records at the same offsets, unless it is a
-// merge.
-struct Mirror {
+// What mirrors and merges share: topics that are copied from a cluster into the destination.
+struct Copy {
   std::string name;  // unique; as a source's
   Cluster source{.client_key = "source.client"};
-  // Whole names of topics and of consumer groups, as regular expressions (ECMAScript).
+  // Whole names of topics, as regular expressions (ECMAScript).
   std::vector<std::string> topics;  // at least one
   std::vector<std::string> exclude;
-  std::vector<std::string> groups;      // whose offsets go along; none: no group's
-  std::string topic_prefix;             // of the names at the destination
   std::string state_topic;              // the proxy's, at the destination, which no copy may be; empty: none is known
   std::string group;                    // that instances share; empty: made of the destination's cluster id
   std::uint64_t rate_max = 0;           // bytes a second, read from the source; 0: no limit
   std::uint64_t memory_max = 64 << 20;  // bytes of records at a time; 8 MiB to 64 GiB
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);  // 6 s to 5 min
-  std::optional<bool> follow_log_start = {};                             // unset: on, except for adopted copies
-  std::optional<std::chrono::milliseconds> log_start_delay = {};         // up to 30 days; unset: as last given, or 0
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Start start = {};
-  Seeding seeding = Seeding::automatic;
-  Backfill backfill = Backfill::automatic;
-  bool pipelining = true;                // whether partitions that holes hold back may take the faster write path
-  bool acls = false;                     // whether the ACLs of the selected topics and groups are synced
-  bool quotas = false;                   // whether client quotas are synced
   Origin origin = Origin::command_line;  // there, `name` means nothing
 
-  std::optional<Merge> merge = {};
-
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
-  Place place;                    // of the mirror's first key
+  Place place;                    // of the first key
 
-  const char* kind() const { return merge ? "merge" : "mirror"; }
+  virtual ~Copy() = default;
+
+  // "mirror" or "merge", as in messages, log fields and metrics.
+  virtual const char* kind() const = 0;
   bool is_from_file() const { return origin != Origin::command_line; }
   bool is_of_switch() const { return origin == Origin::switching; }
+};
+
+// A copy with the same records at the same offsets.
+struct Mirror final : Copy {
+  std::vector<std::string> groups;            // whose offsets go along, as regular expressions; none: no group's
+  std::string topic_prefix;                   // of the names at the destination
+  std::optional<bool> follow_log_start = {};  // unset: on, except for adopted copies
+  std::optional<std::chrono::milliseconds> log_start_delay = {};  // up to 30 days; unset: as last given, or 0
+  Seeding seeding = Seeding::automatic;
+  Backfill backfill = Backfill::automatic;
+  bool pipelining = true;  // whether partitions that holes hold back may take the faster write path
+  bool acls = false;       // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;     // whether client quotas are synced
+
+  const char* kind() const override { return "mirror"; }
+};
+
+// A copy with mapped producer IDs, into topics that have other writers.
+struct Merge final : Copy {
+  std::string into = {};                        // the topic at the destination; empty: each topic keeps its name
+  std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
+  Chained chained = Chained::automatic;
+  std::optional<std::uint32_t> region = {};  // as a source's
+  std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
+
+  const char* kind() const override { return "merge"; }
 };
 
 // Lets `mirrorpid switch` move the proxy's clients between the destination and a peer.
@@ -245,7 +254,7 @@ struct Config {
   std::optional<StateTopic> state = StateTopic();  // none: no state topic
   std::vector<Source> sources;                     // none only where there are mirrors or merges
   std::vector<Mirror> mirrors;
-  std::vector<Mirror> merges;
+  std::vector<Merge> merges;
   std::optional<Switch> switching;  // the key `switch`
   std::optional<Admin> admin;       // none: no endpoint
   Log log;
@@ -257,10 +266,10 @@ struct Config {
 std::vector<const Destination*> clusters_of(const Config& config);
 
 // The mirrors, and then the merges. Their names are unique.
-std::vector<Mirror> copies_of(const Config& config);
+std::vector<const Copy*> copies_of(const Config& config);
 
-// Where a mirror or merge of the file connects to write.
-const Cluster& destination_of(const Config& config, const Mirror& copy);
+// Where a merge of the file connects to write.
+const Cluster& destination_of(const Config& config, const Merge& merge);
 
 // The mirror of `switch` from this cluster to the other.
 Mirror switch_mirror(const Config& config, const Cluster& source);

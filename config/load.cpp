@@ -15,6 +15,7 @@
 #include "config/clusters.hpp"
 #include "config/document.hpp"
 #include "config/fingerprint.hpp"
+#include "config/merges.hpp"
 #include "config/mirrors.hpp"
 #include "config/ports.hpp"
 #include "config/reader.hpp"
@@ -60,6 +61,7 @@ Destination read_destination(Reader& reader, const Entry& entry, const std::stri
   Destination destination;
   destination.client_key = key + ".client";
   destination.fingerprint = fingerprint(reader, *entry.value, NamedFiles::left_out);
+  destination.fingerprint_with_files = fingerprint(reader, *entry.value, NamedFiles::counted);
   const Section section(reader, *entry.value, entry.key->place,
                         {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis"});
   read_servers(reader, section, destination);
@@ -196,7 +198,9 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
   if (const Entry* entry = section.require("destination"))
     config.destination = read_destination(reader, *entry, "destination");
   config.state = read_state(reader, section.find("state"));
-  read_copies(reader, section, config);
+  std::set<std::string> copy_names;
+  read_mirrors(reader, section, config, copy_names);
+  read_merges(reader, section, config, copy_names);
   if (section.find("switch"))
     read_switch(reader, section, config,
                 [&](const Entry& peer) { return read_destination(reader, peer, "switch.peer"); });

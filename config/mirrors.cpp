@@ -6,7 +6,7 @@
 
 #include "config/clusters.hpp"
 #include "config/fingerprint.hpp"
-#include "config/merge_values.hpp"
+#include "config/merges.hpp"
 #include "config/patterns.hpp"
 
 namespace config {
@@ -51,6 +51,21 @@ Parsed<std::string> parse_mirror_name(std::string_view text) {
   return parse_name(text, name_size_max);
 }
 
+Mirror read_mirror(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
+  const Section section(reader, node, node.place,
+                        {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
+                         "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
+                         "start", "seeding", "backfill", "pipelining", "acls", "quotas"});
+  Mirror mirror;
+  read_copy(reader, node, section, config, names, mirror);
+  read_mirror_settings(section, mirror);
+  read_patterns(reader, section.find("groups"), mirror.groups);
+  section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
+  return mirror;
+}
+
+}  // namespace
+
 Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key) {
   Cluster cluster{.client_key = std::move(client_key)};
   const Section section(reader, *entry.value, entry.key->place, {"bootstrap_servers", "client", "client_file"});
@@ -59,108 +74,50 @@ Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key)
   return cluster;
 }
 
-// What the items of `mirrors` and `merges` share.
-Mirror read_copy(Reader& reader, const YamlNode& node, const Section& section, const std::string& list,
-                 std::set<std::string>& names) {
-  Mirror mirror;
-  mirror.origin = Origin::mirrors;
-  mirror.place = node.place;
-  mirror.fingerprint = fingerprint(reader, node, NamedFiles::counted);
-  const auto name = section.read_required("name", mirror.name, parse_mirror_name);
-  if (name && !names.insert(name->value).second)
-    reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror or merge");
-  if (const Entry* source = section.require("source"))
-    mirror.source = read_cluster(reader, *source, list + "[].source.client");
-  section.require("topics");
-  read_copy_settings(reader, section, mirror);
-  section.read("group", mirror.group, parse_not_empty);
-  return mirror;
-}
-
-Mirror read_mirror(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
-  const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
-                         "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
-                         "start", "seeding", "backfill", "pipelining", "acls", "quotas"});
-  auto mirror = read_copy(reader, node, section, "mirrors", names);
-  read_patterns(reader, section.find("groups"), mirror.groups);
-  section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
-  return mirror;
-}
-
-Mirror read_merge(Reader& reader, const YamlNode& node, std::set<std::string>& names) {
-  const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region",
-                         "listener", "group", "rate_max", "memory_max", "session_timeout", "replication_factor"});
-  auto mirror = read_copy(reader, node, section, "merges", names);
-  mirror.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
-  auto& merge = mirror.merge.emplace();
-  section.read("into", merge.into, parse_merged_topic);
-  section.read("partitions", merge.partitions, parse_partition_count);
-  section.read("chained", merge.chained, parse_chained);
-  const auto region = section.read("region", merge.region, parse_region);
-  if (const Entry* listener = section.find("listener"))
-    merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
-  if (region && merge.listener)
-    reader.complain(region->place, "'region' has no effect beside 'listener': give it to that listener's source");
-  return mirror;
-}
-
-// Two that share a group would each get only some of the partitions.
-bool share_a_group(const Mirror& merge, const Mirror& other) {
-  return !merge.group.empty() && merge.group == other.group &&
-         merge.source.bootstrap_servers == other.source.bootstrap_servers &&
-         (!other.merge || other.merge->into != merge.merge->into);
-}
-
-void check_merge(Reader& reader, const Config& config, const Mirror& merge) {
-  if (!merge.merge->listener && !config.state)
-    reader.complain(
-        merge.place,
-        "a merge needs the state topic to keep its source's producer IDs apart: remove 'state: off', or move "
-        "the merge to another file");
-  if (config.state && merge.merge->into == config.state->topic)
-    reader.complain(merge.place, "'into' is the state topic: choose another one");
-  for (const auto& other : config.merges)
-    if (&other < &merge && other.source.bootstrap_servers == merge.source.bootstrap_servers &&
-        other.topics == merge.topics && other.merge->into == merge.merge->into)
-      reader.warn(merge.place,
-                  "this has the source, topics and 'into' of '" + other.name + "'. Is the source's address right?");
-  for (const auto& other : copies_of(config))
-    if (share_a_group(merge, other))
-      reader.complain(merge.place,
-                      "'group' is also that of '" + other.name + "', which writes elsewhere: give each its own");
-}
-
-template <typename ReadItem>
-std::vector<Mirror> read_list(Reader& reader, const Entry* entry, const std::string& what, ReadItem read_item) {
-  std::vector<Mirror> items;
-  if (!entry || !reader.expect(*entry->value, YamlNode::Kind::list)) return items;
-  if (entry->value->items.empty()) reader.complain(entry->value->place, "expected at least one " + what);
-  for (const YamlNodePtr& item : entry->value->items) items.push_back(read_item(*item));
-  return items;
-}
-
-}  // namespace
-
-void read_copy_settings(Reader& reader, const Section& section, Mirror& mirror) {
+void read_copy_settings(Reader& reader, const Section& section, Copy& copy) {
   const Entry* topics = section.find("topics");
-  read_patterns(reader, topics, mirror.topics);
+  read_patterns(reader, topics, copy.topics);
   if (topics && topics->value->kind == YamlNode::Kind::list && topics->value->items.empty())
     reader.complain(topics->value->place, "expected at least one topic or pattern; '.*' stands for all");
-  read_patterns(reader, section.find("exclude"), mirror.exclude);
-  section.read("rate_max", mirror.rate_max, parse_rate);
-  section.read("memory_max", mirror.memory_max, parse_memory);
-  section.read("session_timeout", mirror.session_timeout, parse_session_timeout);
+  read_patterns(reader, section.find("exclude"), copy.exclude);
+  section.read("rate_max", copy.rate_max, parse_rate);
+  section.read("memory_max", copy.memory_max, parse_memory);
+  section.read("session_timeout", copy.session_timeout, parse_session_timeout);
+  section.read("replication_factor", copy.replication_factor, parse_replication_factor);
+  section.read("start", copy.start, parse_start);
+}
+
+void read_mirror_settings(const Section& section, Mirror& mirror) {
   section.read("follow_log_start", mirror.follow_log_start, parse_follow_log_start);
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
-  section.read("replication_factor", mirror.replication_factor, parse_replication_factor);
-  section.read("start", mirror.start, parse_start);
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("backfill", mirror.backfill, parse_backfill);
   section.read("pipelining", mirror.pipelining, parse_pipelining);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
+}
+
+void read_copy(Reader& reader, const YamlNode& node, const Section& section, const Config& config,
+               std::set<std::string>& names, Copy& copy) {
+  copy.origin = Origin::mirrors;
+  copy.place = node.place;
+  // Its own connections go to the destination too, and read such files when they begin.
+  copy.fingerprint = fingerprint(reader, node, NamedFiles::counted) ^ config.destination.fingerprint_with_files;
+  if (config.state) copy.state_topic = config.state->topic;
+  const auto name = section.read_required("name", copy.name, parse_mirror_name);
+  if (name && !names.insert(name->value).second)
+    reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror or merge");
+  if (const Entry* source = section.require("source"))
+    copy.source = read_cluster(reader, *source, copy.kind() + std::string("s[].source.client"));
+  section.require("topics");
+  read_copy_settings(reader, section, copy);
+  section.read("group", copy.group, parse_not_empty);
+}
+
+std::vector<YamlNodePtr> items_of(Reader& reader, const Entry* list, const std::string& what) {
+  if (!list || !reader.expect(*list->value, YamlNode::Kind::list)) return {};
+  if (list->value->items.empty()) reader.complain(list->value->place, "expected at least one " + what);
+  return list->value->items;
 }
 
 Parsed<std::string> parse_topic_part(std::string_view text) {
@@ -234,31 +191,16 @@ Parsed<Backfill> parse_backfill(std::string_view text) {
   return parse_choice<Backfill>(text, "backfill");
 }
 
-void read_copies(Reader& reader, const Section& root, Config& config) {
-  std::set<std::string> names;
-  config.mirrors = read_list(reader, root.find("mirrors"), "mirror",
-                             [&](const YamlNode& item) { return read_mirror(reader, item, names); });
-  config.merges = read_list(reader, root.find("merges"), "merge",
-                            [&](const YamlNode& item) { return read_merge(reader, item, names); });
-  const Entry* destination = root.find("destination");
-  for (auto* list : {&config.mirrors, &config.merges})
-    for (auto& copy : *list) {
-      if (config.state) copy.state_topic = config.state->topic;
-      // Their own connections go there too, and read such files when they begin.
-      if (destination) copy.fingerprint ^= fingerprint(reader, *destination->value, NamedFiles::counted);
-    }
-  for (const auto& merge : config.merges) check_merge(reader, config, merge);
+void read_mirrors(Reader& reader, const Section& root, Config& config, std::set<std::string>& names) {
+  for (const auto& item : items_of(reader, root.find("mirrors"), "mirror"))
+    config.mirrors.push_back(read_mirror(reader, *item, config, names));
 }
 
-std::vector<Mirror> copies_of(const Config& config) {
-  auto copies = config.mirrors;
-  copies.insert(copies.end(), config.merges.begin(), config.merges.end());
+std::vector<const Copy*> copies_of(const Config& config) {
+  std::vector<const Copy*> copies;
+  for (const auto& mirror : config.mirrors) copies.push_back(&mirror);
+  for (const auto& merge : config.merges) copies.push_back(&merge);
   return copies;
-}
-
-const Cluster& destination_of(const Config& config, const Mirror& copy) {
-  if (copy.merge && copy.merge->listener) return *copy.merge->listener;
-  return config.destination;
 }
 
 }  // namespace config

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "config/config.hpp"
@@ -7,11 +8,18 @@
 
 namespace config {
 
-// The lists `mirrors` and `merges`. `config` has its `state` already.
-void read_copies(Reader& reader, const Section& root, Config& config);
+// The list `mirrors`. `config` has its `destination` and `state` already. `names` collects those of mirrors and merges.
+void read_mirrors(Reader& reader, const Section& root, Config& config, std::set<std::string>& names);
 
-// The keys that a mirror shares with `switch`.
-void read_copy_settings(Reader& reader, const Section& section, Mirror& mirror);
+// What `mirrors` shares with `merges`: the items of the list, the keys of an item, and a cluster.
+std::vector<YamlNodePtr> items_of(Reader& reader, const Entry* list, const std::string& what);
+void read_copy(Reader& reader, const YamlNode& node, const Section& section, const Config& config,
+               std::set<std::string>& names, Copy& copy);
+Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key);
+
+// The keys that a mirror shares with `switch`. A merge has the first kind too.
+void read_copy_settings(Reader& reader, const Section& section, Copy& copy);
+void read_mirror_settings(const Section& section, Mirror& mirror);
 
 // A pattern of whole names.
 Parsed<std::string> parse_pattern(std::string_view text);

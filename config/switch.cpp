@@ -23,10 +23,10 @@ void read_switch(Reader& reader, const Section& root, Config& config,
   mirror.place = entry.key->place;
   mirror.groups = {".*"};
   read_copy_settings(reader, section, mirror);
+  read_mirror_settings(section, mirror);
   if (mirror.topics.empty()) mirror.topics = {".*"};
   mirror.fingerprint = fingerprint(reader, *entry.value, NamedFiles::counted);
-  if (const Entry* destination = root.find("destination"))
-    mirror.fingerprint += 3 * fingerprint(reader, *destination->value, NamedFiles::counted);
+  mirror.fingerprint += 3 * config.destination.fingerprint_with_files;
   // A connection must not outlive the pair of clusters that it was opened for, or the topics that move with it.
   config.destination.fingerprint += 1 + 3 * (switching.peer ? switching.peer->fingerprint : 0);
   config.destination.fingerprint += 5 * std::hash<std::string>()(fmt::format("{} {}", mirror.topics, mirror.exclude));

@@ -26,24 +26,26 @@ add_library(filters ${filter_sources})
 target_link_libraries(filters PUBLIC kafka_client_lib)
 target_precompile_headers(filters REUSE_FROM kafka_client_lib)
 
+add_subdirectory(copy)
+add_subdirectory(merge)
 add_subdirectory(mirror)
 
 file(GLOB_RECURSE switching_sources CONFIGURE_DEPENDS switching/*.cpp)
 add_library(switching ${switching_sources})
 target_link_libraries(switching PUBLIC mirror_trial)
-target_precompile_headers(switching REUSE_FROM mirror_model)
+target_precompile_headers(switching REUSE_FROM copy)
 
 # The rooms that sessions, tests and commands share, from the lowest up.
 add_library(proxy
   base/local_socket.cpp base/signals.cpp
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
-  state/setup.cpp state/writer.cpp
+  state/enrolments.cpp state/setup.cpp state/writer.cpp merge/state_mapper.cpp
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
   session/opening.cpp session/session.cpp
-  server/certificates.cpp server/door.cpp server/history.cpp server/merge_mapper.cpp server/instance_thread.cpp
+  server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
   server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/mock_merge.cpp)
-target_link_libraries(proxy PUBLIC filters mirror_service switching)
+target_link_libraries(proxy PUBLIC filters copy_runner merge switching)
 target_precompile_headers(proxy REUSE_FROM clusters)
 # For those that use it, above all its tests.
 target_precompile_headers(proxy INTERFACE ${asio_headers})

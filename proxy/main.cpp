@@ -6,7 +6,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/commands/cli/syntax.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/service/membership.hpp"
+#include "proxy/copy/runner/membership.hpp"
 
 int main(int argc, char** argv) {
   using namespace proxy;
@@ -19,8 +19,10 @@ int main(int argc, char** argv) {
                        .summary = "Offset-preserving replication and a producer ID proxy for Apache Kafka",
                        .usages = {"SUBCOMMAND [OPTIONS]"},
                        .options = {{"--version", "", "Print the version"}},
-                       .examples = {"mirror --from a:9092 --to b:9092 orders", "promote --help"},
-                       .subcommands = cli::service_commands()};
+                       .examples = {"merge --from eu:9092 --to destination:9092 orders --into all-orders",
+                                    "mirror --from a:9092 --to b:9092 orders", "promote --help"},
+                       .subcommands = {cli::merge_command()}};
+  for (auto& command : cli::service_commands()) program.subcommands.push_back(std::move(command));
   for (auto& command : cli::mirror_commands()) program.subcommands.push_back(std::move(command));
   program.subcommands.push_back(cli::switch_command());
 

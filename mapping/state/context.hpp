@@ -71,10 +71,15 @@ class Numbers {
   boost::unordered_flat_map<Place, PlaceNumber, Hash> numbers_;
 };
 
+// A source of this process.
+struct NumberedSource : Source {
+  SourceNumber number;
+};
+
 // What the log partitions of a State share.
 struct StateContext {
   StateSettings settings;
-  std::vector<Source> sources;
+  std::vector<NumberedSource> sources{};  // in the order in which they register; the owner thread's
   Judge judge{settings};
   Numbers numbers{};        // changed under `lock`
   bool is_durable = true;   // changed under `lock`: the log keeps what is written

@@ -12,12 +12,46 @@ constexpr PlaceNumber no_place = UINT32_MAX;
 
 }  // namespace
 
-// Both stay as they are once they are true: registrations are never deleted.
+// Registrations are never deleted, so only a new source makes a ready state wait again.
 void State::Impl::note_progress() {
   if (!is_loaded_.load(std::memory_order_relaxed))
     is_loaded_.store(std::ranges::all_of(partitions_, &LogPartition::is_loaded), std::memory_order_release);
   if (!is_ready_.load(std::memory_order_relaxed))
     is_ready_.store(std::ranges::all_of(partitions_, &LogPartition::is_ready), std::memory_order_release);
+}
+
+// ---- Sources
+
+std::string State::Impl::region_problem(const Source& source) const {
+  const auto number = context_.numbers.find_source(source.cluster_id);
+  if (!number) return "";
+  const auto differs = [&](Region first) {
+    return "the source " + source.cluster_id + " is registered with region " + std::to_string(first.value) +
+           " and configured with " + std::to_string(source.region.value) + ": a source's region never changes";
+  };
+  for (const auto& partition : partitions_)
+    if (const auto* first = partition.log().registration_of(*number); first && first->region != source.region)
+      return differs(first->region);
+  const auto own = std::ranges::find(context_.sources, *number, &NumberedSource::number);
+  return own != context_.sources.end() && own->region != source.region ? differs(own->region) : "";
+}
+
+SourceNumber State::Impl::add_source(Source source) {
+  SourceNumber number = 0;
+  {
+    const std::lock_guard guard(context_.lock);
+    number = context_.numbers.source(source.cluster_id);
+  }
+  if (std::ranges::count(context_.sources, number, &NumberedSource::number) > 0) return number;
+  context_.sources.push_back({std::move(source), number});
+  disputes_.emplace_back(context_.settings.partitions);
+  for (auto& partition : partitions_) {
+    partition.add_source(number);
+    settle_disputes(partition);
+  }
+  is_ready_.store(false, std::memory_order_release);
+  note_progress();
+  return number;
 }
 
 // ---- Sessions
@@ -124,10 +158,8 @@ Applied State::Impl::apply(LogPartition& partition, std::int64_t offset, const R
   partition.on_registration(source);
   note_progress();
   settle_disputes(partition);
-  if (source < context_.sources.size() && context_.sources[source].region != first)
-    note_problem("the source " + key.source_cluster_id + " is registered with region " + std::to_string(first.value) +
-                 " and configured with " + std::to_string(context_.sources[source].region.value) +
-                 ": a source's region never changes");
+  const auto own = std::ranges::find(context_.sources, source, &NumberedSource::number);
+  if (own != context_.sources.end() && own->region != first) note_problem(region_problem(*own));
   if (first != key.region) return refuse(key.source_cluster_id + " is registered with another region before");
   return {};
 }
@@ -152,12 +184,15 @@ Applied State::Impl::apply(LogPartition& partition, const SaltRecord& salt, Time
   {
     const std::lock_guard guard(context_.lock);
     auto& log = partition.log_under_lock();
+    const std::uint64_t salts = log.salts();
     identity = {context_.numbers.place(place), *source, key.original_pid};
     if (value)
       change =
           log.put_salt(identity, value->salt, context_.numbers.source(value->colliding_cluster_id), value->timestamp);
     else
       log.erase_salt(identity);
+    salts_by_source_.resize(std::max<std::size_t>(salts_by_source_.size(), *source + 1));
+    salts_by_source_[*source] += log.salts() - salts;
     ++generation_;
   }
   if (value) {
@@ -198,15 +233,16 @@ Applied State::Impl::apply(LogPartition& partition, std::int64_t offset, const C
 }
 
 void State::Impl::settle_disputes(LogPartition& partition) {
-  for (SourceNumber source = 0; source < disputes_.size(); ++source) {
-    auto& dispute = disputes_[source];
-    const auto region = context_.sources[source].region;
+  for (std::size_t index = 0; index < disputes_.size(); ++index) {
+    auto& dispute = disputes_[index];
+    const auto source = context_.sources[index].number;
+    const auto region = context_.sources[index].region;
     const auto* owner = partition.log().owner_of(region);
     const bool is_undisputed = owner && owner->source == source && partition.log().held_in(region) == 0;
     if (dispute.is_undisputed_in[partition.number()] == is_undisputed) continue;
     dispute.is_undisputed_in[partition.number()] = is_undisputed;
     dispute.left += is_undisputed ? -1 : 1;
-    dispute.is_settled.store(dispute.left == 0, std::memory_order_release);
+    if (source < is_settled_.size()) is_settled_[source].store(dispute.left == 0, std::memory_order_release);
   }
 }
 

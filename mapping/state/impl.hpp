@@ -1,4 +1,5 @@
 #pragma once
+#include <array>
 #include <atomic>
 #include <cassert>
 #include <cstdint>
@@ -16,13 +17,11 @@ namespace mapping {
 // What a State is made of: its log partitions, and what is known of all of them together.
 class State::Impl {
  public:
-  Impl(StateSettings settings, std::vector<Source> sources) : context_{settings, std::move(sources)} {
+  Impl(StateSettings settings, std::vector<Source> sources) : context_{settings} {
     assert(settings.partitions > 0 && settings.slack * 4 <= settings.expiration);
-    // A source's number is its place in the configuration.
-    for (const auto& source : context_.sources) context_.numbers.source(source.cluster_id);
     for (std::int32_t number = 0; number < settings.partitions; ++number) partitions_.emplace_back(number, context_);
-    for (std::size_t source = 0; source < context_.sources.size(); ++source)
-      disputes_.emplace_back(settings.partitions);
+    // No cluster has a number yet, so these get their places in the list.
+    for (auto& source : sources) add_source(std::move(source));
   }
 
   LogPartition& partition(std::int32_t number) { return partitions_[static_cast<std::size_t>(number)]; }
@@ -35,6 +34,8 @@ class State::Impl {
   Applied apply(std::int32_t log_partition, std::int64_t offset, const Decoded& decoded, Time now);
   void work_on(const Identity& identity, Time now);
   void note_progress();
+  std::string region_problem(const Source& source) const;
+  SourceNumber add_source(Source source);
 
   StateContext context_;
   std::deque<LogPartition> partitions_;
@@ -45,9 +46,12 @@ class State::Impl {
         : left(partitions), is_undisputed_in(static_cast<std::size_t>(partitions)) {}
     std::int32_t left;
     std::vector<bool> is_undisputed_in;
-    std::atomic<bool> is_settled = false;
   };
-  std::deque<Dispute> disputes_;
+  std::vector<Dispute> disputes_;  // as `context_.sources`
+  // By SourceNumber: no dispute is left. Sessions read it while sources are added, so it cannot grow. A source beyond
+  // it counts as disputed, which costs only a lookup.
+  std::array<std::atomic<bool>, 1024> is_settled_{};
+  std::vector<std::uint64_t> salts_by_source_;  // by SourceNumber
   std::atomic<bool> is_loaded_ = false;
   std::atomic<bool> is_closed_ = false;
   std::atomic<bool> holds_nothing_ = true;

@@ -16,13 +16,12 @@ LogPartition::LogPartition(std::int32_t number, StateContext& context)
       log_(Hash{context.settings.process_nonce}),
       commands_(number, context.commands),
       works_(log_, commands_, context),
-      own_sources_(context.sources.size()),
       sweep_interval_(context.settings.expiration / sweeps_in_expiration) {}
 
 // ---- What the store says
 
 void LogPartition::on_registration(SourceNumber source) {
-  if (source < own_sources_.size()) own_sources_[source].is_under_way = false;
+  if (const auto own = own_sources_.find(source); own != own_sources_.end()) own->second.is_under_way = false;
 }
 
 void LogPartition::at_end(Time now) {
@@ -62,19 +61,19 @@ void LogPartition::failed(std::uint64_t write, const Purpose& purpose, Time now)
 
 bool LogPartition::is_ready() const {
   if (!is_loaded_) return false;
-  for (SourceNumber source = 0; source < own_sources_.size(); ++source)
-    if (!log_.registration_of(source)) return false;
+  for (const auto& entry : own_sources_)
+    if (!log_.registration_of(entry.first)) return false;
   return true;
 }
 
 void LogPartition::register_sources(Time now) {
-  for (SourceNumber source = 0; source < own_sources_.size(); ++source) {
-    auto& own = own_sources_[source];
-    if (own.is_under_way || now < own.until || log_.registration_of(source)) continue;
+  for (const auto& source : context_.sources) {
+    auto& own = own_sources_[source.number];
+    if (own.is_under_way || now < own.until || log_.registration_of(source.number)) continue;
     own.is_under_way = true;
-    const auto& [cluster_id, region] = context_.sources[source];
     // A new nonce each time: the first one may be in the log all the same, and must keep its place there.
-    commands_.write_registration(source, encode(RegistrationKey{region, cluster_id, context_.nonces.next()}),
+    commands_.write_registration(source.number,
+                                 encode(RegistrationKey{source.region, source.cluster_id, context_.nonces.next()}),
                                  encode(RegistrationValue{context_.settings.partitions, now}));
   }
 }
@@ -122,9 +121,8 @@ Time LogPartition::next_tick() const {
   if (!is_loaded_) return Time::max();
   auto next = works_.next_tick();
   if (sweep_end_ == 0 && !commands_.is_deleting()) next = std::min(next, next_sweep_);
-  for (SourceNumber source = 0; source < own_sources_.size(); ++source)
-    if (!own_sources_[source].is_under_way && !log_.registration_of(source))
-      next = std::min(next, own_sources_[source].until);
+  for (const auto& [source, own] : own_sources_)
+    if (!own.is_under_way && !log_.registration_of(source)) next = std::min(next, own.until);
   return next;
 }
 

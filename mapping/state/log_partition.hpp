@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "mapping/state/context.hpp"
@@ -30,6 +31,7 @@ class LogPartition {
   Ledger& log_under_lock() { return log_; }
   Works& works() { return works_; }
   std::uint64_t held() const { return log_.salts() + log_.claims(); }
+  void add_source(SourceNumber source) { own_sources_[source]; }
   void on_registration(SourceNumber source);
   void at_end(Time now);
   void acknowledged(std::uint64_t write, const Purpose& purpose, Time now);
@@ -56,7 +58,7 @@ class LogPartition {
   Ledger log_;
   PartitionCommands commands_;
   Works works_;
-  std::vector<OwnSource> own_sources_;
+  std::map<SourceNumber, OwnSource> own_sources_;
   bool is_loaded_ = false;
 
   Duration sweep_interval_;

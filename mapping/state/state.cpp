@@ -13,11 +13,18 @@ State::~State() = default;
 
 bool State::is_undisputed(SourceIndex source) const {
   return is_loaded() && !impl_->is_closed_.load(std::memory_order_acquire) &&
-         impl_->disputes_[source.value].is_settled.load(std::memory_order_acquire);
+         source.value < impl_->is_settled_.size() && impl_->is_settled_[source.value].load(std::memory_order_acquire);
 }
 
 Verdict State::decide(const Identity& identity, Time now, LastHit& last) const {
   return impl_->decide(identity, now, last);
+}
+
+Verdict State::verdict_for(const Identity& producer, Time now) const {
+  LastHit unused;
+  if (producer.pid.value >= 0) return decide(producer, now, unused);
+  const auto outcome = see_chained(producer.topic_id, producer.partition, producer.pid);
+  return is_deferred(outcome) ? Verdict{outcome} : Verdict{Outcome::mapped, producer.pid};
 }
 
 Outcome State::see_chained(const TopicId& topic_id, std::int32_t partition, ProducerId value) const {
@@ -42,6 +49,25 @@ bool State::is_ready() const {
 
 void State::start() {
   for (auto& partition : impl_->partitions_) partition.start();
+}
+
+std::string State::region_problem(const Source& source) const {
+  return impl_->region_problem(source);
+}
+
+SourceIndex State::add_source(Source source) {
+  return {impl_->add_source(std::move(source))};
+}
+
+std::optional<SourceIndex> State::index_of(const std::string& cluster_id) const {
+  const auto number = impl_->context_.numbers.find_source(cluster_id);
+  return number ? std::optional(SourceIndex{*number}) : std::nullopt;
+}
+
+bool State::is_registered(SourceIndex source) const {
+  return std::ranges::all_of(impl_->partitions_, [&](const LogPartition& partition) {
+    return partition.log().registration_of(source.value) != nullptr;
+  });
 }
 
 Applied State::apply(std::int32_t log_partition, std::int64_t offset, ByteView key, std::optional<ByteView> value,
@@ -121,6 +147,14 @@ std::vector<State::RegisteredSource> State::registrations() const {
     ++number;
   }
   return all;
+}
+
+std::vector<std::uint64_t> State::salts_by_source() const {
+  return impl_->salts_by_source_;
+}
+
+const std::string& State::cluster_id(SourceIndex source) const {
+  return impl_->context_.numbers.cluster_id(source.value);
 }
 
 State::Counts State::counts() const {

@@ -17,7 +17,7 @@
 
 namespace mapping {
 
-// A configured source: its place in the list given to the State.
+// A source of this process: its place in the list given to the State, or what add_source() has returned.
 struct SourceIndex {
   std::uint32_t value;
   auto operator<=>(const SourceIndex&) const = default;
@@ -119,7 +119,7 @@ struct StateSettings {
 // because this process remembers it.
 class State {
  public:
-  // What is a configuration error beforehand: an empty list of sources, two with the same cluster id, W > E / 4.
+  // What is a configuration error beforehand: two sources with the same cluster id, W > E / 4.
   State(StateSettings settings, std::vector<Source> sources);
   ~State();
   State(const State&) = delete;
@@ -132,6 +132,9 @@ class State {
   bool is_undisputed(SourceIndex source) const;
 
   Verdict decide(const Identity& identity, Time now, LastHit& last) const;
+
+  // The same without a memory, and also for an upstream proxy's producer ID: `producer.pid` may be below -1.
+  Verdict verdict_for(const Identity& producer, Time now) const;
 
   // For each batch with a chained id, pid < -1: passed, shared, or chained_slot_held.
   Outcome see_chained(const TopicId& topic_id, std::int32_t partition, ProducerId value) const;
@@ -151,6 +154,13 @@ class State {
 
   // Asks for all log partitions to be read to the end. At the beginning, and whenever that is wanted.
   void start();
+
+  // Why the source cannot be added, or has no place in the log after that: a cluster keeps its region. Empty: it can.
+  std::string region_problem(const Source& source) const;
+  // One more source, which is then registered. A cluster that is a source already keeps its index.
+  SourceIndex add_source(Source source);
+  std::optional<SourceIndex> index_of(const std::string& cluster_id) const;  // also of other processes' sources
+  bool is_registered(SourceIndex source) const;                              // in every log partition
 
   Applied apply(std::int32_t log_partition, std::int64_t offset, ByteView key, std::optional<ByteView> value, Time now);
   void at_end(std::int32_t log_partition, Time now);
@@ -199,6 +209,9 @@ class State {
     std::uint64_t slot_conflicts;  // total, a record for a slot that another record holds: an error
   };
   Counts counts() const;
+  std::vector<std::uint64_t> salts_by_source()
+      const;  // by SourceIndex; sources without salts may be missing at the end
+  const std::string& cluster_id(SourceIndex source) const;
 
  private:
   class Impl;

@@ -184,11 +184,19 @@ Recent& remembered() {
   return *recent;
 }
 
+thread_local const Field* tag = nullptr;
+
+std::vector<Field> tagged(std::span<const Field> fields) {
+  std::vector<Field> all(fields.begin(), fields.end());
+  if (tag != nullptr && std::ranges::count(all, tag->first, &Field::first) == 0) all.push_back(*tag);
+  return all;
+}
+
 template <typename Range>
 void remember(Level level, std::string_view message, const Range& fields) {
   constexpr std::size_t message_size_max = 1000;
   Event event{std::chrono::system_clock::now(), level, tame(printable(message), message_size_max), {}};
-  for (const auto& [key, value] : fields) event.fields.emplace_back(key, tame(value));
+  for (const auto& [key, value] : tagged(fields)) event.fields.emplace_back(key, tame(value));
   remembered().add(std::move(event));
 }
 
@@ -197,7 +205,7 @@ void write_fields(Level level, std::string_view message, const Range& fields) {
   if (diversion) return diversion(level, message, fields);
   if (level >= Level::warn) remember(level, message, fields);
   if (level < lowest_level) return;
-  auto line = line_of(level, printable(message), fields);
+  auto line = line_of(level, printable(message), tagged(fields));
   if (background)
     background->add(std::move(line));
   else
@@ -260,6 +268,13 @@ void milestone(std::string_view message, Fields fields) {
 
 void write(Level level, std::string_view message, Fields fields) {
   write_fields(level, message, fields);
+}
+
+Tag::Tag(std::string_view key, std::string value)
+    : field_(key, std::move(value)), outer_(std::exchange(tag, &field_)) {}
+
+Tag::~Tag() {
+  tag = outer_;
 }
 
 void Limit::write(Level level, std::string_view message, Fields fields, std::chrono::steady_clock::time_point now) {

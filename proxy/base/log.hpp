@@ -50,6 +50,19 @@ inline void error(std::string_view message, Fields fields = {}) {
   write(Level::error, message, fields);
 }
 
+// While it lives, every line of this thread ends with the field, unless the line has that key already.
+class Tag {
+ public:
+  Tag(std::string_view key, std::string value);
+  ~Tag();
+  Tag(const Tag&) = delete;
+  Tag& operator=(const Tag&) = delete;
+
+ private:
+  const Field field_;
+  const Field* const outer_;
+};
+
 // Lets through so many lines of one kind in each interval and counts the others: a peer must not be able to fill a
 // disk. Belongs to one thread.
 class Limit {

@@ -33,25 +33,25 @@ struct Connected {
   trial::Verdict trial, peer_trial;
   int exit_code = exit_done;
 
-  void add_mirror(const preflight::MirrorReport& report, const config::Mirror& mirror) {
-    print_findings(report, fmt::format("{} {}: ", mirror.kind(), mirror.name));
-    note(report, "", &mirror);
+  void add_copy(const preflight::CopyReport& report, const config::Copy& copy) {
+    print_findings(report, fmt::format("{} {}: ", copy.kind(), copy.name));
+    note(report, "", &copy);
   }
   // `context` begins each message.
   void add(const preflight::Report& report, const std::string& context = {}) {
-    const preflight::MirrorReport without_topics{report, {}, false, {}, {}};
+    const preflight::CopyReport without_topics{report};
     print_findings(without_topics, context);
     note(without_topics, context, nullptr);
   }
 
  private:
   // The released `message` is the whole text, with the remedy.
-  void note(const preflight::MirrorReport& report, const std::string& context, const config::Mirror* mirror) {
+  void note(const preflight::CopyReport& report, const std::string& context, const config::Copy* copy) {
     for (const auto& finding : report.findings.all()) {
       const auto topic = report.topic_of(finding);
       auto entry = finding_json(finding);
       entry["message"] = log::printable(context + text_below(topic, finding));
-      if (mirror != nullptr) entry[mirror->kind()] = mirror->name;
+      if (copy != nullptr) entry[copy->kind()] = copy->name;
       if (!topic.empty()) entry["topic"] = topic;
       (finding.severity == Severity::warning ? warnings : problems).push_back(std::move(entry));
     }
@@ -158,21 +158,21 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
   }
 }
 
-preflight::MirrorReport connect_merge(const config::Config& config, const config::Mirror& merge) {
+preflight::CopyReport connect_merge(const config::Config& config, const config::Merge& merge) {
   // A listener of this file need not run yet, so the check goes to the cluster behind it.
-  const auto& listener = merge.merge->listener;
+  const auto& listener = merge.listener;
   const bool is_remote = listener && std::ranges::none_of(config.sources, [&](const config::Source& source) {
                            return config::is_listener(source, listener->bootstrap_servers.front());
                          });
   try {
     EventLoop loop;
     kafka::WireClient source(loop, merge.source, "source");
-    const auto* listener_of = is_remote ? &source.metadata().cluster_id : nullptr;
+    const auto target = is_remote ? kafka::Target::listener : kafka::Target::brokers;
     kafka::WireClient destination(loop, is_remote ? *listener : config.destination, "destination",
-                                  {.listener_of = listener_of});
+                                  {.target = target, .listener_of = &source.metadata().cluster_id});
     return run_preflight(loop, merge, source, destination);
   } catch (const std::runtime_error& error) {
-    preflight::MirrorReport report;
+    preflight::CopyReport report;
     report.add(types::unchecked, Severity::failure, {}, error.what());
     return report;
   }
@@ -190,7 +190,7 @@ void connect_switch(const config::Config& config, Connected& connected) {
   const auto active = *journal.mirrored_site;
   const auto mirror = config::switch_mirror(config, *clusters.at(active));
   ClusterMap::Nodes nodes;
-  connected.add_mirror(
+  connected.add_copy(
       connect_mirror(mirror, *clusters.at(1 - active), active == 0 ? connected.peer_trial : connected.trial, nodes),
       mirror);
 }
@@ -216,12 +216,12 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   Connected connected;
   if (depth == CheckDepth::trial) try_destinations(config, format, connected);
   if (is_interrupted()) return connected;
-  const auto maps_ids = [](const config::Mirror& merge) { return !merge.merge->listener; };
+  const auto maps_ids = [](const config::Merge& merge) { return !merge.listener; };
   if (!config.sources.empty() || std::ranges::any_of(config.merges, maps_ids))
     connected.add(connect_proxy(config, connected.nodes));
   for (const auto& mirror : config.mirrors)
-    connected.add_mirror(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror);
-  for (const auto& merge : config.merges) connected.add_mirror(connect_merge(config, merge), merge);
+    connected.add_copy(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror);
+  for (const auto& merge : config.merges) connected.add_copy(connect_merge(config, merge), merge);
   if (config.switching && config.switching->peer) {
     auto swapped = config;
     swapped.destination = *config.switching->peer;
@@ -287,9 +287,9 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     found.push_back({{"id", node_id}, {"address", to_string(address)}});
   }
   if (format == Format::text && connect && connected.problems.empty())
-    for (const auto& mirror : copies_of(*config))
-      print(fmt::format("{} {}: checked its source {}", mirror.kind(), mirror.name,
-                        to_string(mirror.source.bootstrap_servers.front())));
+    for (const auto* copy : copies_of(*config))
+      print(fmt::format("{} {}: checked its source {}", copy->kind(), copy->name,
+                        to_string(copy->source.bootstrap_servers.front())));
   if (format == Format::json) {
     json::object all{{"file", config_path}, {"sources", sources}};
     all["findings"] = findings;

@@ -37,16 +37,26 @@ int map(const MapOptions& options);
 
 int decode(const std::vector<std::string>& pids, Format format);
 
-struct MirrorCommand {
-  config::Mirror mirror;
+// What the commands about mirrors and merges share.
+struct CopyCommand {
   config::Cluster destination;
   std::string source_properties, destination_properties;  // names of files; empty: none
   bool is_once = false;                                   // ends when all is copied
-  std::shared_ptr<const config::Config> switch_file;      // the file that it is from, if that has `switch`
-  bool is_dry_run = false;                                // tells what would be done, and does nothing
-  bool has_trial = false;                                 // a dry run that also tries the destination
   log::Level log_level = log::Level::info;
   Format format = Format::text;
+};
+
+struct MergeCommand : CopyCommand {
+  config::Merge merge;
+};
+// Merges topics until it is told to stop. The destination is a cluster, or the source's listener of the proxy.
+int merge(MergeCommand command);
+
+struct MirrorCommand : CopyCommand {
+  config::Mirror mirror;
+  std::shared_ptr<const config::Config> switch_file;  // the file that it is from, if that has `switch`
+  bool is_dry_run = false;                            // tells what would be done, and does nothing
+  bool has_trial = false;                             // a dry run that also tries the destination
 };
 // Copies topics until it is told to stop.
 int mirror(MirrorCommand command);

@@ -10,7 +10,7 @@
 #include "config/load.hpp"
 #include "proxy/clusters/auth/client_properties.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/service/mirror.hpp"
+#include "proxy/copy/runner/runner.hpp"
 #include "proxy/server/certificates.hpp"
 #include "proxy/server/server.hpp"
 
@@ -28,7 +28,7 @@ void apply_client_files(config::Config& config, Judged& judged) {
   for (auto& mirror : config.mirrors) clusters.push_back(&mirror.source);
   for (auto& merge : config.merges) {
     clusters.push_back(&merge.source);
-    if (merge.merge->listener) clusters.push_back(&*merge.merge->listener);
+    if (merge.listener) clusters.push_back(&*merge.listener);
   }
   for (auto* cluster : clusters) {
     const auto report = apply_client_file(*cluster);
@@ -56,14 +56,14 @@ Judged judge_configuration(const std::string& path) {
   apply_client_files(loaded.config, judged);
   // Judged all the same: who mends a file wants to know everything at once.
   for (auto& problem : Server::check(loaded.config)) judged.problems.push_back(std::move(problem));
-  for (const auto& mirror : copies_of(loaded.config))
-    if (const auto checked = Mirror::check(mirror, destination_of(loaded.config, mirror)); !checked)
-      judged.problems.push_back(to_string(config::Problem{mirror.place, checked.error().reason}));
-  if (const auto& switching = loaded.config.switching) {
-    const auto mirror = config::switch_mirror(loaded.config, *config::clusters_of(loaded.config).back());
-    if (const auto checked = Mirror::check(mirror, loaded.config.destination); !checked)
-      judged.problems.push_back(to_string(config::Problem{switching->mirror.place, checked.error().reason}));
-  }
+  const auto check_copy = [&](const config::Copy& copy, const config::Cluster& destination) {
+    if (const auto checked = Runner::check(copy, destination); !checked)
+      judged.problems.push_back(to_string(config::Problem{copy.place, checked.error().reason}));
+  };
+  const auto& file = loaded.config;
+  for (const auto& mirror : file.mirrors) check_copy(mirror, file.destination);
+  for (const auto& merge : file.merges) check_copy(merge, destination_of(file, merge));
+  if (file.switching) check_copy(config::switch_mirror(file, *config::clusters_of(file).back()), file.destination);
   for (const auto& [setting, valid_until] : certificate_ends(loaded.config))
     if (valid_until < std::chrono::system_clock::now())
       judged.warnings.push_back(fmt::format("the certificate of {} has expired", setting));

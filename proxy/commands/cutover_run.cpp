@@ -3,13 +3,14 @@
 #include <memory>
 #include <utility>
 
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/service/mirror.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/runner/runner.hpp"
+#include "proxy/mirror/instance/mirror_job.hpp"
 
 namespace proxy {
 
 cutover::RunningMirror start_mirror(const config::Cluster& destination, config::Mirror config, bool is_once) {
-  const auto mirror = std::make_shared<Mirror>(std::move(config), destination, is_once);
+  const auto mirror = std::make_shared<Runner>(std::make_unique<MirrorJob>(std::move(config)), destination, is_once);
   if (const auto started = mirror->start(); !started) throw FatalError(started.error().reason);
   return [mirror] { return mirror->status(); };
 }

@@ -7,7 +7,7 @@
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/producer_ids.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 
 namespace proxy {
 namespace {

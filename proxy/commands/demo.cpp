@@ -285,19 +285,19 @@ void print_next_steps(const Printer& out) {
   out.line("");
   out.line("{}", out.bold("Next, with clusters of your own"));
   out.line("");
-  out.line("  1. Write mirrorpid.yaml, a listener for each source (kafka-cluster.sh cluster-id tells its id):");
+  out.line("  One line merges a source's topic into the destination, with mapped producer ids:");
   out.line("");
-  out.line("       version: 1");
-  out.line("       destination: {{bootstrap_servers: [kafka-1.example:9092]}}");
-  out.line("       sources:");
-  out.line("         - name: eu-west");
-  out.line("           cluster_id: MkU3OEVBNTcwNTJENDM2Qg");
-  out.line("           listen: 0.0.0.0:19092");
-  out.line("           nodes: {{advertise: this-host.example, first_port: 19100}}");
+  out.line("    mirrorpid merge --from eu:9092 --to destination:9092 orders --into all-orders");
   out.line("");
-  out.line("  2. mirrorpid check --config mirrorpid.yaml --connect");
-  out.line("  3. mirrorpid serve --config mirrorpid.yaml");
-  out.line("  4. mirrorpid merge --from eu-west.example:9092 --to this-host.example:19092 orders");
+  out.line("  For several sources in one process, write mirrorpid.yaml:");
+  out.line("");
+  out.line("    version: 1");
+  out.line("    destination: {{bootstrap_servers: [destination:9092]}}");
+  out.line("    merges:");
+  out.line("      - {{name: eu, source: {{bootstrap_servers: [eu:9092]}}, topics: [orders], into: all-orders}}");
+  out.line("      - {{name: us, source: {{bootstrap_servers: [us:9092]}}, topics: [orders], into: all-orders}}");
+  out.line("");
+  out.line("  and run it with: mirrorpid serve --config mirrorpid.yaml");
 }
 
 void print_json(const Demo& demo) {

@@ -4,12 +4,12 @@
 
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/service/mirror.hpp"
+#include "proxy/copy/runner/runner.hpp"
 
 namespace proxy {
 
-bool prepare(MirrorCommand& command) {
-  for (auto [file, cluster] : {std::pair(&command.source_properties, &command.mirror.source),
+bool prepare(CopyCommand& command, config::Copy& copy) {
+  for (auto [file, cluster] : {std::pair(&command.source_properties, &copy.source),
                                std::pair(&command.destination_properties, &command.destination)}) {
     if (file->empty()) continue;
     if (const auto used = use_client_file(*file, *cluster); !used) {
@@ -17,7 +17,7 @@ bool prepare(MirrorCommand& command) {
       return false;
     }
   }
-  if (const auto checked = Mirror::check(command.mirror, command.destination); !checked) {
+  if (const auto checked = Runner::check(copy, command.destination); !checked) {
     complain(checked.error().reason);
     return false;
   }

@@ -3,11 +3,14 @@
 
 #include "proxy/commands/commands.hpp"
 
-// What `mirror`, `mirror --dry-run` and `verify` share.
+// What `merge`, `mirror`, `mirror --dry-run` and `verify` share.
 namespace proxy {
 
 // Loads the property files and checks the settings. Prints the reason and returns false if they are invalid.
-bool prepare(MirrorCommand& command);
+bool prepare(CopyCommand& command, config::Copy& copy);
+inline bool prepare(MirrorCommand& command) {
+  return prepare(command, command.mirror);
+}
 
 std::string duration_text(double seconds);
 

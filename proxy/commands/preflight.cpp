@@ -3,7 +3,7 @@
 #include "proxy/clusters/cluster.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/mirror/preflight/merge_check.hpp"
+#include "proxy/merge/check.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy {
@@ -32,18 +32,28 @@ std::string describe_unfillable(const verification::TopicEstimate& estimate, con
       report.marker_obstacle);
 }
 
+void check_group_connection(const config::Copy& copy, preflight::CopyReport& report) {
+  if (!report.has_source) return;
+  const config::Destination cluster{copy.source, 0, 0, {}};
+  if (const auto nodes = ClusterWatcher::ask_once(cluster, std::chrono::seconds(10)); !nodes)
+    report.add(
+        found::unreachable, Severity::problem, {},
+        fmt::format("the {}'s consumer group cannot connect to the source: {}", copy.kind(), nodes.error().reason));
+}
+
 }  // namespace
 
 preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
                                       kafka::Client& destination) {
-  auto report =
-      loop.run((mirror.merge ? preflight::check_merge : preflight::check_mirror)(mirror, source, destination));
-  if (!report.has_source) return report;
-  const config::Destination cluster{mirror.source, 0, {}};
-  if (const auto nodes = ClusterWatcher::ask_once(cluster, std::chrono::seconds(10)); !nodes)
-    report.add(
-        found::unreachable, Severity::problem, {},
-        fmt::format("the {}'s consumer group cannot connect to the source: {}", mirror.kind(), nodes.error().reason));
+  auto report = loop.run(preflight::check_mirror(mirror, source, destination));
+  check_group_connection(mirror, report);
+  return report;
+}
+
+preflight::CopyReport run_preflight(EventLoop& loop, const config::Merge& merge, kafka::Client& source,
+                                    kafka::Client& destination) {
+  auto report = loop.run(preflight::check_merge(merge, source, destination));
+  check_group_connection(merge, report);
   return report;
 }
 
@@ -76,7 +86,7 @@ std::string text_below(const std::string& topic, const Finding& finding) {
   return finding.subjects.contains(topic) ? finding.explanation() : finding.text();
 }
 
-void print_findings(const preflight::MirrorReport& report, const std::string& context) {
+void print_findings(const preflight::CopyReport& report, const std::string& context) {
   std::fflush(stdout);                                       // keeps the order where both streams go to one file
   std::vector<std::pair<const Finding*, std::string>> rows;  // with the topic
   for (const auto& finding : report.findings.all()) rows.emplace_back(&finding, report.topic_of(finding));

@@ -6,9 +6,11 @@
 // What `check --connect` and `mirror --dry-run` share.
 namespace proxy {
 
-// Runs the mirror's checks, and also connects through librdkafka, as its consumer group does.
+// Runs the mirror's or merge's checks, and also connects through librdkafka, as its consumer group does.
 preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
                                       kafka::Client& destination);
+preflight::CopyReport run_preflight(EventLoop& loop, const config::Merge& merge, kafka::Client& source,
+                                    kafka::Client& destination);
 
 // Estimates the selected topics, and reports those that need markers and cannot get them. Returns nothing if the
 // report has a failure, or if the estimate fails, which is reported as `on_error`.
@@ -21,7 +23,7 @@ std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const conf
 std::string text_below(const std::string& topic, const Finding& finding);
 
 // Writes to standard error, the most severe first. `context` begins each message.
-void print_findings(const preflight::MirrorReport& report, const std::string& context = {});
+void print_findings(const preflight::CopyReport& report, const std::string& context = {});
 
 int exit_code_for(const preflight::Report& report);
 

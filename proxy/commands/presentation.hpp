@@ -2,7 +2,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/finding.hpp"
 #include "proxy/mirror/verify/group_comparison.hpp"
 
 // Output that the commands share.

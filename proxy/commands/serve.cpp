@@ -64,7 +64,8 @@ void warn_of_shared_regions(const config::Config& config, const Server& server) 
     regions.emplace(region_of(source)->value, name_of(cluster_id_of(source)));
   }
   std::map<std::uint32_t, std::set<std::string>> owners, salted;
-  for (const auto& registered : server.store()->registrations())
+  const auto registrations = server.store()->registrations();
+  for (const auto& registered : *registrations)
     (registered.is_owner ? owners : salted)[registered.region.value].insert(name_of(registered.cluster_id));
   for (const auto& [region, first] : regions) {
     if (salted[region].empty()) continue;
@@ -381,12 +382,15 @@ int serve(const std::string& config_path, bool joins) {
     log::error("stopped with requests unanswered: `limits.drain_timeout` expired");
     return exit_failed;
   }
-  for (const auto& mirror : service.mirrors()) {
-    const auto status = mirror.status();
-    if (status.outcome != MirrorOutcome::failed || service.config().switching) continue;  // a switch syncs them itself
-    log::error(mirror.configuration().merge ? "the merge failed, or did not stop cleanly"
-                                            : "the mirror failed, or did not sync its last group offsets",
-               {{"mirror", status.name}});
+  for (const auto& copy : service.copies()) {
+    if (copy.status().outcome != MirrorOutcome::failed || service.config().switching)
+      continue;  // a switch syncs them itself
+    const auto& failed = copy.configuration();
+    const log::Tag tag(failed.kind(), failed.name);
+    log::error(dynamic_cast<const config::Merge*>(&failed) != nullptr
+                   ? "the merge failed, or did not stop cleanly"
+                   : "the mirror failed, or did not sync its last group offsets",
+               {{"mirror", failed.name}});
     has_failed = true;
   }
   log::info("stopped");

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "proxy/commands/commands.hpp"
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/finding.hpp"
 #include "proxy/switching/preflight/options.hpp"
 
 // The commands for a file with `switch`, which MirrorCommand::switch_file holds.

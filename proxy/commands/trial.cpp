@@ -10,7 +10,7 @@
 #include "proxy/commands/interruption.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/trial/trial.hpp"
 
 namespace proxy {

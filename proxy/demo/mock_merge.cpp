@@ -1,8 +1,8 @@
 #include "proxy/demo/mock_merge.hpp"
 
 #include "proxy/clusters/wire/transport.hpp"
-#include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/merge/merge_plan.hpp"
+#include "proxy/copy/reading/kafka_log.hpp"
+#include "proxy/merge/merge_plan.hpp"
 
 namespace proxy {
 namespace {
@@ -30,7 +30,9 @@ void merge_partition(const config::HostPort& from, const config::HostPort& to, c
                      const std::string& into, const std::string* listener_of) {
   EventLoop loop;
   kafka::WireClient source(loop, {.bootstrap_servers = {from}}, "source");
-  kafka::WireClient destination(loop, {.bootstrap_servers = {to}}, "destination", {.listener_of = listener_of});
+  kafka::WireClient destination(loop, {.bootstrap_servers = {to}}, "destination",
+                                {.target = listener_of != nullptr ? kafka::Target::listener : kafka::Target::brokers,
+                                 .listener_of = listener_of});
   loop.run(copy_batches(source, destination, {topic, 0}, {into, 0}));
 }
 

@@ -12,13 +12,6 @@ constexpr std::size_t questions_max = 1024;
 
 }  // namespace
 
-mapping::Verdict verdict_for(const mapping::State& state, const mapping::Identity& producer) {
-  mapping::LastHit unused;
-  if (producer.pid.value >= 0) return state.decide(producer, now(), unused);
-  const auto outcome = state.see_chained(producer.topic_id, producer.partition, producer.pid);
-  return is_deferred(outcome) ? mapping::Verdict{outcome} : mapping::Verdict{Outcome::mapped, producer.pid};
-}
-
 Collisions::Judgement Collisions::refine(const Decision& decision, const Batch& batch, const BatchPlace& place) {
   if (place.topic_id ? shared_.state_topic.is(*place.topic_id) : shared_.state_topic.is(place.topic_name))
     return {{Outcome::state_topic, decision.pid}};

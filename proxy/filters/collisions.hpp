@@ -10,6 +10,7 @@
 
 #include "mapping/pid_mapper.hpp"
 #include "mapping/state/state.hpp"
+#include "proxy/base/clock.hpp"
 #include "proxy/filters/batch_place.hpp"
 #include "proxy/filters/topic_ids.hpp"
 #include "proxy/filters/waiting_batches.hpp"
@@ -29,9 +30,6 @@ struct CollisionContext {
   // Work for batches with acks=0, whose clients nobody vouches for but by their address: ten a second.
   std::atomic<TopicIds::Clock::rep> next_unanswered_work{0};
 };
-
-// What becomes of a source's or an upstream proxy's producer ID. `producer.pid` may therefore be below -1.
-mapping::Verdict verdict_for(const mapping::State& state, const mapping::Identity& producer);
 
 // One session's view of collisions: takes what the memoryless mapping says of a batch, and says what it becomes given
 // what is remembered. In the normal case, an owner's producer, that is one atomic load.
@@ -61,7 +59,7 @@ class Collisions {
 
   // What the ID of a batch would become now, or no_producer_id if the batch would be refused. It starts no work.
   mapping::ProducerId stored_id(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId pid) const {
-    return verdict_for(shared_.state, {source_, topic, partition, pid}).mapped;
+    return shared_.state.verdict_for({source_, topic, partition, pid}, now()).mapped;
   }
 
   // The batch leaves as `judgement` says. False: more wait than are kept in order.

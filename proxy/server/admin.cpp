@@ -84,8 +84,8 @@ asio::awaitable<void> keep_history(Shown& shown) {
     {
       const auto lock = shown.service.lock();
       const auto totals = shown.service.totals();
-      shown.history.follow(sampled(totals, shown.service.mirrors()));
-      shown.history.add(take_sample(totals, shown.service.mirrors()));
+      shown.history.follow(sampled(totals, shown.service.copies()));
+      shown.history.add(take_sample(totals, shown.service.copies()));
     }
     timer.expires_after(History::interval);
     co_await timer.async_wait(no_throw);

@@ -70,11 +70,10 @@ std::vector<CertificateEnd> certificate_ends(const config::Config& config) {
     if (source.destination_certificate)
       add("sources." + source.name + ".destination_certificate", *source.destination_certificate);
   }
-  for (const auto& copy : copies_of(config)) {
-    const auto key = copy.kind() + ("s." + copy.name);
-    add_client(key + ".source.client", copy.source);
-    if (copy.merge && copy.merge->listener) add_client(key + ".listener.client", *copy.merge->listener);
-  }
+  for (const auto* copy : copies_of(config))
+    add_client(copy->kind() + ("s." + copy->name) + ".source.client", copy->source);
+  for (const auto& merge : config.merges)
+    if (merge.listener) add_client("merges." + merge.name + ".listener.client", *merge.listener);
   return ends;
 }
 

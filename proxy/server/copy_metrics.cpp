@@ -17,7 +17,7 @@ struct CopyCounter {
   std::uint64_t Copied::* value;
   std::string_view kind = {};  // empty: both
 
-  bool is_for(const config::Mirror& config) const { return kind.empty() || kind == config.kind(); }
+  bool is_for(const config::Copy& config) const { return kind.empty() || kind == config.kind(); }
 };
 constexpr CopyCounter copy_counters[] = {
     {"records", "Records copied.", &Copied::records},
@@ -55,7 +55,7 @@ class CopySeries {
  public:
   using Labels = std::vector<prometheus::ClientMetric::Label>;
 
-  CopySeries(std::vector<prometheus::MetricFamily>& families, const config::Mirror& config)
+  CopySeries(std::vector<prometheus::MetricFamily>& families, const config::Copy& config)
       : families_(families), config_(config) {}
 
   template <typename Number>
@@ -78,7 +78,7 @@ class CopySeries {
   }
 
   std::vector<prometheus::MetricFamily>& families_;
-  const config::Mirror& config_;
+  const config::Copy& config_;
 };
 
 void add_progress(CopySeries& series, const MirrorStatus& status) {
@@ -144,7 +144,21 @@ void add_merge_series(CopySeries& series, const MirrorStatus& status) {
                  {{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", reason_label(problem.reason)}});
 }
 
-boost::json::object copy_object(const config::Mirror& config, const MirrorStatus& status) {
+void add_merge_fields(boost::json::object& object, const config::Merge& merge, const MirrorStatus& status) {
+  object["into"] = merge.into;
+  auto& problems = object["topic_problems"].emplace_array();
+  for (const auto& problem : status.topic_problems)
+    problems.push_back({{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", problem.reason}});
+  if (merge.listener) object["listener"] = to_string(merge.listener->bootstrap_servers.front());
+  if (!status.mapping) return;
+  const auto& others = status.mapping->region_shared_with;
+  object["mapping"] = {{"cluster_id", status.mapping->cluster_id},
+                       {"region", status.mapping->region},
+                       {"region_shared_with", boost::json::array(others.begin(), others.end())},
+                       {"salts", status.mapping->salts}};
+}
+
+boost::json::object copy_object(const config::Copy& config, const MirrorStatus& status) {
   const PartitionTotals totals(status);
   boost::json::object object{{"name", status.name},
                              {"group", status.group},
@@ -167,34 +181,30 @@ boost::json::object copy_object(const config::Mirror& config, const MirrorStatus
   object["refused_topics"] = status.refused_topics;
   auto& source = object["source"].emplace_array();
   for (const auto& address : config.source.bootstrap_servers) source.emplace_back(to_string(address));
-  if (!config.merge) {
+  if (const auto* merge = dynamic_cast<const config::Merge*>(&config))
+    add_merge_fields(object, *merge, status);
+  else
     add_readiness(object, status);
-    return object;
-  }
-  object["into"] = config.merge->into;
-  auto& problems = object["topic_problems"].emplace_array();
-  for (const auto& problem : status.topic_problems)
-    problems.push_back({{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", problem.reason}});
   return object;
 }
 
 }  // namespace
 
-void add_copies(std::vector<prometheus::MetricFamily>& families, const Mirrors& copies) {
+void add_copies(std::vector<prometheus::MetricFamily>& families, const Runners& copies) {
   for (const auto& copy : copies) {
     const auto& config = copy.configuration();
     const auto status = copy.status();
     CopySeries series(families, config);
     add_progress(series, status);
-    (config.merge ? add_merge_series : add_mirror_series)(series, status);
+    (dynamic_cast<const config::Merge*>(&config) != nullptr ? add_merge_series : add_mirror_series)(series, status);
     for (const auto& row : copy_counters)
       if (row.is_for(config)) series.counter(row.name, row.help, status.total.*row.value);
   }
 }
 
-void add_copies(boost::json::object& status, const Mirrors& copies) {
+void add_copies(boost::json::object& status, const Runners& copies) {
   for (const auto& copy : copies) {
-    auto& list = status[copy.configuration().merge ? "merges" : "mirrors"];
+    auto& list = status[copy.configuration().kind() + std::string("s")];
     if (list.is_null()) list.emplace_array();
     list.as_array().push_back(copy_object(copy.configuration(), copy.status()));
   }

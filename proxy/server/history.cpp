@@ -64,14 +64,14 @@ std::vector<Row> rearrange(const std::vector<Row>& rows, const std::vector<std::
 
 }  // namespace
 
-Sampled sampled(const std::deque<Totals>& totals, const Mirrors& mirrors) {
+Sampled sampled(const std::deque<Totals>& totals, const Runners& mirrors) {
   Sampled names;
   for (const auto& total : totals) names.sources.push_back(total.source);
   for (const auto& mirror : mirrors) names.mirrors.push_back(mirror.status().name);
   return names;
 }
 
-Sample take_sample(const std::deque<Totals>& totals, const Mirrors& mirrors) {
+Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors) {
   Sample sample{std::chrono::system_clock::now(), {}, {}};
   for (const auto& total : totals) {
     const auto& counters = total.counters;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "proxy/mirror/service/mirror.hpp"
+#include "proxy/copy/runner/runner.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
@@ -45,8 +45,8 @@ struct Sampled {
   bool operator==(const Sampled&) const = default;
 };
 
-Sampled sampled(const std::deque<Totals>& totals, const Mirrors& mirrors);
-Sample take_sample(const std::deque<Totals>& totals, const Mirrors& mirrors);
+Sampled sampled(const std::deque<Totals>& totals, const Runners& mirrors);
+Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors);
 
 // The last hour. Belongs to one thread.
 class History {

@@ -194,12 +194,12 @@ std::string metrics_text(const Service& service) {
   add_traffic(families, totals);
   add_certificates(families, server.certificates());
   add_process(families);
-  const auto* store = server.store();
+  const auto store = service.store();
   add_reasons(
       "batches_deferred", "Record batches whose client was told to try again.",
       store != nullptr ? mapping::is_deferred : +[](mapping::Outcome) { return false; });
   if (store != nullptr) add_state(families, store->status());
-  add_copies(families, service.mirrors());
+  add_copies(families, service.copies());
   if (const auto* instance = server.switch_instance()) add_switch(families, instance->status());
   return prometheus::TextSerializer().Serialize(families);
 }
@@ -236,8 +236,8 @@ std::string status_json(const Service& service) {
                              {"configuration_refused", service.is_latest_refused.load()},
                              {"certificates", std::move(certificates)}};
   add_moment(status, server);
-  if (server.store() != nullptr) status["state"] = state_object(*server.store());
-  add_copies(status, service.mirrors());
+  if (const auto store = service.store()) status["state"] = state_object(*store);
+  add_copies(status, service.copies());
   if (const auto* instance = server.switch_instance()) status["switch"] = switch_object(instance->status());
   return boost::json::serialize(status);
 }

@@ -108,12 +108,18 @@ std::string cluster_id_of(const config::Source& source) {
   return id ? id->text() : source.cluster_id;
 }
 
-Server::Server(const config::Config& config, std::function<void()> on_failure)
+std::vector<mapping::Source> mapped_sources(const config::Config& config) {
+  std::vector<mapping::Source> sources;
+  for (const auto& source : config.sources) sources.push_back({cluster_id_of(source), *region_of(source)});
+  return sources;
+}
+
+Server::Server(const config::Config& config, std::shared_ptr<SharedStore> shared_store)
     : config_(config),
       admission_(config),
       context_{config, admission_, usage_},
-      door_counters_(config.sources.size()),
-      on_failure_(std::move(on_failure)) {
+      shared_store_(std::move(shared_store)),
+      door_counters_(config.sources.size()) {
   for (const auto* cluster : config::clusters_of(config)) upstreams_.emplace_back(*cluster);
 }
 
@@ -240,12 +246,6 @@ Result<> Server::bind_all(OpenListeners& open, const Server* predecessor) {
   return {};
 }
 
-void Server::make_store() {
-  std::vector<mapping::Source> sources;
-  for (const auto& source : config_.sources) sources.push_back({cluster_id_of(source), *region_of(source)});
-  store_.emplace(config_.destination, *config_.state, std::move(sources), on_failure_);
-}
-
 Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
   if (auto made = make_upstreams(); !made) return made;
   if (auto made = make_sources(); !made) return made;
@@ -254,7 +254,7 @@ Result<> Server::prepare(OpenListeners open, const Server* predecessor) {
     for (std::size_t i = 0; i < upstreams_.size(); ++i)
       upstreams_[i].nodes.update(predecessor->upstreams_.at(i).nodes.nodes());
   certificates_ = certificate_ends(config_);
-  if (config_.state && !config_.sources.empty()) make_store();
+  if (config_.state && !config_.sources.empty()) store_ = shared_store_->open();
   if (auto bound = bind_all(open, predecessor); !bound) {
     listeners_.clear();
     return bound;
@@ -282,13 +282,18 @@ Result<> Server::await_orders(const std::function<bool()>& is_cancelled) {
 
 Result<> Server::load_state(const std::function<bool()>& is_cancelled) {
   if (!store_ || collisions_) return {};
-  store_->start();
-  constexpr std::chrono::milliseconds step{100};
-  std::optional<Result<>> result;
-  while (!result && !is_cancelled()) result = store_->wait_started(step);
-  if (!result)
-    return failure("the state topic was not loaded by then: do the brokers of `destination.bootstrap_servers` answer?");
-  if (!*result) return *result;
+  std::vector<std::shared_ptr<const Enrolment>> enrolments;
+  for (auto& source : mapped_sources(config_)) enrolments.push_back(store_->enrol(std::move(source)));
+  for (auto& source : sources_) {
+    const auto& enrolment = *enrolments[source.index];
+    while (!enrolment.result() && !is_cancelled()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    const auto index = enrolment.result();
+    if (!index)
+      return failure(
+          "the state topic was not loaded by then: do the brokers of `destination.bootstrap_servers` answer?");
+    if (!*index) return index->error();
+    source.state_index = **index;
+  }
   collisions_.emplace(
       store_->state(), [this](const mapping::Identity& identity) { store_->request_work(identity); },
       config_.state->topic);
@@ -431,7 +436,6 @@ bool Server::has_connections() const {
 bool Server::stop(const Endpoints& shared) {
   if (threads_.empty()) {
     if (switch_instance_) switch_instance_->stop();
-    if (store_) store_->stop();
     return true;
   }
   stop_accepting(shared);
@@ -446,7 +450,6 @@ bool Server::stop(const Endpoints& shared) {
   threads_.clear();
   if (switch_instance_) switch_instance_->stop();
   watchers_.clear();
-  if (store_) store_->stop();
   return all_through;
 }
 

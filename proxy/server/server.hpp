@@ -19,7 +19,7 @@
 #include "proxy/server/instance_thread.hpp"
 #include "proxy/server/worker.hpp"
 #include "proxy/session/context.hpp"
-#include "proxy/state/store.hpp"
+#include "proxy/state/shared_store.hpp"
 
 namespace proxy {
 
@@ -43,15 +43,17 @@ std::optional<mapping::Region> region_of(const config::Source& source);
 // Its cluster id as the state topic has it: of a UUID the canonical form.
 std::string cluster_id_of(const config::Source& source);
 
+// Its listeners' clusters and regions, in the order of the configuration.
+std::vector<mapping::Source> mapped_sources(const config::Config& config);
+
 // The proxy of one configuration: its listeners, its threads, and its look at the destination.
 //
 // Connections are accepted on one thread and handed out in turn. That takes one socket a port, spreads them evenly, and
 // a second process on the same ports is told so, where SO_REUSEPORT would have shared them with it in silence.
 class Server {
  public:
-  // The configuration must be free of problems, and outlive the server. `on_failure` is called at most once, on a
-  // thread of the server's: nothing can be served rightly any more, and the process must begin anew.
-  explicit Server(const config::Config& config, std::function<void()> on_failure = {});
+  // The configuration must be free of problems, and outlive the server. `shared_store` is null only with `state: off`.
+  explicit Server(const config::Config& config, std::shared_ptr<SharedStore> shared_store = nullptr);
   ~Server();
 
   // What the configuration alone cannot tell: regions, TLS files, librdkafka's properties. Sentences with their places;
@@ -92,8 +94,8 @@ class Server {
   std::vector<Condition> conditions() const;                                         // for that, one by one
   const std::vector<CertificateEnd>& certificates() const { return certificates_; }  // as they were at start
   bool is_stopping() const { return is_stopping_; }
-  // Nothing with `state: off`, or before prepare().
-  const StateStore* store() const { return store_ ? &*store_ : nullptr; }
+  // Nothing with `state: off`, without sources, or before prepare().
+  const StateStore* store() const { return store_.get(); }
   std::size_t listeners() const { return listeners_.size(); }
   std::vector<int> sockets();                              // of the listeners; until it stops or retires
   std::size_t threads() const { return workers_.size(); }  // that serve connections
@@ -107,7 +109,6 @@ class Server {
   Result<> make_upstreams();
   Result<> make_sources();
   Result<> await_orders(const std::function<bool()>& is_cancelled);
-  void make_store();
   Result<> bind_all(OpenListeners& open, const Server* predecessor);
   Result<> start_threads();
   Result<> bind(const SourceContext& source, std::optional<std::int32_t> node_id, const config::HostPort& address,
@@ -125,7 +126,8 @@ class Server {
   Admission admission_;
   ServerContext context_;
   std::deque<SourceContext> sources_;
-  std::optional<StateStore> store_;
+  std::shared_ptr<SharedStore> shared_store_;
+  std::shared_ptr<StateStore> store_;
   std::vector<CertificateEnd> certificates_;
   std::optional<CollisionContext> collisions_;
   boost::asio::io_context accept_io_{1};
@@ -138,7 +140,6 @@ class Server {
   std::vector<std::thread> threads_;
   std::list<ClusterWatcher> watchers_;
   std::optional<InstanceThread> switch_instance_;
-  std::function<void()> on_failure_;
   std::atomic<bool> is_serving_ = false;
   std::atomic<bool> is_stopping_ = false;
 };

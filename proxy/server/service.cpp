@@ -13,7 +13,9 @@
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/base/recent.hpp"
-#include "proxy/server/merge_mapper.hpp"
+#include "proxy/merge/merge_job.hpp"
+#include "proxy/merge/state_mapper.hpp"
+#include "proxy/mirror/instance/mirror_job.hpp"
 
 namespace proxy {
 namespace {
@@ -36,28 +38,33 @@ void run_at_once(const std::vector<std::function<void()>>& works) {
   for (auto& thread : threads) thread.join();
 }
 
+// By name: of sources, mirrors or merges.
+using Fingerprints = std::map<std::string, std::uint64_t>;
+
 template <typename Part>
-const Part* find(const std::vector<Part>& parts, const std::string& name) {
-  const auto at = std::ranges::find(parts, name, &Part::name);
-  return at == parts.end() ? nullptr : &*at;
+Fingerprints fingerprints_of(const std::vector<Part>& parts) {
+  Fingerprints all;
+  for (const auto& part : parts) all[part.name] = part.fingerprint;
+  return all;
 }
 
-// Of `before`, the names of those that are not the same in `now`.
-template <typename Part>
-std::set<std::string> changed(const std::vector<Part>& before, const std::vector<Part>& now) {
+Fingerprints copy_fingerprints(const config::Config& config) {
+  auto all = fingerprints_of(config.mirrors);
+  all.merge(fingerprints_of(config.merges));
+  return all;
+}
+
+// Of `these`, the names of those that are not the same in `others`.
+std::set<std::string> changed(const Fingerprints& these, const Fingerprints& others = {}) {
   std::set<std::string> names;
-  for (const auto& part : before) {
-    const auto* same = find(now, part.name);
-    if (same == nullptr || same->fingerprint != part.fingerprint) names.insert(part.name);
-  }
+  for (const auto& [name, fingerprint] : these)
+    if (const auto same = others.find(name); same == others.end() || same->second != fingerprint) names.insert(name);
   return names;
 }
 
 template <typename Part>
 std::set<std::string> names_of(const std::vector<Part>& parts) {
-  std::set<std::string> names;
-  for (const auto& part : parts) names.insert(part.name);
-  return names;
+  return changed(fingerprints_of(parts));
 }
 
 // What a connection to each port is: whose, and for which node.
@@ -100,12 +107,36 @@ std::string refuse_reload_beside(const config::Config& before, const config::Con
 }
 
 Service::Service(config::Config config, std::function<void()> on_failure) : on_failure_(std::move(on_failure)) {
-  generations_.emplace_back(std::move(config), on_failure_);
-  for (const auto& copy : copies_of(this->config())) add_copy(mirrors_, this->config(), copy);
+  auto store = store_for(config);
+  const auto& first = generations_.emplace_back(std::move(config), std::move(store));
+  copies_ = runners_of(first, changed(copy_fingerprints(first.config)));
 }
 
-void Service::add_copy(Mirrors& mirrors, const config::Config& config, const config::Mirror& copy) const {
-  mirrors.emplace_back(copy, destination_of(config, copy), false, mapper_for(config, copy, on_failure_));
+// A reload keeps the store, unless its connections to the destination have to change.
+std::shared_ptr<SharedStore> Service::store_for(const config::Config& config) const {
+  if (!config.state) return nullptr;
+  if (!generations_.empty() &&
+      this->config().destination.fingerprint_with_files == config.destination.fingerprint_with_files)
+    return generations_.back().store;
+  return std::make_shared<SharedStore>(config.destination, *config.state, on_failure_);
+}
+
+std::shared_ptr<const StateStore> Service::store() const {
+  const auto& shared = generations_.back().store;
+  return shared ? shared->current() : nullptr;
+}
+
+Runners Service::runners_of(const Generation& generation, const std::set<std::string>& names) {
+  const auto& config = generation.config;
+  Runners runners;
+  for (const auto& copy : config.mirrors)
+    if (names.contains(mirror.name)) runners.emplace_back(std::make_unique<MirrorJob>(mirror), config.destination);
+  for (const auto& merge : config.merges) {
+    if (!names.contains(merge.name)) continue;
+    auto make_mapper = state_mapper(generation.store, merge.region, mapped_sources(config));
+    runners.emplace_back(std::make_unique<MergeJob>(merge, std::move(make_mapper)), destination_of(config, merge));
+  }
+  return runners;
 }
 
 Result<> Service::prepare(OpenListeners open) {
@@ -116,8 +147,8 @@ Result<> Service::prepare(OpenListeners open) {
 
 Result<> Service::start(const std::function<bool()>& is_cancelled) {
   auto started = generations_.back().server.start(is_cancelled);
-  for (auto& mirror : mirrors_)
-    if (started) started = mirror.start();
+  for (auto& copy : copies_)
+    if (started) started = copy.start();
   return started;
 }
 
@@ -128,18 +159,17 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
   OpenListeners listeners(open);
   if (generations_.size() == generations_max)
     return failure("connections of {} configurations before this one still wait for answers", generations_max - 1);
-  const auto before = copies_of(this->config());
   try {
     Begun begun;
-    auto& generation = begun.generation.emplace_back(std::move(config), on_failure_);
+    auto store = store_for(config);
+    auto& generation = begun.generation.emplace_back(std::move(config), std::move(store));
     auto started = generation.server.prepare(std::move(listeners), &generations_.back().server);
     if (started) started = generation.server.load_state(is_cancelled);
     // A changed one begins before the old one ends, which hands its partitions over.
-    for (const auto& mirror : copies_of(generation.config))
-      if (const auto* same = find(before, mirror.name); !same || same->fingerprint != mirror.fingerprint)
-        add_copy(begun.mirrors, generation.config, mirror);
-    for (auto& mirror : begun.mirrors)
-      if (started) started = mirror.start();
+    begun.copies =
+        runners_of(generation, changed(copy_fingerprints(generation.config), copy_fingerprints(this->config())));
+    for (auto& copy : begun.copies)
+      if (started) started = copy.start();
     if (started) started = generation.server.start(is_cancelled);
     if (!started) return started.error();
     return begun;
@@ -155,42 +185,45 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
   const auto& generation = begun->generation.back();
   const bool all_leave = generation.config.destination.fingerprint != before.destination.fingerprint ||
                          std::ranges::any_of(generations_, [](const auto& old) { return old.server.is_crowded(); });
-  const auto leaving = all_leave ? names_of(before.sources) : changed(before.sources, generation.config.sources);
+  const auto leaving = all_leave ? names_of(before.sources)
+                                 : changed(fingerprints_of(before.sources), fingerprints_of(generation.config.sources));
   {
     const std::unique_lock lock(mutex_);
     generations_.splice(generations_.end(), begun->generation);
   }
   configure_log(generation.config.log);
-  const auto gone = changed(copies_of(before), copies_of(generation.config));
+  const auto gone = changed(copy_fingerprints(before), copy_fingerprints(generation.config));
   log::milestone("configuration taken",
                  {{"sources", fmt::format("{}", fmt::join(names_of(generation.config.sources), ", "))},
                   {"drained", fmt::format("{}", fmt::join(leaving, ", "))},
                   {"changed_copies", fmt::format("{}", fmt::join(gone, ", "))}});
   for (auto old = generations_.begin(); &*old != &generation; ++old) old->server.retire(leaving, generation.server);
-  replace_mirrors(gone, std::move(begun->mirrors));
+  replace_copies(gone, std::move(begun->copies));
   look_after();
   return {};
 }
 
-void Service::replace_mirrors(const std::set<std::string>& gone, Mirrors begun) {
-  Mirrors ended;
+void Service::replace_copies(const std::set<std::string>& gone, Runners begun) {
+  Runners ended;
   {
     const std::unique_lock lock(mutex_);
-    for (auto mirror = mirrors_.begin(); mirror != mirrors_.end();) {
+    for (auto mirror = copies_.begin(); mirror != copies_.end();) {
       const auto next = std::next(mirror);
-      if (gone.contains(mirror->status().name)) ended.splice(ended.end(), mirrors_, mirror);
+      if (gone.contains(mirror->status().name)) ended.splice(ended.end(), copies_, mirror);
       mirror = next;
     }
-    mirrors_.splice(mirrors_.end(), begun);
+    copies_.splice(copies_.end(), begun);
   }
   if (ended.empty()) return;
   // Where a cluster does not answer that takes a while, in which signals and configurations still count.
-  const auto end = [all = std::make_shared<Mirrors>(std::move(ended))] {
+  const auto end = [all = std::make_shared<Runners>(std::move(ended))] {
     std::vector<std::function<void()>> ends;
-    for (auto& mirror : *all)
-      ends.push_back([&mirror] {
-        mirror.stop();
-        log::info(fmt::format("{} ended", mirror.configuration().kind()), {{"mirror", mirror.status().name}});
+    for (auto& copy : *all)
+      ends.push_back([&copy] {
+        copy.stop();
+        const auto& config = copy.configuration();
+        const log::Tag tag(config.kind(), config.name);
+        log::info(fmt::format("{} ended", config.kind()), {{"mirror", config.name}});
       });
     run_at_once(ends);
     all->clear();
@@ -213,13 +246,15 @@ void Service::follow_switch() {
   if (site) wanted.back().fingerprint += *site + std::hash<std::string>()(status.standby);
   // `start` is about the history from before the deployment. A topic that was created since a switch is copied whole.
   if (site && status.state && status.state->rank.term.value > 0) wanted.back().start = {};
-  if (wanted.size() == switch_mirror_.size() && changed(switch_mirror_, wanted).empty()) return;
+  if (fingerprints_of(wanted) == fingerprints_of(switch_mirror_)) return;
 
-  Mirrors begun;
-  if (const auto started = site ? begun.emplace_back(wanted.back(), *clusters[1 - *site]).start() : Result<>();
+  Runners begun;
+  if (const auto started =
+          site ? begun.emplace_back(std::make_unique<MirrorJob>(wanted.back()), *clusters[1 - *site]).start()
+               : Result<>();
       !started)
     return log::error(started.error().reason, {{"mirror", wanted.back().name}});
-  replace_mirrors(names_of(switch_mirror_), std::move(begun));
+  replace_copies(names_of(switch_mirror_), std::move(begun));
   const std::unique_lock lock(mutex_);
   switch_mirror_ = std::move(wanted);
 }
@@ -255,10 +290,9 @@ void Service::end(Generations::iterator generation) {
 bool Service::stop(const Endpoints& shared) {
   std::atomic<bool> all_through = true;
   std::vector<std::function<void()>> first, ends;
-  for (auto& mirror : mirrors_) {
-    const auto& merge = mirror.configuration().merge;
+  for (auto& copy : copies_) {
     // A merge may need a listener of this process for its last batches.
-    (merge && merge->listener ? first : ends).push_back([&mirror] { mirror.stop(); });
+    (copy.target() == kafka::Target::listener ? first : ends).push_back([&copy] { copy.stop(); });
   }
   run_at_once(first);
   for (auto& end : ending_) ends.push_back([&end] { end.wait(); });

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "config/config.hpp"
-#include "proxy/mirror/service/mirror.hpp"
+#include "proxy/copy/runner/runner.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
@@ -33,7 +33,8 @@ class Service {
   // How long such a server may last: its own connections go on with the certificates and passwords of its time.
   static constexpr std::chrono::hours retired_time_max{24};
 
-  // The configuration must be free of problems. `on_failure`: as the Server's.
+  // The configuration must be free of problems. `on_failure` is called on another thread when nothing can be served
+  // rightly any more, and the process must begin anew.
   Service(config::Config config, std::function<void()> on_failure);
 
   // `open`: sockets that listen already, as far as there are some.
@@ -57,7 +58,9 @@ class Service {
   std::shared_lock<std::shared_mutex> lock() const { return std::shared_lock(mutex_); }
   const config::Config& config() const { return generations_.back().config; }
   const Server& server() const { return generations_.back().server; }
-  const Mirrors& mirrors() const { return mirrors_; }  // and merges
+  const Runners& copies() const { return copies_; }  // the mirrors and merges
+  // That of the latest configuration. Null until a listener or a merge needs it.
+  std::shared_ptr<const StateStore> store() const;
   // Of the latest configuration's sources, since the program began.
   std::deque<Totals> totals() const;
 
@@ -66,10 +69,11 @@ class Service {
 
  private:
   struct Generation {
-    Generation(config::Config the_config, std::function<void()> on_failure)
-        : config(std::move(the_config)), server(config, std::move(on_failure)) {}
+    Generation(config::Config the_config, std::shared_ptr<SharedStore> the_store)
+        : config(std::move(the_config)), store(std::move(the_store)), server(config, store) {}
 
     config::Config config;
+    const std::shared_ptr<SharedStore> store;  // null with `state: off`
     Server server;
     const std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
   };
@@ -78,21 +82,22 @@ class Service {
   // What is new in a configuration, already at work.
   struct Begun {
     Generations generation;  // one
-    Mirrors mirrors;
+    Runners copies;
   };
 
   Result<Begun> begin(config::Config config, std::vector<int> open, const std::function<bool()>& is_cancelled);
   void end(Generations::iterator generation);
   void follow_switch();
-  void add_copy(Mirrors& mirrors, const config::Config& config, const config::Mirror& copy) const;
-  void replace_mirrors(const std::set<std::string>& gone, Mirrors begun);
+  std::shared_ptr<SharedStore> store_for(const config::Config& config) const;
+  static Runners runners_of(const Generation& generation, const std::set<std::string>& names);
+  void replace_copies(const std::set<std::string>& gone, Runners begun);
 
   std::function<void()> on_failure_;
   mutable std::shared_mutex mutex_;        // of all below, which one thread changes
   Generations generations_;                // the latest last
   std::map<std::string, Counters> ended_;  // what servers that have ended had counted, by source
-  Mirrors mirrors_;
-  std::vector<config::Mirror> switch_mirror_;  // none or one; that in `mirrors_`
+  Runners copies_;
+  std::vector<config::Mirror> switch_mirror_;  // none or one; that in `copies_`
   std::list<std::future<void>> ending_;        // mirrors that hand over what they had; whose thread uses this alone
 };
 

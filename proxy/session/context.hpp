@@ -46,7 +46,7 @@ class LoggedOnce {
   std::set<std::int64_t> numbers_;
 };
 
-// What all sessions of a source share. Made at start and never changed.
+// What all sessions of a source share. Made at start and never changed after that.
 struct SourceContext {
   std::size_t index;  // of its counters
   const config::Source& config;
@@ -55,6 +55,7 @@ struct SourceContext {
   std::map<std::int32_t, codec::Endpoint> endpoints;  // where clients reach a node
   codec::Advertise advertise;                         // the same, as the codec asks for it
   TlsContext tls;                                     // empty: plain
+  mapping::SourceIndex state_index = {};              // once the state topic is loaded
   std::vector<std::int16_t> denied_apis = {};         // keys
   std::vector<std::int16_t> hidden_apis = {};         // ... that clients are not told of: these and the destination's
   std::unique_ptr<LoggedOnce> aliases = std::make_unique<LoggedOnce>();         // producer ids past 31 bits

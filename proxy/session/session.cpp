@@ -27,7 +27,7 @@ bool is_quick(std::int16_t api_key) {
 
 std::optional<Collisions> make_collisions(const ServerContext& server, const SourceContext& source, const Ends& ends) {
   if (server.collisions == nullptr) return std::nullopt;
-  return Collisions(*server.collisions, {static_cast<std::uint32_t>(source.index)}, ends.client.address().to_string());
+  return Collisions(*server.collisions, source.state_index, ends.client.address().to_string());
 }
 
 Collisions* pointer_to(std::optional<Collisions>& collisions) {

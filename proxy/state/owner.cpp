@@ -54,17 +54,18 @@ Result<> StateOwner::run(const std::atomic<bool>& is_stopping) {
   next_patience_ = begin_ + patience_interval;
   if (auto opened = open(); !opened) return opened;
   state_.start();
+  for (auto& enrolment : calls_.take_enrolments()) enrolments_.add(std::move(enrolment));
   while (!is_stopping && result_) {
     carry_out();
     const bool has_more = reader_->poll(records_at_a_time);
     look_at_writer(writer_->poll());
+    look_at_problems();
+    look_at_enrolments();
     for (const auto& identity : calls_.take_requests()) state_.work_on(identity, now());
     if (now() >= state_.next_tick()) state_.tick(now());
     carry_out();
     take_finished();
-    look_at_problems();
     look_at_policy();
-    if (!is_started_) look_at_start();
     if (Clock::now() >= next_report_) report();
     if (has_more) continue;
     const auto until_tick = std::max(state_.next_tick() - now(), mapping::Duration::zero());
@@ -150,6 +151,7 @@ void StateOwner::on_end(std::int32_t partition) {
               {{"topic", config_.topic}});
   }
   state_.at_end(partition, now());
+  enrolments_.at_end(partition);
 }
 
 // ---- What is written
@@ -174,8 +176,10 @@ void StateOwner::on_written(std::uint64_t id, rd_kafka_resp_err_t error) {
 
 // Also before anything is to be written: that it may not be is better said at the start.
 void StateOwner::look_at_writer(rd_kafka_resp_err_t error) {
-  if (is_started_ || error == RD_KAFKA_RESP_ERR_NO_ERROR) return;
-  if (auto refused = refusal_of(StateOperation::write, error, config_.topic)) fail(std::move(*refused));
+  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  auto refused = refusal_of(StateOperation::write, error, config_.topic);
+  if (refused && is_started_) enrolments_.refuse_all(*refused);
+  if (refused && !is_started_) fail(std::move(*refused));
 }
 
 void StateOwner::carry_out() {
@@ -193,7 +197,7 @@ void StateOwner::take_finished() {
     if (outcome == mapping::Outcome::mapped) continue;
     unserved_.write(log::Level::warn, "a producer has no salt",
                     {{"reason", std::string(describe(outcome))},
-                     {"source", cluster_ids_[identity.source.value]},
+                     {"source", state_.cluster_id(identity.source)},
                      {"topic_id", identity.topic_id.text()},
                      {"partition", std::to_string(identity.partition)},
                      {"producer_id", std::to_string(identity.pid.value)}});
@@ -232,16 +236,24 @@ void StateOwner::hold_salts() {
   state_.set_durable(false);
 }
 
-void StateOwner::look_at_start() {
+// Nobody is enrolled to a store that may still fail to start.
+void StateOwner::look_at_enrolments() {
+  if (!result_) return;
+  for (auto& enrolment : calls_.take_enrolments()) enrolments_.add(std::move(enrolment));
+  const bool is_registering = enrolments_.advance();
+  if (!is_started_) look_at_start(is_registering);
+  if (is_started_) enrolments_.announce();
+}
+
+void StateOwner::look_at_start(bool is_registering) {
   const auto at = Clock::now();
-  if (state_.is_ready()) {
+  if (state_.is_ready() && !is_registering) {
     is_started_ = true;
     log::info("state topic loaded", {{"topic", config_.topic},
                                      {"records", std::to_string(status_.records_read)},
                                      {"salted", std::to_string(state_.counts().salts)},
                                      {"milliseconds", in_milliseconds(at - begin_)}});
     report();
-    calls_.started();
   } else if (at >= next_patience_) {
     next_patience_ = at + patience_interval;
     log::warn("still loading the state topic; accepting no connections until it is loaded",

@@ -24,17 +24,16 @@ class StateOwner {
  public:
   struct Calls {
     std::function<std::set<mapping::Identity>()> take_requests;
+    std::function<std::vector<std::weak_ptr<Enrolment>>()> take_enrolments;
     std::function<void(const StateStore::Status&)> report;
-    std::function<void()> started;
   };
 
-  // `cluster_ids` of the sources, by SourceIndex.
   StateOwner(const config::Destination& destination, const config::StateTopic& config, mapping::State& state,
-             const std::vector<std::string>& cluster_ids, Wake& wake, Calls calls)
+             Enrolments& enrolments, Wake& wake, Calls calls)
       : destination_(destination),
         config_(config),
         state_(state),
-        cluster_ids_(cluster_ids),
+        enrolments_(enrolments),
         wake_(wake),
         calls_(std::move(calls)) {}
 
@@ -55,7 +54,8 @@ class StateOwner {
   void look_at_writer(rd_kafka_resp_err_t error);
   void carry_out();
   void take_finished();
-  void look_at_start();
+  void look_at_enrolments();
+  void look_at_start(bool is_registering);
   void look_at_problems();
   void look_at_policy();
   void hold_salts();
@@ -65,7 +65,7 @@ class StateOwner {
   const config::Destination& destination_;
   const config::StateTopic& config_;
   mapping::State& state_;
-  const std::vector<std::string>& cluster_ids_;
+  Enrolments& enrolments_;
   Wake& wake_;
   Calls calls_;
   std::unique_ptr<StateReader> reader_;

@@ -22,40 +22,34 @@ mapping::StateSettings settings_of(const config::StateTopic& config) {
   return settings;
 }
 
-std::vector<std::string> cluster_ids_of(const std::vector<mapping::Source>& sources) {
-  std::vector<std::string> ids;
-  for (const auto& source : sources) ids.push_back(source.cluster_id);
-  return ids;
-}
-
 }  // namespace
 
-StateStore::StateStore(const config::Destination& destination, const config::StateTopic& config,
-                       std::vector<mapping::Source> sources, std::function<void()> on_failure)
-    : destination_(destination),
-      config_(config),
+StateStore::StateStore(config::Destination destination, config::StateTopic config, std::function<void()> on_failure)
+    : destination_(std::move(destination)),
+      config_(std::move(config)),
       on_failure_(std::move(on_failure)),
-      cluster_ids_(cluster_ids_of(sources)),
-      state_(settings_of(config), std::move(sources)) {}
+      state_(settings_of(config_), {}) {}
 
 StateStore::~StateStore() {
-  stop();
-}
-
-void StateStore::start() {
-  thread_ = std::thread([this] { run(); });
-}
-
-std::optional<Result<>> StateStore::wait_started(std::chrono::milliseconds timeout) {
-  std::unique_lock lock(mutex_);
-  started_.wait_for(lock, timeout, [&] { return start_result_.has_value(); });
-  return start_result_;
-}
-
-void StateStore::stop() {
   is_stopping_ = true;
   wake_.notify();
   if (thread_.joinable()) thread_.join();
+}
+
+std::shared_ptr<const Enrolment> StateStore::enrol(mapping::Source source) {
+  const auto enrolment = std::make_shared<Enrolment>(std::move(source));
+  const std::lock_guard lock(mutex_);
+  if (failure_) enrolment->decide(*failure_);
+  std::erase_if(enrolments_, [](const auto& one) { return one.expired(); });
+  enrolments_.push_back(enrolment);
+  if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+  wake_.notify();
+  return enrolment;
+}
+
+bool StateStore::has_failed_to_start() const {
+  const std::lock_guard lock(mutex_);
+  return failure_ && !has_started_;
 }
 
 void StateStore::request_work(const mapping::Identity& identity) {
@@ -71,7 +65,12 @@ StateStore::Status StateStore::status() const {
   return status_;
 }
 
-std::vector<mapping::State::RegisteredSource> StateStore::registrations() const {
+std::uint64_t StateStore::salts_of(mapping::SourceIndex source) const {
+  const std::lock_guard lock(mutex_);
+  return source.value < salts_by_source_.size() ? salts_by_source_[source.value] : 0;
+}
+
+std::shared_ptr<const StateStore::Registrations> StateStore::registrations() const {
   const std::lock_guard lock(mutex_);
   return registrations_;
 }
@@ -81,13 +80,9 @@ std::set<mapping::Identity> StateStore::take_requests() {
   return std::exchange(requests_, {});
 }
 
-void StateStore::finish_start(Result<> result) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (start_result_) return;
-    start_result_ = std::move(result);
-  }
-  started_.notify_all();
+std::vector<std::weak_ptr<Enrolment>> StateStore::take_enrolments() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(enrolments_, {});
 }
 
 Result<> StateStore::prepare_topic() {
@@ -107,27 +102,31 @@ Result<> StateStore::prepare_topic() {
 }
 
 void StateStore::run() {
+  Enrolments enrolments(state_, config_.partitions);
   auto result = prepare_topic();
   if (result) {
-    StateOwner owner(destination_, config_, state_, cluster_ids_, wake_,
-                     {[this] { return take_requests(); },
+    StateOwner owner(destination_, config_, state_, enrolments, wake_,
+                     {[this] { return take_requests(); }, [this] { return take_enrolments(); },
                       [this](const Status& status) {
-                        auto registrations = state_.registrations();
+                        auto registrations = std::make_shared<const Registrations>(state_.registrations());
                         const std::lock_guard lock(mutex_);
+                        has_started_ = status.is_ready;
                         status_ = status;
                         registrations_ = std::move(registrations);
-                      },
-                      [this] { finish_start({}); }});
+                        salts_by_source_ = state_.salts_by_source();
+                      }});
     result = owner.run(is_stopping_);
   }
-  const bool was_started = wait_started(std::chrono::milliseconds(0)).has_value();
+  const auto failure = result ? Failure{"stopped"} : result.error();
   {
     const std::lock_guard lock(mutex_);
     status_.is_ready = false;
+    failure_ = failure;
   }
-  finish_start(result ? Failure{"stopped"} : result);
-  if (was_started && !result) {
-    log::error(result.error().reason);
+  for (auto& enrolment : take_enrolments()) enrolments.add(std::move(enrolment));
+  enrolments.refuse_all(failure);
+  if (has_started_ && !result) {
+    log::error(failure.reason);
     if (on_failure_) on_failure_();
   }
 }

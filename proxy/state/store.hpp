@@ -2,7 +2,6 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -17,6 +16,7 @@
 #include "mapping/state/state.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/wake.hpp"
+#include "proxy/state/enrolments.hpp"
 
 namespace proxy {
 
@@ -29,25 +29,22 @@ class StateStore {
  public:
   static constexpr std::size_t requests_max = 10'000;  // that wait; sessions ask again anyway
 
-  // `sources` in the order of the configuration: a SourceIndex is a place in it. `on_failure` is called at most once,
-  // on the store's thread, when the topic lost records that had been read: nothing may be served from then on, and the
-  // process must begin anew.
-  StateStore(const config::Destination& destination, const config::StateTopic& config,
-             std::vector<mapping::Source> sources, std::function<void()> on_failure = {});
+  // `on_failure` is called at most once, on the store's thread, when the topic lost records that had been read: nothing
+  // may be served from then on, and the process must begin anew.
+  StateStore(config::Destination destination, config::StateTopic config, std::function<void()> on_failure = {});
+  // Ends the thread; within two seconds. Writes under way count as failed.
   ~StateStore();
   StateStore(const StateStore&) = delete;
   StateStore& operator=(const StateStore&) = delete;
 
-  // Begins: makes or checks the topic, loads it, and registers the sources in it. While the destination cannot be
-  // reached that is tried for ever. To be called once.
-  void start();
+  // Has the source registered in the topic; on any thread. Of sources with one region, the first to ask owns it. The
+  // first call starts the store, which creates or checks the topic and loads it. While the destination cannot be
+  // reached that is tried for ever. A failure says what to do about it.
+  std::shared_ptr<const Enrolment> enrol(mapping::Source source);
+  // The store has given up, and refuses every source.
+  bool has_failed_to_start() const;
 
-  // Waits for the beginning to be over, at most `timeout`. Nothing: it is not yet. A failure says what to do about it;
-  // the store has given up then.
-  std::optional<Result<>> wait_started(std::chrono::milliseconds timeout);
-
-  // Ends the thread; within two seconds. Writes under way count as failed.
-  void stop();
+  const std::string& topic() const { return config_.topic; }
 
   // For decide() and see_chained(), on any thread.
   mapping::State& state() { return state_; }
@@ -69,28 +66,32 @@ class StateStore {
     std::array<std::uint64_t, mapping::outcomes> works_by_outcome{};  // finished works, by mapping::Outcome
   };
   Status status() const;
-  std::vector<mapping::State::RegisteredSource> registrations() const;  // as of the last second, too
+  // As of the last second, too.
+  using Registrations = std::vector<mapping::State::RegisteredSource>;
+  std::shared_ptr<const Registrations> registrations() const;
+  std::uint64_t salts_of(mapping::SourceIndex source) const;
 
  private:
   void run();
   Result<> prepare_topic();
   std::set<mapping::Identity> take_requests();
-  void finish_start(Result<> result);
+  std::vector<std::weak_ptr<Enrolment>> take_enrolments();
 
-  const config::Destination& destination_;
-  const config::StateTopic& config_;
+  const config::Destination destination_;
+  const config::StateTopic config_;
   std::function<void()> on_failure_;
-  std::vector<std::string> cluster_ids_;
   mapping::State state_;
   Wake wake_;
   std::atomic<bool> is_stopping_ = false;
 
-  mutable std::mutex mutex_;  // of all below
-  std::condition_variable started_;
-  std::optional<Result<>> start_result_;
+  mutable std::mutex mutex_;                          // of all below
+  std::optional<Failure> failure_;                    // why the thread has ended
+  std::vector<std::weak_ptr<Enrolment>> enrolments_;  // that the owner has not taken yet
+  bool has_started_ = false;
   std::set<mapping::Identity> requests_;
   Status status_;
-  std::vector<mapping::State::RegisteredSource> registrations_;
+  std::shared_ptr<const Registrations> registrations_ = std::make_shared<const Registrations>();
+  std::vector<std::uint64_t> salts_by_source_;
 
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-#include "config/merge_values.hpp"
+#include "config/merges.hpp"
 #include "tests/config/files.hpp"
 
 namespace config::test {
@@ -20,10 +20,10 @@ TEST_CASE("a merge needs its source's servers and its topics, and no listener") 
   REQUIRE(loaded.problems.empty());
   CHECK(loaded.config.mirrors.empty());
   const auto& copy = loaded.config.merges.at(0);
-  CHECK(copy.merge->into == "all");
-  CHECK(copy.merge->partitions == 3);
+  CHECK(copy.into == "all");
+  CHECK(copy.partitions == 3);
   CHECK(copy.start.kind == Start::Kind::latest);
-  CHECK(copy.merge->region == 16U);
+  CHECK(copy.region == 16U);
   CHECK(copy.rate_max == 1U << 20U);
   CHECK(&destination_of(loaded.config, copy) == &loaded.config.destination);
 }

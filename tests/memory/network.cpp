@@ -323,6 +323,7 @@ class MemoryTransport final : public kafka::Transport {
   }
   std::string principal() const override { return process_->principal; }
   kafka::FetchPressure fetch_pressure() const override { return kafka::FetchPressure::none; }
+  bool is_listener() const override { return process_->listener != nullptr; }
 
  private:
   std::shared_ptr<const Process> process_;

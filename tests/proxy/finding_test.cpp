@@ -1,4 +1,4 @@
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/finding.hpp"
 
 #include <regex>
 

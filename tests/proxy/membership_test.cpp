@@ -1,4 +1,4 @@
-#include "proxy/mirror/service/membership.hpp"
+#include "proxy/copy/runner/membership.hpp"
 
 #include <chrono>
 #include <future>

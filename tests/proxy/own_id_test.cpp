@@ -1,4 +1,4 @@
-#include "proxy/mirror/replication/own_id.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 
 #include "tests/support/catch.hpp"
 

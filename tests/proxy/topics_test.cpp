@@ -1,4 +1,4 @@
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 #include <string>
 

@@ -2,7 +2,7 @@
 #include <boost/json.hpp>
 
 #include "proxy/switching/journal/formats.hpp"
-#include "tests/standby/pair.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/switching/expectations.hpp"
 #include "tests/switching/incidents.hpp"
 

@@ -1,5 +1,5 @@
 // A failover does what it can, and its exit code says what it could not.
-#include "tests/standby/pair.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {

@@ -1,6 +1,6 @@
 #pragma once
 #include "mapping/term.hpp"
-#include "tests/standby/world.hpp"
+#include "tests/copy/world.hpp"
 
 namespace switch_simulation {
 

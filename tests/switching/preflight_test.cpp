@@ -1,7 +1,6 @@
 // What the preflight refuses, and that its remedies and overrides lead to a switch.
 #include "proxy/switching/journal/formats.hpp"
 #include "tests/memory/wire/group_messages.hpp"
-#include "tests/standby/pair.hpp"
 #include "tests/switching/client.hpp"
 #include "tests/switching/expectations.hpp"
 #include "tests/switching/group_application.hpp"

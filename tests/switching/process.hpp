@@ -2,7 +2,7 @@
 #include <array>
 
 #include "proxy/switching/journal/journals.hpp"
-#include "tests/standby/world.hpp"
+#include "tests/copy/world.hpp"
 
 namespace switch_simulation {
 

@@ -1,7 +1,7 @@
 // Serving depends on the active cluster alone.
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 #include "proxy/switching/journal/formats.hpp"
-#include "tests/standby/pair.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/switching/expectations.hpp"
 #include "tests/switching/incidents.hpp"
 

@@ -1,7 +1,7 @@
 // One test for each way in which a switch can end.
 #include "proxy/switching/handover/transaction_mover.hpp"
 #include "proxy/switching/journal/formats.hpp"
-#include "tests/standby/pair.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {

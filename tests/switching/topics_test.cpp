@@ -6,7 +6,7 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
-#include "tests/standby/pair.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/switching/deployment.hpp"
 
 namespace switch_simulation {

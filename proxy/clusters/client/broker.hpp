@@ -121,6 +121,13 @@ class Broker {
   virtual Async<ScramUsers> describe_scram_users() = 0;
 };
 
+// What a client's addresses must lead to.
+enum class Target {
+  brokers,
+  listener,  // of the proxy, for one source
+  either,    // the first connection decides
+};
+
 // How one client reaches the brokers of a cluster.
 class Transport {
  public:
@@ -136,6 +143,9 @@ class Transport {
   virtual std::string principal() const = 0;
 
   virtual FetchPressure fetch_pressure() const = 0;
+
+  // Whether the brokers are behind a listener of the proxy. Known once one has responded.
+  virtual bool is_listener() const = 0;
 };
 
 }  // namespace proxy::kafka

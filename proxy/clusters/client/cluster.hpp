@@ -64,6 +64,7 @@ class Cluster {
   // One of Kafka's tools with the options that connect an administrator to this cluster.
   std::string tool_command(std::string_view tool) const;
   std::string principal() const { return transport_->principal(); }
+  bool is_listener() const { return transport_->is_listener(); }
   FetchPressure fetch_pressure() const { return transport_->fetch_pressure(); }
   const std::vector<config::HostPort>& bootstrap_servers() const { return bootstrap_servers_; }
   const std::string& role() const { return role_; }

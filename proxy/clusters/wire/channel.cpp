@@ -10,15 +10,22 @@
 namespace proxy::kafka {
 namespace {
 
-// The listener of another source would give this source's producers the IDs of that one's.
-void require_listener(const std::string& address, const std::optional<std::string>& source,
-                      const std::string& expected) {
+// `source` is nothing for a broker. A client that writes unmapped IDs must never reach one, and the listener of another
+// source would give this source's producers the IDs of that one's.
+void require_target(const std::string& address, const std::optional<std::string>& source, const std::string& expected,
+                    Target& target) {
+  if (target == Target::either && !source) target = Target::brokers;
+  if (target == Target::brokers && !source) return;
+  if (target == Target::brokers)
+    throw Error(Code::wrong_listener, address +
+                                          " is a listener of the mirrorpid proxy, but another address of the "
+                                          "destination is a broker. Name only brokers, or only listeners");
   if (!source)
     throw Error(Code::wrong_listener,
                 address +
                     " is not a listener of the mirrorpid proxy (0.3 or later). Producer IDs would collide there, and "
-                    "brokers would drop records as duplicates. Start `mirrorpid serve` and give --to or `listener` the "
-                    "source's `listen` address, or use `mirrorpid mirror`");
+                    "brokers would drop records as duplicates. Name only the source's `listen` address, or only "
+                    "brokers: in a file, leave out `listener` for that");
   const auto id = mapping::ClusterId::parse(expected);
   if (*source != expected && (!id || id != mapping::ClusterId::parse(*source)))
     throw Error(
@@ -26,6 +33,7 @@ void require_listener(const std::string& address, const std::optional<std::strin
         fmt::format("{} is the proxy's listener for cluster {}, but --from is cluster {}. Give --to or `listener` the "
                     "listener of that source, or correct its `cluster_id` in the proxy's configuration",
                     address, *source, expected));
+  target = Target::listener;
 }
 
 }  // namespace
@@ -62,13 +70,16 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   }
 
   asio::awaitable<void> open(config::HostPort address, ClientOptions options, std::string cluster_id,
-                             std::optional<std::string> listener_of) {
+                             std::shared_ptr<Expectation> expectation, std::string listener_of) {
+    const bool may_be_listener = expectation->target != Target::brokers;
+    // The proxy takes a connection with the program's usual client id for a loop, and closes it.
+    if (may_be_listener) options.client_id = "mirrorpid-merge";
     auto opened = co_await BrokerConnection::open(std::move(address), std::move(options));
     check(opened);
-    if (listener_of) {
+    if (may_be_listener) {
       const auto source = co_await (*opened)->ask_listener_source();
       check(source);
-      require_listener(name, *source, *listener_of);
+      require_target(name, *source, listener_of, expectation->target);
     }
     // An advertised address can lead to another cluster, whose logs would then pass for this one's.
     if (!cluster_id.empty()) {
@@ -125,8 +136,6 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
 Channel::Channel(Endpoint endpoint, ClientOptions options)
     : endpoint_(std::move(endpoint)), options_(std::move(options)) {
   options_.progress_min = 4096;
-  // The proxy takes a connection with the program's usual client id for a loop, and closes it.
-  if (endpoint_.listener_of != nullptr) options_.client_id = "mirrorpid-merge";
 }
 
 Channel::~Channel() {
@@ -144,8 +153,9 @@ Async<codec::Version> Channel::ready(const Call& call) {
       if (++connects > connects_max)
         throw Error(Code::no_response, to_string(endpoint_.address) + " closes new connections");
       connection_ = std::make_shared<Connection>(endpoint_.loop, endpoint_.address);
-      const auto listener_of = endpoint_.listener_of ? std::optional(*endpoint_.listener_of) : std::nullopt;
-      connection_->spawn(connection_->open(endpoint_.address, options_, endpoint_.cluster_id, listener_of));
+      const auto* listener_of = endpoint_.expectation->listener_of;
+      connection_->spawn(connection_->open(endpoint_.address, options_, endpoint_.cluster_id, endpoint_.expectation,
+                                           listener_of ? *listener_of : ""));
     }
     const auto connection = connection_;
     if (connection->can_write()) break;

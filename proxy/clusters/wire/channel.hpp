@@ -2,16 +2,23 @@
 #include <memory>
 
 #include "proxy/clusters/broker_connection.hpp"
+#include "proxy/clusters/client/broker.hpp"
 #include "proxy/clusters/client/error.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy::kafka {
 
+// What all connections of a client must lead to; see TransportOptions. The first one replaces Target::either.
+struct Expectation {
+  Target target = Target::brokers;
+  const std::string* listener_of = nullptr;
+};
+
 struct Endpoint {
   EventLoop& loop;
   config::HostPort address;
-  const std::string& cluster_id;             // that the broker must report; empty: not known yet
-  const std::string* listener_of = nullptr;  // see TransportOptions
+  const std::string& cluster_id;  // that the broker must report; empty: not known yet
+  std::shared_ptr<Expectation> expectation = std::make_shared<Expectation>();
 };
 
 // A pipelined connection to one broker. It connects on demand, reconnects before a SASL session expires, and pauses

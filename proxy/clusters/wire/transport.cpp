@@ -11,21 +11,22 @@ class WireTransport final : public Transport {
       : loop_(loop),
         access_(std::move(access)),
         budget_(loop, options.memory_max, options.rate_max),
-        listener_of_(options.listener_of) {}
+        expectation_(std::make_shared<Expectation>(Expectation{options.target, options.listener_of})) {}
 
   Scheduler& scheduler() const override { return loop_; }
   std::string principal() const override { return access_->principal(); }
   FetchPressure fetch_pressure() const override { return budget_.pressure(); }
+  bool is_listener() const override { return expectation_->target == Target::listener; }
 
   std::shared_ptr<Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
-    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id, listener_of_}, *access_, budget_);
+    return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id, expectation_}, *access_, budget_);
   }
 
  private:
   EventLoop& loop_;
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
-  const std::string* listener_of_;
+  std::shared_ptr<Expectation> expectation_;
 };
 
 }  // namespace

@@ -8,7 +8,8 @@ namespace proxy::kafka {
 struct TransportOptions {
   std::size_t memory_max = 64 << 20;  // bytes
   std::uint64_t rate_max = 0;         // bytes per second; 0: unlimited
-  // If set, every connection must lead to the proxy's listener for the cluster with this id. It outlives the client.
+  Target target = Target::brokers;
+  // The id of the source cluster whose listener that must be. It outlives the client.
   const std::string* listener_of = nullptr;
 };
 

@@ -1,4 +1,3 @@
-#include "config/merge_values.hpp"
 #include "config/mirrors.hpp"
 #include "proxy/commands/cli/mirror_options.hpp"
 #include "proxy/commands/switch.hpp"
@@ -38,37 +37,6 @@ Options file_options() {
       {"--mirror", "NAME", "Which mirror of the file, if it has several"}};
 }
 
-// What `mirror` and `merge` share.
-Options copy_options() {
-  return {{"--once", "", "Exit when the records that exist now are copied"},
-          {"--rate", "SIZE", "Maximum bytes per second, such as 200MiB"},
-          {"--memory", "SIZE", "Memory for records (default: 64MiB)"},
-          {"--session-timeout", "DURATION", "Time until another instance takes over from a failed one (default: 10s)"},
-          {"--replication-factor", "N",
-           "Replicas of new copies (default: as at the source, or the destination's default if higher)"}};
-}
-
-Options merge_options() {
-  Options all{
-      {"--from", "HOST:PORT,...", "Bootstrap servers of the source cluster"},
-      {"--to", "HOST:PORT,...", "The proxy's listener for that source"},
-      {"--source-config", "FILE", "Client properties for the --from cluster"},
-      {"--destination-config", "FILE", "Client properties for the --to listener"},
-      {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
-      {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
-      {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
-      {"--chained", "auto|copy|skip",
-       "Records that were merged into the source (default: auto, which skips the destination's)"},
-      {"--exclude", "PATTERN,...", "Topics to leave out"},
-      {"--group,--instance-group", "NAME",
-       "The instances' consumer group at the source, for one --into only (default: named after the destination and "
-       "--into)"}};
-  std::ranges::copy(copy_options(), std::back_inserter(all));
-  all.push_back(log_level_option());
-  all.push_back(format_option());
-  return all;
-}
-
 Options mirror_options() {
   return {{"--dry-run", "", "Check both clusters and estimate the copy; change nothing"},
           {"--trial", "",
@@ -97,29 +65,9 @@ Options cutover_options(const Options& own) {
   return options_with({sync_options(), file_options(), own, shared});
 }
 
-MirrorCommand read_copy(const Arguments& arguments) {
-  auto command = read_mirror_options(arguments);
-  command.is_once = arguments.has("--once");
-  arguments.read("--start", command.mirror.start, config::parse_start);
-  arguments.read("--rate", command.mirror.rate_max, config::parse_rate);
-  arguments.read("--memory", command.mirror.memory_max, config::parse_memory);
-  arguments.read("--session-timeout", command.mirror.session_timeout, config::parse_session_timeout);
-  arguments.read("--replication-factor", command.mirror.replication_factor, config::parse_replication_factor);
-  return command;
-}
-
-int run_merge(const Arguments& arguments) {
-  auto command = read_copy(arguments);
-  command.mirror.name = "merge";
-  auto& merge = command.mirror.merge.emplace();
-  arguments.read("--into", merge.into, config::parse_merged_topic);
-  arguments.read("--partitions", merge.partitions, config::parse_partition_count);
-  arguments.read("--chained", merge.chained, config::parse_chained);
-  return mirror(std::move(command));
-}
-
 int run_mirror(const Arguments& arguments) {
-  auto command = read_copy(arguments);
+  auto command = read_mirror_options(arguments);
+  read_copy_options(arguments, command, command.mirror);
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
@@ -194,15 +142,6 @@ std::vector<Command> mirror_commands() {
        .run = run_mirror,
        .instead_of_config = "`mirrorpid serve --config FILE` runs the mirrors of a file, and `mirrorpid check --config "
                             "FILE --connect` is their dry run"},
-      {.name = "merge",
-       .summary = "Copy topics through the proxy, keeping their batches",
-       .task = Task::merge,
-       .usages = {direct},
-       .options = merge_options(),
-       .operands = Operands::topics,
-       .examples = {"merge --from eu:9092 --to mirrorpid:19092 orders --into all-orders"},
-       .run = run_merge,
-       .instead_of_config = "`mirrorpid serve --config FILE` runs the merges of a file"},
       {.name = "verify",
        .summary = "Compare topics record by record, and group offsets with --groups",
        .task = Task::mirror,

@@ -6,45 +6,10 @@
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
 #include "proxy/commands/configuration.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/copy/model/selection.hpp"
 
 namespace proxy::cli {
 namespace {
-
-template <typename Parse>
-auto read_list(const std::string& name, const std::vector<std::string>& values, Parse parse) {
-  std::vector<decltype(Arguments::parsed(name, name, parse))> items;
-  for (const auto& value : values)
-    for (const auto& item : config::split_list(value)) items.push_back(Arguments::parsed(name, item, parse));
-  return items;
-}
-
-std::vector<config::HostPort> read_servers(const Arguments& arguments, const std::string& name) {
-  arguments.required(name);
-  return read_list(name, arguments.values(name), config::parse_host_port);
-}
-
-std::vector<std::string> read_patterns(const std::string& name, const std::vector<std::string>& values) {
-  auto patterns = read_list(name, values, config::parse_pattern);
-  for (const auto& pattern : patterns)
-    if (const auto warning = config::pattern_warning(pattern)) log::warn(*warning);
-  return patterns;
-}
-
-void read_clusters(const Arguments& arguments, SourceServers source, MirrorCommand& command) {
-  if (arguments.has("--mirror")) throw UsageError("--mirror names a mirror in a file: add --config FILE");
-  auto& mirror = command.mirror;
-  mirror.name = "mirror";
-  if (source == SourceServers::required || arguments.has("--from"))
-    mirror.source.bootstrap_servers = read_servers(arguments, "--from");
-  command.destination.bootstrap_servers = read_servers(arguments, "--to");
-  mirror.source.client_key = "--source-config";
-  command.destination.client_key = "--destination-config";
-  arguments.read("--source-config", command.source_properties, config::parse_not_empty);
-  arguments.read("--destination-config", command.destination_properties, config::parse_not_empty);
-  mirror.group = arguments.value("--instance-group");
-  arguments.read("--prefix", mirror.topic_prefix, config::parse_topic_part);
-}
 
 const config::Mirror& choose_mirror(const Arguments& arguments, const std::vector<config::Mirror>& mirrors) {
   const auto path = arguments.value("--config"), name = arguments.value("--mirror");
@@ -95,21 +60,18 @@ void narrow(config::Mirror& mirror, std::vector<std::string> topics) {
 MirrorCommand read_mirror_options(const Arguments& arguments, SourceServers source) {
   MirrorCommand command;
   auto& mirror = command.mirror;
-  command.format = arguments.format();
-  command.log_level = arguments.log_level();
-  log::configure(command.log_level, command.format == Format::json);
+  read_output_options(arguments, command);
   command.is_dry_run = arguments.has("--dry-run");
-  auto topics = read_patterns("TOPIC", arguments.operands);
   if (arguments.has("--config")) {
+    auto topics = read_patterns("TOPIC", arguments.operands);
     read_file(arguments, command);
     if (!topics.empty()) narrow(mirror, std::move(topics));
+    read_exclusions(arguments, mirror);
   } else {
-    read_clusters(arguments, source, command);
-    if (topics.empty()) throw UsageError("at least one TOPIC is required; '.*' selects all topics");
-    mirror.topics = std::move(topics);
+    if (arguments.has("--mirror")) throw UsageError("--mirror names a mirror in a file: add --config FILE");
+    read_clusters_and_topics(arguments, command, mirror, source);
+    arguments.read("--prefix", mirror.topic_prefix, config::parse_topic_part);
   }
-  for (auto& pattern : read_patterns("--exclude", arguments.values("--exclude")))
-    mirror.exclude.push_back(std::move(pattern));
   if (arguments.has("--groups")) mirror.groups = read_patterns("--groups", arguments.values("--groups"));
   mirror.acls = mirror.acls || arguments.has("--acls");
   mirror.quotas = mirror.quotas || arguments.has("--quotas");

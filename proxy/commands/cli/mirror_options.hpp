@@ -1,9 +1,7 @@
 #pragma once
-#include "proxy/commands/cli/syntax.hpp"
+#include "proxy/commands/cli/copy_options.hpp"
 
 namespace proxy::cli {
-
-enum class SourceServers { required, optional };
 
 // Reads the connection and selection options, or the mirror that --config names. Throws UsageError.
 MirrorCommand read_mirror_options(const Arguments& arguments, SourceServers source = SourceServers::required);

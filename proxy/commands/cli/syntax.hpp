@@ -72,6 +72,7 @@ struct Command {
 Option format_option();
 Option log_level_option();
 
+Command merge_command();
 std::vector<Command> mirror_commands();
 Command switch_command();
 std::vector<Command> service_commands();

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/access/owned_topics.hpp"
 #include "proxy/mirror/access/plan_writer.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -7,8 +7,8 @@
 #include <boost/json/serialize.hpp>
 #include <charconv>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/lifecycle/internal_topic.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -1,7 +1,7 @@
 #include "proxy/mirror/access/owned_topics.hpp"
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 
 namespace proxy {
 namespace {

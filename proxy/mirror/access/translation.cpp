@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
+#include "proxy/copy/topics/adjustments.hpp"
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/assessment/divergence.hpp"
-#include "proxy/mirror/lifecycle/adjustments.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/lifecycle/groups.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"

@@ -1,6 +1,6 @@
 #pragma once
+#include "proxy/copy/model/finding.hpp"
 #include "proxy/mirror/assessment/facts.hpp"
-#include "proxy/mirror/model/finding.hpp"
 
 namespace proxy::assessment {
 

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
-#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/verify/existing_copy.hpp"
 #include "proxy/mirror/verify/lost_records.hpp"
 

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/validation.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::assessment {
 namespace {

@@ -1,10 +1,10 @@
 #include "proxy/mirror/assessment/validation.hpp"
 
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/own_id.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/access/acl_matching.hpp"
 #include "proxy/mirror/access/owned_topics.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
 
 namespace proxy::assessment {
 namespace {

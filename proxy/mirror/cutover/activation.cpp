@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/cutover/restoration.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
 #include "proxy/mirror/lifecycle/replicas.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -1,5 +1,5 @@
 #include "proxy/mirror/cutover/claim.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"

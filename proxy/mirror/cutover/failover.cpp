@@ -1,10 +1,10 @@
 // `failover`: promotes copies as they are, without their source.
 #include "proxy/base/finally.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 
 namespace proxy::cutover {
 namespace {

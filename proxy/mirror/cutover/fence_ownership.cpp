@@ -1,7 +1,7 @@
 #include "proxy/mirror/cutover/fence_ownership.hpp"
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -1,6 +1,6 @@
 #include "proxy/mirror/cutover/fence_target.hpp"
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 
 namespace proxy::cutover {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/finding.hpp"
 
 // What the steps of a cutover find, beyond the assessment.
 namespace proxy::cutover::found {

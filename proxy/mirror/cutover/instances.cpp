@@ -4,8 +4,8 @@
 
 #include "config/patterns.hpp"
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

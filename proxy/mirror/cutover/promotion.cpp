@@ -1,5 +1,7 @@
 // `promote`: the planned move of topics to their copies, in which nothing is lost.
 #include "proxy/base/finally.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/drain.hpp"
@@ -7,8 +9,6 @@
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/cutover/rollback.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

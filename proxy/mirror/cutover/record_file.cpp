@@ -10,7 +10,7 @@
 
 #include "codec/cursor.hpp"
 #include "codec/varint.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

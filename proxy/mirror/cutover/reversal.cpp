@@ -1,4 +1,6 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
@@ -8,8 +10,6 @@
 #include "proxy/mirror/cutover/instances.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/cutover/record_file.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

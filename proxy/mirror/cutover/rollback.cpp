@@ -4,11 +4,11 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 
 namespace proxy::cutover {
 

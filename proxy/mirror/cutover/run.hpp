@@ -1,8 +1,8 @@
 #pragma once
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/cutover/report.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 
 // The commands that move applications between a source and its copy. docs/failover.md describes their steps.

@@ -1,9 +1,9 @@
 #include "proxy/mirror/cutover/seal.hpp"
 
 #include "codec/frame.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/read.hpp"
 #include "proxy/mirror/replication/destination_writer.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy::cutover {
 namespace {

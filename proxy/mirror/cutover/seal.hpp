@@ -1,6 +1,6 @@
 #pragma once
+#include "proxy/copy/reading/read.hpp"
 #include "proxy/mirror/cutover/run.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy::cutover {
 

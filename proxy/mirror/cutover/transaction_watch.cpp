@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/instance/catch_up.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/instance/mirror_progress.hpp"
 
 namespace proxy {
 namespace {
@@ -43,22 +43,24 @@ TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<Topi
 
 }  // namespace
 
-Engine::Engine(MirrorClusters& clusters, Subscribe subscribe)
-    : clusters_(clusters),
-      topics_(clusters, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
-      assignment_(clusters, topics_),
-      groups_(clusters),
-      log_starts_(clusters),
-      access_(clusters),
-      reporter_(clusters, topics_, assignment_),
-      record_task_(clusters.records.watch()),
-      topic_task_(topics_.run([this, subscribe = std::move(subscribe)](std::set<std::string> ready) {
+Engine::Engine(const config::Mirror& config, Job::Setting setting)
+    : clusters_(config, setting.source, setting.destination, std::move(setting.lease)),
+      topics_(clusters_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
+      assignment_(clusters_, topics_),
+      groups_(clusters_),
+      log_starts_(clusters_),
+      access_(clusters_),
+      reporter_(clusters_, topics_, assignment_),
+      record_task_(clusters_.records.watch()),
+      topic_task_(topics_.run([this, subscribe = std::move(setting.subscribe)](std::set<std::string> ready) {
         assignment_.update();
         subscribe(std::move(ready));
       })),
       group_task_(groups_.run([this] { return assignment_.copied(); })),
       log_start_task_(log_starts_.run([this] { return assignment_.copied(); })),
-      access_task_(access_.run()) {}
+      access_task_(access_.run()) {
+  clusters_.is_service = !setting.is_once;
+}
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
   join();
@@ -78,7 +80,8 @@ bool Engine::is_retired() const {
 }
 
 Async<MirrorOutcome> Engine::copy_once() {
-  CatchUp catch_up(clusters_, topics_, assignment_, [this] { return is_member(); });
+  MirrorProgress progress(clusters_, topics_, assignment_, *this);
+  CatchUp catch_up(progress, *this, clusters_.source, clusters_.config.name);
   const auto result = co_await catch_up.run();
   group_task_ = {};
   log_start_task_ = {};
@@ -95,8 +98,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
     throw FatalError(
         fmt::format("topics that were promoted at the destination ({}) are not copied: exclude them", promoted));
-  if (!has_groups || !has_log_starts || result.failed > 0) co_return MirrorOutcome::failed;
-  co_return result.open_transactions > 0 ? MirrorOutcome::copied_committed : MirrorOutcome::copied;
+  co_return has_groups&& has_log_starts ? result.outcome() : MirrorOutcome::failed;
 }
 
 Async<> Engine::close() {

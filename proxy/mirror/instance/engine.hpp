@@ -1,18 +1,21 @@
 #pragma once
+#include "proxy/copy/model/instance.hpp"
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/instance/assignment.hpp"
 #include "proxy/mirror/instance/reporter.hpp"
-#include "proxy/mirror/model/instance.hpp"
 #include "proxy/mirror/sync/group_sync.hpp"
 #include "proxy/mirror/sync/log_start_sync.hpp"
 
 namespace proxy {
 
+inline constexpr const char* no_final_group_sync =
+    "the latest group offsets are not synced: the mirror is not a member of its group at the source";
+
 // The replicators and the sync tasks of one mirror, on one thread.
 class Engine final : public Instance {
  public:
   // Starts the tasks.
-  Engine(MirrorClusters& clusters, Subscribe subscribe);
+  Engine(const config::Mirror& config, Job::Setting setting);
 
   void assign(const std::vector<TopicPartition>& partitions) override;
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) override;
@@ -22,6 +25,7 @@ class Engine final : public Instance {
   Async<> close() override;
   // A mirror that was stopped copies the latest commits of its partitions.
   Async<bool> finish(MirrorOutcome outcome) override;
+  bool finishes_as_owner() const override { return true; }
   MirrorStatus status(const std::string& membership_error) const override;
 
  private:
@@ -30,7 +34,7 @@ class Engine final : public Instance {
   void describe_topics(MirrorStatus& status) const;
   std::string idle_reason(const std::string& membership_error) const;
 
-  MirrorClusters& clusters_;
+  MirrorClusters clusters_;
   TopicSync topics_;
   Assignment assignment_;
   GroupSync groups_;

@@ -5,9 +5,9 @@
 #include "codec/crc32c.hpp"
 #include "mapping/cluster_id.hpp"
 #include "proxy/base/recent.hpp"
-#include "proxy/mirror/lifecycle/checkpoint.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/checkpoint.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 namespace {
@@ -64,13 +64,6 @@ class KafkaDestination final : public KafkaLog<DestinationLog> {
   MirrorClusters& clusters_;
 };
 
-// Each destination and prefix is a copy of its own, whose instances need all partitions.
-std::string group_of(const config::Mirror& config, const std::string& destination_id) {
-  if (!config.group.empty()) return config.group;
-  return std::string(mirror_group_prefix) + destination_id + (config.topic_prefix.empty() ? "" : "-") +
-         config.topic_prefix;
-}
-
 void write_log(log::Level level, std::string_view message, log::Fields fields) {
   if (level == log::Level::info)
     log::milestone(message, fields);
@@ -79,6 +72,13 @@ void write_log(log::Level level, std::string_view message, log::Fields fields) {
 }
 
 }  // namespace
+
+// Each destination and prefix is a copy of its own, whose instances need all partitions.
+std::string group_of(const config::Mirror& config, const std::string& destination_id) {
+  if (!config.group.empty()) return config.group;
+  return std::string(mirror_group_prefix) + destination_id + (config.topic_prefix.empty() ? "" : "-") +
+         config.topic_prefix;
+}
 
 // A cluster id that is not a UUID gets a region from its text.
 mapping::Region region_of(const std::string& cluster_id) {

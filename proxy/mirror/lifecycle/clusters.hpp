@@ -1,45 +1,18 @@
 #pragma once
 #include "proxy/base/coalesced.hpp"
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/job.hpp"
+#include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/mirror/lifecycle/topic_records.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 
-inline constexpr std::string_view mirror_group_prefix = "mirrorpid-";
+// The instances' consumer group at the source.
+std::string group_of(const config::Mirror& config, const std::string& destination_id);
 
 // The region in the producer id of the mirrors of a source cluster.
 mapping::Region region_of(const std::string& cluster_id);
-
-// A partition of a real cluster, as `Interface` presents it.
-template <typename Interface = PartitionLog>
-class KafkaLog : public Interface {
- public:
-  KafkaLog(kafka::Client& client, TopicPartition partition) : client_(client), partition_(std::move(partition)) {}
-
-  Async<kafka::Leader> leader(kafka::Freshness freshness) override { return client_.leader(partition_, freshness); }
-  Async<std::int64_t> list_offset(kafka::Leader at, kafka::OffsetSpec spec) override {
-    return client_.list_offset(partition_, at, spec);
-  }
-  Async<kafka::EpochEnd> epoch_end(kafka::Leader at, std::int32_t epoch) override {
-    return client_.epoch_end(partition_, at, epoch);
-  }
-  Async<kafka::Fetched> fetch(kafka::Leader at, kafka::FetchRequest request) override {
-    return client_.fetch(partition_, at, request);
-  }
-
- protected:
-  kafka::Client& client_;
-  TopicPartition partition_;
-};
-
-// A partition whose destination log is known to be a copy up to `position`.
-struct CopiedPartition {
-  std::int64_t position;
-  std::shared_ptr<const TopicSettings> settings;
-  std::int64_t source_start = -1;  // the source's log start offset, if a recent fetch has shown it
-};
-using CopiedPartitions = std::map<TopicPartition, CopiedPartition>;  // by source name
 
 // The two clusters of a mirror, once both have responded.
 class MirrorClusters {

@@ -4,11 +4,11 @@
 
 #include "codec/record_batch.hpp"
 #include "codec/varint.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/own_id.hpp"
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy {
 

@@ -2,8 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 namespace {

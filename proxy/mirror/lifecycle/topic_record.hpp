@@ -1,7 +1,7 @@
 #pragma once
 #include <algorithm>
 
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/copy/reading/context.hpp"
 
 namespace proxy {
 

@@ -1,7 +1,7 @@
 #pragma once
 #include <cstdlib>
 
-#include "proxy/mirror/model/status.hpp"
+#include "proxy/copy/model/status.hpp"
 
 namespace proxy {
 

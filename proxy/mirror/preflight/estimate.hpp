@@ -1,6 +1,6 @@
 #pragma once
-#include "proxy/mirror/model/hole_rates.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/copy/model/hole_rates.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 #include "proxy/mirror/preflight/cost_model.hpp"
 
 namespace proxy::verification {

@@ -2,10 +2,10 @@
 
 #include "codec/frame.hpp"
 #include "codec/record_reader.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/committed_filter.hpp"
+#include "proxy/copy/reading/read.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/committed_filter.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy::verification {
 namespace {

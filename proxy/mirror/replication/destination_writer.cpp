@@ -4,7 +4,7 @@
 
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 
 namespace proxy {
 namespace {

@@ -1,8 +1,8 @@
 #pragma once
 #include <list>
 
+#include "proxy/copy/reading/own_id.hpp"
 #include "proxy/mirror/replication/hole_pace.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/replication/write_plan.hpp"
 
 namespace proxy {

@@ -1,7 +1,7 @@
 #include "proxy/mirror/replication/gap_filler.hpp"
 
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/padding.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/padding.hpp"
 
 namespace proxy {
 namespace {

@@ -1,7 +1,7 @@
 #include "proxy/mirror/replication/hole_density.hpp"
 
 #include "codec/frame.hpp"
-#include "proxy/mirror/replication/committed_filter.hpp"
+#include "proxy/copy/reading/committed_filter.hpp"
 #include "proxy/mirror/replication/hole_pace.hpp"
 
 namespace proxy {

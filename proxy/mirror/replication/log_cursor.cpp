@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
-#include "proxy/mirror/replication/padding.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/own_id.hpp"
+#include "proxy/copy/reading/padding.hpp"
 
 namespace proxy {
 

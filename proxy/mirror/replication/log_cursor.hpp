@@ -1,9 +1,9 @@
 #pragma once
 #include "codec/record_reader.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/committed_filter.hpp"
+#include "proxy/copy/reading/read.hpp"
 #include "proxy/mirror/model/record_digest.hpp"
-#include "proxy/mirror/replication/committed_filter.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy {
 

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/source_reader.hpp"
 #include "proxy/mirror/replication/gap_filler.hpp"
 #include "proxy/mirror/replication/hole_density.hpp"
-#include "proxy/mirror/replication/source_reader.hpp"
 
 namespace proxy {
 namespace {
@@ -75,7 +75,8 @@ PartitionReplicator::State PartitionReplicator::handle(const kafka::Error& error
     return State::blocked;
   }
   if (verdict == Refusals::Verdict::lasting) {
-    progress_.stopped(refusals_.reason(error, status().position), refusals_.remedy());
+    const auto remedy = refusals_.remedy();
+    progress_.stopped(refusals_.reason(error, status().position), remedy ? text_of(*remedy, link_.context.origin) : "");
     return State::stopped;
   }
   const bool is_invalid = error.code() == Code::corrupt_message || error.code() == Code::invalid_record;
@@ -140,7 +141,8 @@ const char* PartitionReplicator::misplacement_risk() const {
 
 void PartitionReplicator::diverged(const DivergedError& error) {
   const auto* risk = misplacement_risk();
-  progress_.diverged(std::string(risk == nullptr ? "" : risk) + error.what());
+  progress_.diverged(std::string(risk == nullptr ? "" : risk) + error.what(),
+                     text_of(Remedy::resolve_divergence, link_.context.origin));
 }
 
 // Partitions that failed together retry together, and so share their requests.

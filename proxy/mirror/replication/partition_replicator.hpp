@@ -1,7 +1,7 @@
 #pragma once
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/progress.hpp"
 #include "proxy/mirror/replication/destination_writer.hpp"
-#include "proxy/mirror/replication/progress.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/replication/refusals.hpp"
 

@@ -1,7 +1,7 @@
 #include "proxy/mirror/replication/refusals.hpp"
 
 #include <fmt/format.h>
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 
 namespace proxy {
 namespace {

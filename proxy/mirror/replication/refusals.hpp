@@ -1,7 +1,7 @@
 #pragma once
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/context.hpp"
 #include "proxy/mirror/model/remedies.hpp"
-#include "proxy/mirror/replication/context.hpp"
 
 namespace proxy {
 

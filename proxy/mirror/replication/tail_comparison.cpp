@@ -4,9 +4,9 @@
 
 #include <array>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 #include "proxy/mirror/replication/log_cursor.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
 
 namespace proxy {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "codec/crc32c.hpp"
 #include "codec/frame.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/committed_filter.hpp"
-#include "proxy/mirror/replication/padding.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/committed_filter.hpp"
+#include "proxy/copy/reading/padding.hpp"
 
 namespace proxy {
 namespace {

@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/model/hole_rates.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/lifecycle/replicas.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/hole_rates.hpp"
 #include "proxy/mirror/replication/hole_density.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/record_keeper.hpp"

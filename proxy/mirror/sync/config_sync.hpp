@@ -1,6 +1,6 @@
 #pragma once
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
 
 namespace proxy {
 

@@ -1,6 +1,6 @@
 #include "proxy/mirror/sync/copy_check.hpp"
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 
 namespace proxy {

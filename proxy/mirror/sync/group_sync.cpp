@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy {
 namespace {

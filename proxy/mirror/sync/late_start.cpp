@@ -1,7 +1,7 @@
 #include "proxy/mirror/sync/late_start.hpp"
 
-#include "proxy/mirror/lifecycle/topic_config.hpp"
-#include "proxy/mirror/replication/read.hpp"
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/mirror/verify/log_scanner.hpp"
 
 namespace proxy {

@@ -4,7 +4,7 @@
 
 #include "codec/frame.hpp"
 #include "codec/record_batch.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/verify/lost_records.hpp"
 

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/replicas.hpp"
-#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/late_start.hpp"

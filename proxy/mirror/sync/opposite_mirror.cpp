@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
-#include "proxy/mirror/lifecycle/topic_config.hpp"
-#include "proxy/mirror/model/errors.hpp"
 
 namespace proxy {
 

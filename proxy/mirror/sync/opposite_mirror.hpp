@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 // Recognises the topics that a mirror in the other direction has created at the source.
 namespace proxy {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
-#include "proxy/mirror/model/errors.hpp"
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 

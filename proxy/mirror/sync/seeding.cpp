@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include "codec/record_reader.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/padding.hpp"
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/padding.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy {
 namespace {

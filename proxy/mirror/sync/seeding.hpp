@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/copy/reading/context.hpp"
 
 // Seeding copies a compacted log without a marker per hole: the holes are filled with keyless records, which the
 // destination's cleaner then removes. These functions tell whether that can work and how far it has come; SeedPhase

@@ -3,12 +3,12 @@
 #include <fmt/ranges.h>
 
 #include "codec/frame.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/padding.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
 #include "proxy/mirror/cutover/seal.hpp"
 #include "proxy/mirror/lifecycle/replicas.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/padding.hpp"
 #include "proxy/mirror/sync/seeding.hpp"
 
 namespace proxy::trial {

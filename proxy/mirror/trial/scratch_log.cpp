@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/replication/destination_writer.hpp"
 
 namespace proxy::trial {

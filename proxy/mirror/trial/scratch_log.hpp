@@ -1,7 +1,7 @@
 #pragma once
+#include "proxy/copy/reading/own_id.hpp"
+#include "proxy/copy/reading/read.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
-#include "proxy/mirror/replication/read.hpp"
 
 namespace proxy::trial {
 

@@ -4,8 +4,8 @@
 
 #include <charconv>
 
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/preflight/permissions.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/preflight/permissions.hpp"
 #include "proxy/mirror/trial/experiments.hpp"
 
 namespace proxy::trial {

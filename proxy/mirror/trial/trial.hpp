@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/trial/verdict.hpp"
 
 namespace proxy::trial {

@@ -5,9 +5,9 @@
 #include <cstring>
 
 #include "codec/frame.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
-#include "proxy/mirror/replication/own_id.hpp"
 #include "proxy/mirror/verify/lost_records.hpp"
 
 namespace proxy::verification {

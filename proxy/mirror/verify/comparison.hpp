@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/mirror/lifecycle/topic_record.hpp"
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 #include "proxy/mirror/verify/judge.hpp"
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/model/selection.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy::verification {
 

@@ -1,7 +1,7 @@
 #include "proxy/mirror/verify/existing_copy.hpp"
 
+#include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/mirror/lifecycle/groups.hpp"
-#include "proxy/mirror/lifecycle/topic_config.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 
 namespace proxy::verification {

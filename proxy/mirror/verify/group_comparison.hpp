@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
-#include "proxy/mirror/model/status.hpp"
+#include "proxy/copy/model/status.hpp"
 
 // Compares the committed offsets of a mirror's groups in the two clusters. Nothing here writes.
 namespace proxy {

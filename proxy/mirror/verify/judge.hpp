@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "proxy/copy/reading/context.hpp"
 #include "proxy/mirror/model/record_digest.hpp"
-#include "proxy/mirror/replication/context.hpp"
 
 namespace proxy::verification {
 

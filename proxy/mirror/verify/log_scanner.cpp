@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
-#include "proxy/mirror/replication/padding.hpp"
+#include "proxy/copy/reading/padding.hpp"
 
 namespace proxy::verification {
 namespace {

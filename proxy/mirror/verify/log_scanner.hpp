@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/reading/committed_filter.hpp"
 #include "proxy/mirror/model/record_digest.hpp"
-#include "proxy/mirror/replication/committed_filter.hpp"
 #include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy::verification {

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/replication/context.hpp"
+#include "proxy/copy/reading/context.hpp"
 #include "proxy/mirror/verify/log_scanner.hpp"
 
 namespace proxy::verification {

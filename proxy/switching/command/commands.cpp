@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
 
 namespace proxy::switching {

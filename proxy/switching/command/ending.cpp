@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
 
 namespace proxy::switching {

@@ -3,8 +3,8 @@
 
 #include <utility>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/model/errors.hpp"
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
 #include "proxy/switching/handover/left_fences.hpp"

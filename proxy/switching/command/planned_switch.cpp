@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/command/ending.hpp"
 #include "proxy/switching/journal/confirmation.hpp"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/cutover/own_settings.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/model/errors.hpp"
 #include "proxy/switching/handover/handover.hpp"
 #include "proxy/switching/handover/left_fences.hpp"
 #include "proxy/switching/journal/confirmation.hpp"

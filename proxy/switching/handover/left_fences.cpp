@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
 #include "proxy/switching/journal/finding_types.hpp"
 #include "proxy/switching/journal/formats.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "proxy/mirror/model/errors.hpp"
+#include "proxy/copy/model/errors.hpp"
 
 namespace proxy::switching {
 namespace {

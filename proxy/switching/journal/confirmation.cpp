@@ -1,7 +1,7 @@
 #include "proxy/switching/journal/confirmation.hpp"
 
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/model/finding.hpp"
 
 namespace proxy::switching {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/finding.hpp"
 
 // What the switch's commands find, beyond a promotion.
 namespace proxy::switching::found {

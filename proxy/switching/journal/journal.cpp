@@ -9,12 +9,12 @@
 #include "codec/crc32c.hpp"
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/filters/switch/client_view.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/lifecycle/topic_admin.hpp"
-#include "proxy/mirror/model/errors.hpp"
-#include "proxy/mirror/replication/read.hpp"
 #include "proxy/switching/journal/formats.hpp"
 
 namespace proxy::switching {

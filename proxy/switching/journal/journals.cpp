@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "proxy/copy/model/errors.hpp"
 #include "proxy/filters/switch/client_view.hpp"
-#include "proxy/mirror/model/errors.hpp"
 #include "proxy/switching/journal/finding_types.hpp"
 #include "proxy/switching/journal/formats.hpp"
 

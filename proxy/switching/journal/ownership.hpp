@@ -5,7 +5,7 @@
 #include <span>
 #include <string>
 
-#include "proxy/mirror/model/finding.hpp"
+#include "proxy/copy/model/finding.hpp"
 #include "proxy/switching/journal/state.hpp"
 
 // Which journal belongs to the deployment of a file, and whether the other cluster may be its standby. No I/O.

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "proxy/mirror/lifecycle/fence_marks.hpp"
-#include "proxy/mirror/lifecycle/topic_config.hpp"
+#include "proxy/copy/topics/fence_marks.hpp"
+#include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/switching/handover/transaction_mover.hpp"
 #include "proxy/switching/preflight/readiness.hpp"
 

@@ -1,0 +1,112 @@
+#include "config/merges.hpp"
+
+#include <boost/algorithm/string/predicate.hpp>
+#include <boost/regex.hpp>
+
+#include "config/mirrors.hpp"
+
+namespace config {
+namespace {
+
+std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
+  using namespace std::chrono;
+  static const boost::regex form(R"((\d{4})-(\d\d)-(\d\d))"
+                                 R"((?:[T ]([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,9}))?)?)"
+                                 R"((?:Z|([+-])([01]\d|2[0-3]):?([0-5]\d)))?)",
+                                 boost::regex::icase);
+  boost::smatch parts;
+  if (!boost::regex_match(text, parts, form)) return std::nullopt;
+  const auto number = [&](int index) { return parts[index].matched ? std::stoi(parts[index]) : 0; };
+  const auto date = year(number(1)) / number(2) / number(3);
+  if (!date.ok()) return std::nullopt;
+  const auto zone = (hours(number(9)) + minutes(number(10))) * (parts[8] == "-" ? -1 : 1);
+  const milliseconds fraction(std::stoi((parts[7].str() + "000").substr(0, 3)));
+  return sys_days(date).time_since_epoch() + hours(number(4)) + minutes(number(5)) + seconds(number(6)) + fraction -
+         zone;
+}
+
+Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
+  const Section section(reader, node, node.place,
+                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region",
+                         "listener", "group", "rate_max", "memory_max", "session_timeout", "replication_factor"});
+  Merge merge;
+  read_copy(reader, node, section, config, names, merge);
+  merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
+  section.read("into", merge.into, parse_merged_topic);
+  section.read("partitions", merge.partitions, parse_partition_count);
+  section.read("chained", merge.chained, parse_chained);
+  const auto region = section.read("region", merge.region, parse_region);
+  if (const Entry* listener = section.find("listener"))
+    merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
+  if (region && merge.listener)
+    reader.complain(region->place, "'region' has no effect beside 'listener': give it to that listener's source");
+  return merge;
+}
+
+// Two copies that share a group would each get only some of the partitions.
+void refuse_shared_group(Reader& reader, const Merge& merge, const Copy& other) {
+  if (!merge.group.empty() && merge.group == other.group &&
+      merge.source.bootstrap_servers == other.source.bootstrap_servers)
+    reader.complain(merge.place,
+                    "'group' is also that of '" + other.name + "', which writes elsewhere: give each its own");
+}
+
+void check_merge(Reader& reader, const Config& config, const Merge& merge) {
+  if (!merge.listener && !config.state)
+    reader.complain(
+        merge.place,
+        "a merge needs the state topic to keep its source's producer IDs apart: remove 'state: off', or move "
+        "the merge to another file");
+  if (config.state && merge.into == config.state->topic)
+    reader.complain(merge.place, "'into' is the state topic: choose another one");
+  for (const auto& mirror : config.mirrors) refuse_shared_group(reader, merge, mirror);
+  for (const auto& other : config.merges) {
+    if (other.into != merge.into)
+      refuse_shared_group(reader, merge, other);
+    else if (&other < &merge && other.source.bootstrap_servers == merge.source.bootstrap_servers &&
+             other.topics == merge.topics)
+      reader.warn(merge.place,
+                  "this has the source, topics and 'into' of '" + other.name + "'. Is the source's address right?");
+  }
+}
+
+}  // namespace
+
+void read_merges(Reader& reader, const Section& root, Config& config, std::set<std::string>& names) {
+  for (const auto& item : items_of(reader, root.find("merges"), "merge"))
+    config.merges.push_back(read_merge(reader, *item, config, names));
+  for (const auto& merge : config.merges) check_merge(reader, config, merge);
+}
+
+const Cluster& destination_of(const Config& config, const Merge& merge) {
+  if (merge.listener) return *merge.listener;
+  return config.destination;
+}
+
+Parsed<std::string> parse_merged_topic(std::string_view text) {
+  if (text.empty()) return parse_not_empty(text);
+  if (text.starts_with("__")) return {{}, "begins with __, which is reserved for internal topics"};
+  return parse_topic_part(text);
+}
+
+Parsed<std::int32_t> parse_partition_count(std::string_view text) {
+  auto parsed = parse_number(text, 1, 100'000);
+  if (!parsed.value) return {{}, std::move(parsed.problem)};
+  return {static_cast<std::int32_t>(*parsed.value), {}};
+}
+
+Parsed<Chained> parse_chained(std::string_view text) {
+  return parse_choice<Chained>(text, {{"auto", Chained::automatic}, {"copy", Chained::copy}, {"skip", Chained::skip}});
+}
+
+Parsed<Start> parse_start(std::string_view text) {
+  if (boost::iequals(text, "earliest")) return {Start{Start::Kind::earliest}, {}};
+  if (boost::iequals(text, "latest")) return {Start{Start::Kind::latest}, {}};
+  if (const auto time = parse_time(std::string(text)); time && time->count() >= 0)
+    return {Start{Start::Kind::time, time->count()}, {}};
+  return {{},
+          "is not a start: use earliest, latest, a day such as 2026-12-01, or a time with its zone such as "
+          "2026-12-01T08:00:00Z"};
+}
+
+}  // namespace config

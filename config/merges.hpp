@@ -1,0 +1,21 @@
+#pragma once
+
+#include <set>
+
+#include "config/config.hpp"
+#include "config/parse.hpp"
+#include "config/reader.hpp"
+
+namespace config {
+
+// The list `merges`, after read_mirrors().
+void read_merges(Reader& reader, const Section& root, Config& config, std::set<std::string>& names);
+
+// The values of a merge, in a file and on the command line.
+Parsed<std::string> parse_merged_topic(std::string_view text);
+Parsed<std::int32_t> parse_partition_count(std::string_view text);
+Parsed<Chained> parse_chained(std::string_view text);
+// earliest, latest, a day (its beginning in UTC), or a time of RFC 3339.
+Parsed<Start> parse_start(std::string_view text);
+
+}  // namespace config

@@ -1,0 +1,54 @@
+#include "config/merges.hpp"
+#include "proxy/commands/cli/copy_options.hpp"
+
+namespace proxy::cli {
+namespace {
+
+std::vector<Option> merge_options() {
+  std::vector<Option> all{
+      {"--from", "HOST:PORT,...", "Bootstrap servers of the source cluster"},
+      {"--to", "HOST:PORT,...", "Bootstrap servers of the destination cluster, or the proxy's listener for the source"},
+      {"--source-config", "FILE", "Client properties for the --from cluster"},
+      {"--destination-config", "FILE", "Client properties for the --to cluster or listener"},
+      {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
+      {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
+      {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
+      {"--chained", "auto|copy|skip",
+       "Records that were merged into the source (default: auto, which skips the destination's)"},
+      {"--exclude", "PATTERN,...", "Topics to leave out"},
+      {"--group,--instance-group", "NAME",
+       "The instances' consumer group at the source, for one --into only (default: named after the destination and "
+       "--into)"}};
+  std::ranges::copy(copy_options(), std::back_inserter(all));
+  all.push_back(log_level_option());
+  all.push_back(format_option());
+  return all;
+}
+
+int run_merge(const Arguments& arguments) {
+  MergeCommand command;
+  read_output_options(arguments, command);
+  read_clusters_and_topics(arguments, command, command.merge);
+  read_copy_options(arguments, command, command.merge);
+  arguments.read("--into", command.merge.into, config::parse_merged_topic);
+  arguments.read("--partitions", command.merge.partitions, config::parse_partition_count);
+  arguments.read("--chained", command.merge.chained, config::parse_chained);
+  return merge(std::move(command));
+}
+
+}  // namespace
+
+Command merge_command() {
+  return {.name = "merge",
+          .summary = "Copy topics into a cluster, with producer IDs that cannot collide",
+          .task = Task::merge,
+          .usages = {"--from HOST:PORT --to HOST:PORT [OPTIONS] TOPIC..."},
+          .options = merge_options(),
+          .operands = Operands::topics,
+          .examples = {"merge --from eu:9092 --to destination:9092 orders --into all-orders",
+                       "merge --from eu:9092 --to mirrorpid:19092 orders --once"},
+          .run = run_merge,
+          .instead_of_config = "`mirrorpid serve --config FILE` runs the merges of a file"};
+}
+
+}  // namespace proxy::cli

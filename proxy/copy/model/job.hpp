@@ -1,0 +1,49 @@
+#pragma once
+#include "config/config.hpp"
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/instance.hpp"
+
+namespace proxy {
+
+// Begins the default groups of mirrors and merges.
+inline constexpr std::string_view mirror_group_prefix = "mirrorpid-";
+
+// A mirror or a merge, as the Runner sees it. The runner connects, joins the group, and starts an instance. It does all
+// that again, with new clients, if a cluster is replaced.
+class Job {
+ public:
+  // What an instance works with. The clients outlive it.
+  struct Setting {
+    kafka::Client& source;
+    kafka::Client& destination;
+    std::function<std::optional<std::uint64_t>()> lease;  // see ReplicationContext
+    Instance::Subscribe subscribe;
+    bool is_once;
+  };
+
+  virtual ~Job() = default;
+
+  // On any thread.
+  virtual const config::Copy& config() const = 0;
+  // The log line that says that the job has begun.
+  virtual const char* activity() const = 0;
+  // What the destination's addresses must lead to.
+  virtual kafka::Target target() const { return kafka::Target::brokers; }
+
+  // One attempt to get all that start() needs. After any error but FatalError, the runner may try again.
+  virtual Async<> connect(kafka::Client& source, kafka::Client& destination) = 0;
+  // After a failed attempt: the status of a job that needs its source no more.
+  virtual Async<std::optional<MirrorStatus>> retired_status(kafka::Client&) { co_return std::nullopt; }
+
+  // The instances' consumer group at the source.
+  virtual std::string group(const std::string& destination_id) const = 0;
+  // Once after each connect() that has succeeded.
+  virtual std::unique_ptr<Instance> start(Setting setting) = 0;
+
+  // The error if the job is stopped before it has an instance. Empty: nothing is left undone.
+  virtual std::string unstarted_problem() const { return ""; }
+  // The warning if the group refuses the last commit of revoked partitions. Empty: their next owner does not need it.
+  virtual std::string handover_problem() const { return ""; }
+};
+
+}  // namespace proxy

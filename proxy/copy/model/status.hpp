@@ -1,0 +1,165 @@
+#pragma once
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include "proxy/clusters/client/types.hpp"
+#include "proxy/copy/model/hole_rates.hpp"
+
+namespace proxy {
+
+using kafka::TopicPartition;
+
+// The limit that a mirror with a backlog has hit.
+enum class Bottleneck { none, link, rate, markers, destination, cpu };
+inline constexpr const char* bottleneck_names[] = {"", "link", "rate", "markers", "destination", "cpu"};
+
+struct Copied {
+  std::uint64_t records = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t markers = 0;
+  std::uint64_t pipelined = 0;  // of the markers
+  std::uint64_t expired = 0;    // offsets that the source deleted before they were copied
+  std::uint64_t deleted = 0;    // offsets deleted from the copy within their retention, because the source did that
+  std::uint64_t offsets = 0;    // by which the position advanced: records, markers and padding
+  // Of a merge:
+  std::uint64_t recognized = 0;  // records that were found at the destination after a failure, and not sent again
+  std::uint64_t doubts = 0;      // times that batches were sent again without knowing whether they had arrived
+  std::uint64_t returning = 0;   // records that were left out, because they were merged into the source
+
+  Copied& operator+=(const Copied& other) {
+    records += other.records;
+    bytes += other.bytes;
+    markers += other.markers;
+    pipelined += other.pipelined;
+    expired += other.expired;
+    deleted += other.deleted;
+    offsets += other.offsets;
+    recognized += other.recognized;
+    doubts += other.doubts;
+    returning += other.returning;
+    return *this;
+  }
+};
+
+struct PartitionStatus : Copied {
+  enum class State { starting, copying, waiting, stopped, seeding };
+  static constexpr const char* state_names[] = {"starting", "copying", "waiting", "stopped", "seeding"};
+
+  State state = State::starting;
+  std::string reason = {};          // why the partition waits or has stopped
+  std::string remedy = {};          // only if it has stopped
+  std::int64_t position = -1;       // the next offset to copy; -1: unknown, or the destination is not a copy
+  mapping::TopicId copy = {};       // the destination topic that `position` refers to
+  std::int32_t leader_epoch = -1;   // of a merge: the source had the records before `position` in this epoch
+  std::string commit_details = {};  // of a merge: what its commit holds beside the position
+  std::int64_t source_end = -1;     // the source's high watermark; -1: not known recently
+  // Milliseconds since 1970: the newest record copied, else the first one to copy, else when lag was first seen.
+  std::int64_t reached_timestamp = 0;
+  std::int64_t source_start = -1, source_stable = -1;  // the source's log start and last stable offset, as last fetched
+  Bottleneck waiting_for = Bottleneck::none;
+  bool is_stuck = false;  // it waits for a change that will not come soon
+  std::optional<HoleRates> holes = {};
+
+  std::string explanation() const { return remedy.empty() ? reason : reason + ". " + remedy; }
+  bool has_diverged() const { return state == State::stopped && position < 0; }
+  bool falls_behind() const { return holes && holes->falls_behind; }
+  std::optional<std::int64_t> lag() const {
+    if (position < 0 || source_end < position) return std::nullopt;
+    if (state == State::seeding && source_end == position) return std::nullopt;  // not caught up until it is clean
+    return source_end - position;
+  }
+  std::chrono::milliseconds behind(std::chrono::system_clock::time_point now) const {
+    if (lag() == 0 || reached_timestamp <= 0) return {};
+    const auto since_1970 = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch());
+    return std::max(since_1970 - std::chrono::milliseconds(reached_timestamp), std::chrono::milliseconds(0));
+  }
+};
+
+enum class MirrorOutcome {
+  running,           // or stopped on request
+  copied,            // `--once` has copied everything
+  copied_committed,  // `--once` has copied everything before open transactions
+  failed,            // the log says why
+};
+
+struct TopicStatus {
+  // `promoting` stands for every step of an unfinished promotion.
+  enum class State { starting, seeding, mirroring, promoting, promoted, refused };
+  static constexpr const char* state_names[] = {"starting", "seeding", "mirroring", "promoting", "promoted", "refused"};
+
+  std::string name;  // at the source
+  State state = State::starting;
+  bool has_record = true;
+};
+
+// A topic of a merge that needs attention.
+struct TopicProblem {
+  enum class State { refused, stopped, waiting };  // the worst first
+
+  std::string topic;
+  State state = State::waiting;
+  std::string reason;
+
+  const char* state_name() const {
+    return std::array{"refused", "stopped", "waiting"}.at(static_cast<std::size_t>(state));
+  }
+};
+
+// A synced consumer group, on the partitions of one instance.
+struct GroupStatus {
+  std::string name;
+  std::int64_t lag = 0;            // the sum of the differences between the clusters' offsets
+  std::int64_t differs_since = 0;  // when a commit was seen that has not reached the destination; 0: none
+  std::string problem = {};
+};
+
+// How a merge maps its source's producer IDs, if no listener does that.
+struct MappingStatus {
+  std::string cluster_id;
+  std::uint32_t region = 0;
+  std::uint64_t salts = 0;                   // one for each producer and partition that has needed one
+  std::set<std::string> region_shared_with;  // the ids of other clusters in the state topic
+};
+
+struct MirrorStatus {
+  MirrorOutcome outcome = MirrorOutcome::running;
+  Bottleneck bottleneck = Bottleneck::none;
+  std::string name;
+  std::string group;                // empty until both clusters have responded
+  std::size_t refused_topics = 0;   // topics that cannot be mirrored; the log has the reasons
+  std::size_t starting_topics = 0;  // selected topics that have no replicators yet
+  std::string problem;              // a failure of a cluster or of a sync task
+  bool has_begun = false;           // the instance has been a member of its group
+  // Why the instance has no assignment. Empty once it has one, even one without partitions.
+  std::string idle = "fetching the metadata of both clusters";
+  std::map<TopicPartition, PartitionStatus> partitions;  // those assigned to this instance
+  Copied total;                                          // since the start, including revoked partitions
+  std::uint64_t held_offsets = 0;                        // in this instance's copies, before the source's log start
+  std::vector<TopicStatus> topics;
+  std::vector<TopicProblem> topic_problems;  // the worst first
+  std::vector<GroupStatus> groups;
+  std::set<std::string> older_instances;  // members of the group that run an older release
+  std::optional<MappingStatus> mapping;
+  bool is_retired = false;  // every topic has been promoted
+
+  const std::string& trouble() const { return problem.empty() ? idle : problem; }
+  std::string topic_summary() const {
+    if (topic_problems.empty()) return "";
+    const auto& worst = topic_problems.front();
+    const auto others =
+        topic_problems.size() > 1 ? " (and " + std::to_string(topic_problems.size() - 1) + " more)" : "";
+    return "topic " + worst.topic + others + " is " + worst.state_name() + ": " + worst.reason;
+  }
+  std::size_t falling_behind() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(partitions, [](const auto& entry) { return entry.second.falls_behind(); }));
+  }
+  // False: the sum of the partitions' lags is only a lower bound.
+  bool is_lag_known() const {
+    return trouble().empty() && starting_topics == 0 &&
+           std::ranges::all_of(partitions, [](const auto& entry) { return entry.second.lag().has_value(); });
+  }
+};
+
+}  // namespace proxy

@@ -1,0 +1,20 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/copy/preflight/report.hpp"
+
+// What the preflights of a mirror and a merge share.
+namespace proxy::preflight {
+
+struct CopyReport : Report {
+  Selection selection = {};
+  bool has_source = false;  // the source has responded
+
+  // The selected topic that the finding is about, as a whole or in one partition. Empty if there is none.
+  std::string topic_of(const Finding& finding) const;
+};
+
+// Returns the brokers that are not usable.
+Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers,
+                                            Report& report);
+
+}  // namespace proxy::preflight

@@ -1,0 +1,51 @@
+#pragma once
+#include <string>
+#include <utility>
+
+#include "proxy/clusters/client/error.hpp"
+#include "proxy/copy/model/finding.hpp"
+
+namespace proxy::preflight {
+
+// What the preflight finds, beyond the assessment.
+namespace found {
+inline constexpr FindingType unchecked{"unchecked"};
+inline constexpr FindingType unreachable{"unreachable", "{}: ", "; "};
+inline constexpr FindingType cannot_forward{"cannot_forward"};
+inline constexpr FindingType no_port{"no_port", "{}: ", ": "};
+inline constexpr FindingType journal_damaged{"journal_damaged"};
+inline constexpr FindingType same_cluster{"same_cluster"};
+inline constexpr FindingType foreign_group{"foreign_group"};
+inline constexpr FindingType unmatched{"unmatched"};
+inline constexpr FindingType reserved{"missing"};
+inline constexpr FindingType unavailable{"unavailable"};
+inline constexpr FindingType missing_acl{"not_permitted", "{}: ", ": "};
+inline constexpr FindingType missing_api{"missing_api"};
+inline constexpr FindingType own_topic_refused{"own_topic_refused"};
+inline constexpr FindingType group_unchecked{"unchecked", "group {}: "};
+inline constexpr FindingType no_groups{"no_groups"};
+inline constexpr FindingType no_authorizer{"acls", "{}: ", ": "};
+inline constexpr FindingType estimate{"estimate"};
+inline constexpr FindingType markers{"markers"};
+inline constexpr FindingType falling_behind{"falling_behind"};
+inline constexpr FindingType unfillable{"unfillable"};
+}  // namespace found
+
+struct Report {
+  Findings findings;
+  bool names_admin_file = false;  // in the commands that grant a missing ACL, as a placeholder
+
+  void add(const FindingType& type, Severity severity, Finding::Subjects subjects, std::string message,
+           std::string remedy = {}) {
+    findings.add(type, severity, std::move(subjects), std::move(message), std::move(remedy));
+  }
+  // `text` quotes the error.
+  void add_error(const std::exception& error, Severity severity, std::string text) {
+    const auto* refusal = dynamic_cast<const kafka::Error*>(&error);
+    const bool is_denied = refusal != nullptr && refusal->is_authorization_failure();
+    add(is_denied ? found::missing_acl : found::unchecked, severity, {}, std::move(text));
+  }
+  bool has(Severity severity) const { return findings.has(severity); }
+};
+
+}  // namespace proxy::preflight

@@ -1,0 +1,30 @@
+#pragma once
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/status.hpp"
+#include "proxy/copy/reading/logs.hpp"
+
+namespace proxy {
+
+// A partition of a real cluster, as `Interface` presents it.
+template <typename Interface = PartitionLog>
+class KafkaLog : public Interface {
+ public:
+  KafkaLog(kafka::Client& client, TopicPartition partition) : client_(client), partition_(std::move(partition)) {}
+
+  Async<kafka::Leader> leader(kafka::Freshness freshness) override { return client_.leader(partition_, freshness); }
+  Async<std::int64_t> list_offset(kafka::Leader at, kafka::OffsetSpec spec) override {
+    return client_.list_offset(partition_, at, spec);
+  }
+  Async<kafka::EpochEnd> epoch_end(kafka::Leader at, std::int32_t epoch) override {
+    return client_.epoch_end(partition_, at, epoch);
+  }
+  Async<kafka::Fetched> fetch(kafka::Leader at, kafka::FetchRequest request) override {
+    return client_.fetch(partition_, at, request);
+  }
+
+ protected:
+  kafka::Client& client_;
+  TopicPartition partition_;
+};
+
+}  // namespace proxy

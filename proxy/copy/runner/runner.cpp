@@ -1,0 +1,293 @@
+#include "proxy/copy/runner/runner.hpp"
+
+#include <boost/asio/post.hpp>
+#include <future>
+
+#include "proxy/base/recent.hpp"
+#include "proxy/clusters/access.hpp"
+#include "proxy/clusters/wire/transport.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/copy/reading/catch_up.hpp"
+#include "proxy/copy/runner/bottleneck.hpp"
+#include "proxy/copy/runner/membership.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+
+// What runs on the job's thread, between two clusters. Other threads reach it by posting to its event loop.
+class Runner::Run {
+ public:
+  explicit Run(Runner& runner)
+      : runner_(runner),
+        job_(*runner.job_),
+        config_(job_.config()),
+        lease_(config_.session_timeout),
+        source_(loop_, config_.source, "source", {config_.memory_max, config_.rate_max}),
+        destination_(loop_, runner.destination_, "destination",
+                     {.target = job_.target(), .listener_of = &source_.metadata().cluster_id}) {}
+
+  // Returns whether it has ended because a cluster was replaced.
+  bool run() {
+    loop_.run(run_until_stopped());
+    is_closed_ = true;
+    membership_.reset();  // commits the final positions
+    return is_replaced();
+  }
+
+  void request_stop() {
+    asio::post(loop_.io(), [this] { end_work(); });
+  }
+
+ private:
+  // The instance of a switch decides whether another cluster becomes the standby, and then starts a new mirror.
+  bool is_replaced() const {
+    return !runner_.is_once_ && !config_.is_of_switch() &&
+           (source_.cluster().is_replaced() || destination_.cluster().is_replaced());
+  }
+
+  void end_work() {
+    is_stopping_ = true;
+    changed_.notify();
+  }
+
+  Async<> run_until_stopped() {
+    auto task = work();
+    while (!is_stopping_ && !is_replaced()) {
+      const auto began_at = loop_.now();
+      publish();
+      // The status of many partitions takes longer to copy, so it is published less often. The first commit waits for
+      // it.
+      const auto interval =
+          std::clamp<Scheduler::Duration>((loop_.now() - began_at) * (lease_.holds() ? 1000 : 100), 100ms, 1s);
+      co_await loop_.wait(changed_, loop_.now() + interval);
+    }
+    task = {};
+    if (is_replaced()) co_return end_work();
+    bool is_finished = true;
+    if (instance_) {
+      co_await instance_->close();
+      publish();
+      // An instance may wait for its commits, which a blocked rebalance would hold up.
+      if (!instance_->finishes_as_owner()) is_closed_ = true;
+      is_finished = co_await instance_->finish(outcome_);
+    } else if (outcome_ == MirrorOutcome::running && !job_.unstarted_problem().empty() && !retired_) {
+      log::error(job_.unstarted_problem(), {{"mirror", config_.name}});
+      is_finished = false;
+    }
+    const bool is_interrupted = runner_.is_once_ && outcome_ == MirrorOutcome::running;  // that fails anyway
+    if (!is_finished && !is_interrupted) outcome_ = MirrorOutcome::failed;
+    publish();
+  }
+
+  Async<> work() {
+    try {
+      co_await connect();
+      start_instance();
+      if (!runner_.is_once_) co_return;
+      outcome_ = co_await instance_->copy_once();
+    } catch (const std::exception& error) {
+      log::error(error.what(), {{"mirror", config_.name}});
+      problem_ = error.what();
+      outcome_ = MirrorOutcome::failed;
+    }
+    end_work();
+  }
+
+  // A service keeps trying, because brokers come back and get upgraded, and operators grant what is missing.
+  Async<> connect() {
+    for (const auto deadline = loop_.now() + stall_max;;) {
+      Scheduler::Duration pause = 1s;
+      const auto retry_after = [&](const std::exception& error, bool is_lasting) {
+        if (runner_.is_once_ && (is_lasting || loop_.now() > deadline)) throw FatalError(error.what());
+        if (std::exchange(problem_, error.what()) != error.what())
+          log::warn("retrying: " + problem_, {{"mirror", config_.name}});
+      };
+      try {
+        co_await job_.connect(source_, destination_);
+        problem_.clear();
+        retired_.reset();
+        co_return;
+      } catch (const kafka::Error& error) {
+        retry_after(error, !error.is_retriable() || error.code() == kafka::Code::authentication_failed);
+      } catch (const RetriableError& error) {
+        retry_after(error, false);
+      } catch (const BlockedError& error) {
+        retry_after(error, true);
+        pause = 10s;
+      }
+      if (!runner_.is_once_) retired_ = co_await job_.retired_status(destination_);
+      if (retired_) pause = 10s;
+      co_await loop_.sleep(pause);
+    }
+  }
+
+  void start_instance() {
+    const auto lease = [this] { return lease_.holds() ? std::optional(lease_.era()) : std::nullopt; };
+    const auto subscribe = [this](std::set<std::string> topics) {
+      if (!is_stopping_) membership_->subscribe(std::move(topics));
+    };
+    join(job_.group(destination_.metadata().cluster_id));
+    instance_ = job_.start({source_, destination_, lease, subscribe, runner_.is_once_});
+  }
+
+  void join(const std::string& group) {
+    membership_.emplace(
+        config_, group, lease_,
+        Membership::Calls{[this](const auto& partitions) { post([=, this] { instance_->assign(partitions); }); },
+                          [this](const auto& partitions) { return revoke(partitions); },
+                          [this] { post([this] { instance_->lose_membership(); }); }, [this] { return checkpoints(); },
+                          [this] { note_failed_handover(); }});
+    if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
+      throw FatalError(started.error().reason);
+    log::milestone(job_.activity(), {{"mirror", config_.name}, {"group", group}});
+  }
+
+  void publish() {
+    auto status = instance_ ? instance_->status(membership_->problem()) : retired_.value_or(MirrorStatus());
+    status.name = config_.name;
+    status.outcome = outcome_;
+    timespec cpu{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
+    status.bottleneck = bottleneck_.sample(status, source_.cluster().fetch_pressure(), loop_.now(),
+                                           cpu.tv_sec * 1s + cpu.tv_nsec * 1ns);
+    if (!problem_.empty() && !retired_) status.problem = problem_;
+    const std::lock_guard lock(runner_.mutex_);
+    std::swap(runner_.status_, status);
+  }
+
+  // ---- On the membership's thread
+
+  void post(std::function<void()> change) {
+    asio::post(loop_.io(), [this, change = std::move(change)] {
+      if (!is_stopping_) change();
+    });
+  }
+
+  // Blocks the rebalance until no write of these partitions is in flight.
+  Membership::Positions revoke(const Membership::Partitions& partitions) {
+    const auto closed = std::make_shared<std::promise<Membership::Positions>>();
+    auto future = closed->get_future();
+    post([=, this] {
+      revocation_ = instance_->revoke(partitions, [=, this] {
+        publish();
+        closed->set_value(checkpoints());
+      });
+    });
+    for (;;) {
+      const bool is_closed = is_closed_;
+      if (future.wait_for(is_closed ? 0ms : 50ms) == std::future_status::ready) return future.get();
+      if (is_closed) return checkpoints();
+    }
+  }
+
+  // An instance that stops checks its commits itself.
+  void note_failed_handover() const {
+    if (const auto problem = job_.handover_problem(); !problem.empty() && !is_closed_)
+      log::warn(problem, {{"mirror", config_.name}});
+  }
+
+  Membership::Positions checkpoints() const {
+    const std::lock_guard lock(runner_.mutex_);
+    Membership::Positions positions;
+    for (const auto& [partition, status] : runner_.status_.partitions)
+      if (auto checkpoint = checkpoint_of(status))
+        positions.emplace_hint(positions.end(), partition, std::move(*checkpoint));
+    return positions;
+  }
+
+  Runner& runner_;
+  Job& job_;
+  const config::Copy& config_;
+  Lease lease_;
+  EventLoop loop_;
+  kafka::WireClient source_, destination_;
+  std::optional<Membership> membership_;
+  std::unique_ptr<Instance> instance_;
+  Async<> revocation_;
+  BottleneckMonitor bottleneck_;
+
+  std::string problem_;                  // why the instance has not started or has failed
+  std::optional<MirrorStatus> retired_;  // while the source is unreachable and all topics are promoted
+  MirrorOutcome outcome_ = MirrorOutcome::running;
+  bool is_stopping_ = false;
+  Signal changed_;
+  std::atomic<bool> is_closed_ = false;  // nothing is written any more, and the published positions are final
+};
+
+Runner::Runner(std::unique_ptr<Job> job, config::Cluster destination, bool is_once)
+    : job_(std::move(job)), destination_(std::move(destination)), is_once_(is_once) {
+  status_.name = configuration().name;
+}
+
+// NOLINTNEXTLINE(bugprone-exception-escape): if the thread cannot be stopped, it must not outlive the object
+Runner::~Runner() {
+  stop();
+}
+
+Result<> Runner::check(const config::Copy& config, const config::Cluster& destination) {
+  for (const auto* cluster : {&config.source, &destination}) {
+    if (cluster->bootstrap_servers.empty() && cluster->client.empty()) continue;  // `failover` needs no source
+    if (const auto access = Access::make(*cluster); !access) return access.error();
+    // librdkafka would connect at once, and a proxy would log that as a loop.
+    auto conf = make_conf(*cluster);
+    if (conf) set(*conf, "bootstrap.servers", "");
+    if (const auto client = conf ? make_client(RD_KAFKA_CONSUMER, std::move(*conf)) : conf.error(); !client)
+      return failure("{}: {}", cluster->client_key, client.error().reason);
+  }
+  return {};
+}
+
+Result<> Runner::start() {
+  try {
+    run_ = std::make_unique<Run>(*this);
+  } catch (const kafka::Error& error) {
+    return Failure{error.what()};
+  }
+  thread_ = std::thread([this] { run(); });
+  return {};
+}
+
+// Everything that a run knows is about its two clusters, so a new cluster at the same address gets a new run.
+void Runner::run() {
+  const log::Tag tag(configuration().kind(), configuration().name);
+  while (run_->run()) {
+    log::warn("the source or the destination is now a cluster with another id: starting over",
+              {{"mirror", configuration().name}});
+    try {
+      auto next = std::make_unique<Run>(*this);
+      const std::lock_guard lock(mutex_);
+      if (is_stopping_) return;
+      std::swap(run_, next);
+    } catch (const kafka::Error& error) {
+      log::error(error.what(), {{"mirror", configuration().name}});
+      const std::lock_guard lock(mutex_);
+      status_.outcome = MirrorOutcome::failed;
+      return;
+    }
+  }
+}
+
+void Runner::stop() {
+  if (!thread_.joinable()) return;
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+    run_->request_stop();
+  }
+  thread_.join();
+  run_.reset();
+}
+
+bool Runner::has_ended() const {
+  const std::lock_guard lock(mutex_);
+  return status_.outcome != MirrorOutcome::running;
+}
+
+MirrorStatus Runner::status() const {
+  const std::lock_guard lock(mutex_);
+  return status_;
+}
+
+}  // namespace proxy

@@ -1,0 +1,52 @@
+#pragma once
+#include <list>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "proxy/base/result.hpp"
+#include "proxy/copy/model/job.hpp"
+
+namespace proxy {
+
+// Runs a mirror or a merge. One thread runs the job's instance, and another keeps it in its consumer group
+// (Membership).
+class Runner {
+ public:
+  // With `is_once` it ends when it has copied what the source had at the start.
+  Runner(std::unique_ptr<Job> job, config::Cluster destination, bool is_once = false);
+  ~Runner();
+  Runner(const Runner&) = delete;
+  Runner& operator=(const Runner&) = delete;
+
+  // Checks the client properties and the files that they name, without connecting.
+  static Result<> check(const config::Copy& config, const config::Cluster& destination);
+
+  Result<> start();
+  // Waits for the writes in flight, lets the instance finish and leaves the group, within half a minute.
+  void stop();
+
+  const config::Copy& configuration() const { return job_->config(); }
+  kafka::Target target() const { return job_->target(); }
+  MirrorStatus status() const;  // a recent snapshot; thread-safe
+  bool has_ended() const;       // by itself; the status has the outcome
+
+ private:
+  class Run;
+
+  void run();
+
+  const std::unique_ptr<Job> job_;
+  const config::Cluster destination_;
+  const bool is_once_;
+
+  mutable std::mutex mutex_;  // guards the next three
+  bool is_stopping_ = false;
+  MirrorStatus status_;
+  std::unique_ptr<Run> run_;
+  std::thread thread_;
+};
+
+using Runners = std::list<Runner>;
+
+}  // namespace proxy

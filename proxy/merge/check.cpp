@@ -1,0 +1,71 @@
+#include "proxy/merge/check.hpp"
+
+#include "proxy/copy/preflight/permissions.hpp"
+#include "proxy/merge/merged_topics.hpp"
+
+namespace proxy::preflight {
+namespace {
+
+Async<> require_topic_acls(MergeClusters& clusters, std::string topic, MissingAcls& at_source,
+                           MissingAcls& at_destination) {
+  using enum kafka::Permission;
+  const auto reading = co_await clusters.source.topic_permissions(topic);
+  at_source.require({Severity::problem, "to read the topics", {read, describe_configs}}, topic_resource(topic),
+                    reading);
+  const auto target = clusters.destination_of(topic);
+  const auto writing = co_await permissions_to_own(clusters.destination, at_destination, target);
+  const auto resource = topic_resource(target);
+  at_destination.require({Severity::problem, "to write the records", {create, write}}, resource, writing);
+  at_destination.require({Severity::warning, "to avoid duplicates after a failure", {read}}, resource, writing);
+}
+
+Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
+  MissingAcls at_source, at_destination;
+  std::list<Async<>> checks;
+  for (const auto& topic : report.selection.topics)
+    checks.push_back(require_topic_acls(clusters, topic.name, at_source, at_destination));
+  for (auto& check : checks) co_await check;
+  const bool is_denied =
+      co_await at_source.is_denied(clusters.source.probe_group(clusters.group, kafka::Permission::read));
+  if (is_denied)
+    at_source.add({Severity::problem, "for the merge's consumer group", {kafka::Permission::read}},
+                  group_resource(clusters.group));
+  at_source.report(clusters.source, report);
+  at_destination.report(clusters.destination, report);
+}
+
+Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
+  MergedTopics topics(clusters, kafka::AdminMode::validate_only);
+  co_await topics.pass();
+  report.selection = *topics.selection();
+  // A service waits for topics to be created.
+  if (!report.selection.unmatched.empty())
+    report.add(found::unmatched, Severity::warning, {}, report.selection.unmatched_message());
+  for (const auto& [name, topic] : topics.topics()) {
+    if (!topic.refusal.empty()) report.add(found::not_merged, Severity::problem, {name}, topic.refusal);
+    if (!topic.delay.empty()) report.add(found::unchecked, Severity::failure, {name}, topic.delay);
+    for (const auto& warning : topic.warnings) report.add(found::topics_differ, Severity::warning, {name}, warning);
+  }
+}
+
+}  // namespace
+
+Async<CopyReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination) {
+  CopyReport report;
+  report.names_admin_file = source.cluster().advises_admin_file() || destination.cluster().advises_admin_file();
+  try {
+    co_await source.refresh_metadata();
+    co_await source.connect(kafka::Use::read);
+    report.has_source = true;
+    co_await destination.refresh_metadata();
+    MergeClusters clusters(config, source, destination, nullptr, [] { return std::optional<std::uint64_t>(); });
+    co_await check_brokers(source, source.metadata().brokers, report);
+    co_await check_merged_topics(clusters, report);
+    co_await check_merge_acls(clusters, report);
+  } catch (const std::runtime_error& error) {
+    report.add_error(error, Severity::failure, error.what());
+  }
+  co_return report;
+}
+
+}  // namespace proxy::preflight

@@ -1,0 +1,67 @@
+#pragma once
+#include "config/config.hpp"
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/context.hpp"
+#include "proxy/merge/id_mapper.hpp"
+#include "proxy/merge/origin.hpp"
+
+namespace proxy {
+
+// The default group of the merges into this topic. Empty: of those whose topics keep their names.
+std::string merge_group(const std::string& destination_id, const std::string& into);
+
+// The instances' consumer group at the source.
+std::string group_of(const config::Merge& config, const std::string& destination_id);
+
+// The two clusters of a merge, once both have responded.
+class MergeClusters {
+ public:
+  // Without `mapper`, the destination is a listener of the proxy. `lease`: see ReplicationContext.
+  MergeClusters(const config::Merge& merge, kafka::Client& source_client, kafka::Client& destination_client,
+                std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease);
+
+  const std::string& destination_of(const std::string& topic) const {
+    return config.into.empty() ? topic : config.into;
+  }
+  TopicPartition destination_of(const TopicPartition& partition) const;
+  // How many partitions of the destination a topic with this many writes to.
+  std::int32_t partitions_for(std::int32_t count) const { return std::min(count, config.partitions.value_or(count)); }
+
+  std::string default_group(const std::string& into) const {
+    return merge_group(destination.metadata().cluster_id, into);
+  }
+  // How the user writes a setting: as a flag, or as a key of the file.
+  std::string setting(std::string_view key) const;
+
+  const config::Merge& config;
+  Scheduler& scheduler;
+  kafka::Client& source;
+  kafka::Client& destination;
+  const std::unique_ptr<IdMapper> mapper;
+  const std::string group;  // the instances' consumer group at the source
+  Origin origin;
+
+  const ReplicationContext& context() const { return context_; }
+
+ private:
+  Semaphore comparisons_;
+  ReplicationContext context_;
+};
+
+// A partition of the source, and the one that it is merged into.
+struct MergeRoute {
+  MergeClusters& clusters;
+  TopicPartition from, to;
+  const TopicSettings& settings;
+
+  // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
+  Async<std::optional<std::int64_t>> stored_id(kafka::Leader leader, std::int64_t id) const;
+};
+
+FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);
+
+std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,
+                               std::int32_t needed);
+
+}  // namespace proxy

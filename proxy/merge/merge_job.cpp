@@ -1,0 +1,58 @@
+#include "proxy/merge/merge_job.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/merge/merger.hpp"
+
+namespace proxy {
+
+// A file says which it is. The command has only an address.
+kafka::Target MergeJob::target() const {
+  if (!config_.is_from_file()) return kafka::Target::either;
+  return config_.listener ? kafka::Target::listener : kafka::Target::brokers;
+}
+
+Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
+  co_await connect_clusters(source, destination);
+  mapper_ = destination.cluster().is_listener() ? nullptr : make_mapper_(source.metadata().cluster_id);
+  if (!mapper_) co_return;
+  try {
+    co_await mapper_->load(source.scheduler());
+  } catch (const BlockedError& error) {
+    if (config_.is_from_file()) throw;
+    throw BlockedError(fmt::format(
+        "{}. The command has the defaults of `state` and `region`; a file's `merges` can have others", error.what()));
+  }
+}
+
+// A listener is checked against the source's cluster id, so the source comes first.
+Async<> MergeJob::connect_clusters(kafka::Client& source, kafka::Client& destination) {
+  try {
+    auto topics = source.refresh_metadata();
+    co_await source.connect(kafka::Use::read);
+    co_await topics;
+    co_await destination.refresh_metadata();
+  } catch (const kafka::Error& error) {
+    if (config_.is_from_file()) throw;
+    if (error.code() == kafka::Code::wrong_listener) throw FatalError(error.what());
+    if (error.code() != kafka::Code::no_response) throw;
+    const auto* advice = source.metadata().brokers.empty()
+                             ? ". --from must be the source cluster itself, and no listener of the proxy"
+                             : ". Check that the destination's brokers, or `mirrorpid serve`, run at --to";
+    throw RetriableError(error.what() + std::string(advice));
+  }
+}
+
+std::string MergeJob::group(const std::string& destination_id) const {
+  return group_of(config_, destination_id);
+}
+
+std::unique_ptr<Instance> MergeJob::start(Setting setting) {
+  return std::make_unique<Merger>(config_, std::move(setting), std::move(mapper_));
+}
+
+std::string MergeJob::handover_problem() const {
+  return "the last positions were not committed, so the partitions' next owner has to look for the last records";
+}
+
+}  // namespace proxy

@@ -1,0 +1,64 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/context.hpp"
+#include "proxy/merge/history.hpp"
+
+namespace proxy {
+
+// Follows the source's topics that a merge selects, and makes sure that their destinations can take them.
+class MergedTopics {
+ public:
+  struct Topic {
+    std::int32_t partitions = 0;
+    // Null until the destination is ready. A recreated topic at either cluster gets a new object.
+    std::shared_ptr<TopicSettings> settings = {};
+    std::string refusal = {};                // why it cannot begin until an operator acts
+    std::string delay = {};                  // why the last pass failed for it
+    std::vector<std::string> warnings = {};  // about its destination
+  };
+
+  // With `validate_only` nothing is created, altered or logged.
+  MergedTopics(MergeClusters& clusters, kafka::AdminMode mode) : clusters_(clusters), mode_(mode) {}
+
+  // Lists both clusters again and again, and calls `on_pass` each time.
+  Async<> run(std::function<void()> on_pass);
+  Async<> pass();
+  // Once all is copied; see History. A pass does that by itself when the group has caught up.
+  Async<> end_histories();
+
+  const std::map<std::string, Topic>& topics() const { return topics_; }
+  // Null until the partition's destination is ready.
+  std::shared_ptr<const TopicSettings> settings(const TopicPartition& partition) const;
+  // How many partitions a topic that is ready had when the merge began.
+  std::int32_t first_listed(const std::string& topic) const;
+  std::size_t refused_count() const;
+  std::size_t pending_count() const;                                        // neither ready nor refused
+  const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
+  const std::string& problem() const { return problem_; }                   // of the last pass
+
+ private:
+  struct Source : SelectedTopic {
+    kafka::TopicConfig config;
+  };
+
+  Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
+  Async<> prepare(const std::string& destination, const std::vector<Source>& sources);
+  Async<Source> describe_source(SelectedTopic topic);
+  Async<std::optional<kafka::TopicConfig>> describe_destination(std::string topic);
+  Async<kafka::TopicMetadata> create(std::string destination, std::vector<Source> sources);
+  Async<std::int32_t> grow(std::string destination, std::int32_t present, std::int32_t needed);
+  Async<> admit(const Source& source, std::string destination, mapping::TopicId id);
+  Async<> follow_history(std::string destination, std::vector<Source> sources);
+  void refuse(const std::string& topic, const std::string& reason);
+  void warn(const std::string& topic, const std::string& text);
+
+  MergeClusters& clusters_;
+  kafka::AdminMode mode_;
+  std::optional<Selection> selection_;
+  std::map<std::string, SelectedTopic> first_listed_;
+  std::map<std::string, Topic> topics_;
+  std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
+  std::string problem_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,69 @@
+#include "proxy/merge/outgoing_batches.hpp"
+
+#include "codec/frame.hpp"
+#include "proxy/merge/positions.hpp"
+
+namespace proxy {
+
+void label_batch(const Write& write, const TopicPartition& source, bool is_shifted) {
+  const auto before = codec::load<codec::RecordBatchHeader>(write.batch);
+  auto header = before;
+  const mapping::ProducerId id{header.producer_id};
+  if (id == mapping::no_producer_id) header.producer_id = anonymous_producer_id;
+  // The proxy would take it for one of the destination's own. The next bit keeps it apart from the source's low IDs.
+  if (mapping::mark::is_on(id)) header.producer_id = mapping::mark::cleared(id).value | mapping::mark::bit >> 1;
+
+  const bool is_sequenced = id != mapping::no_producer_id && header.producer_epoch >= 0 && header.base_sequence >= 0;
+  if (!is_sequenced || is_shifted) {
+    const auto name = to_string(source);
+    const std::int64_t sequence = is_sequenced ? header.base_sequence.value() : write.from;
+    header.base_sequence =
+        static_cast<std::int32_t>((sequence + codec::crc32c(std::as_bytes(std::span(name)))) & INT32_MAX);
+    header.producer_epoch = std::max<std::int16_t>(header.producer_epoch, 0);
+  }
+  codec::replace_header(before, header);
+  codec::store(write.batch, header);
+}
+
+MergePlan OutgoingBatches::plan(const LogSlice& slice) {
+  planned_at_ = route_.clusters.scheduler.now();
+  return {slice, std::min(batch_size_max_, route_.settings.batch_size_max)};
+}
+
+Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
+  for (auto write = plan.next(); write; write = plan.next()) {
+    const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
+    bool is_left_out = false;
+    if (header.producer_id < mapping::no_producer_id.value) is_left_out = co_await is_returning(header.producer_id);
+    if (!is_left_out) {
+      label_batch(*write, route_.from, is_shifted_);
+      co_return write;
+    }
+    if (write->to <= counted_to_) continue;
+    if (returning_ == 0)
+      log::info("leaving out records that were merged into the source",
+                {{"mirror", route_.clusters.config.name}, {"partition", to_string(route_.from)}});
+    returning_ += static_cast<std::uint64_t>(header.record_count);
+    counted_to_ = write->to;
+  }
+  co_return std::nullopt;
+}
+
+Async<bool> OutgoingBatches::is_returning(std::int64_t producer_id) {
+  auto& clusters = route_.clusters;
+  if (clusters.config.chained != config::Chained::automatic) co_return clusters.config.chained == config::Chained::skip;
+  const mapping::ProducerId id{producer_id};
+  const bool is_destinations =
+      co_await clusters.origin.is_destination(route_.settings.source_id, route_.from.partition, id, planned_at_);
+  if (is_destinations || clusters.scheduler.now() < one_way_until_) co_return is_destinations;
+  const bool is_two_way = co_await has_opposite_merge(route_);
+  if (is_two_way)
+    throw BlockedError(fmt::format(
+        "topic {} at the destination is merged back into this one, so the records that were merged here from elsewhere "
+        "would circulate. Set {} to skip in both directions, and merge their source into each topic directly",
+        route_.to.topic, clusters.setting("chained")));
+  one_way_until_ = clusters.scheduler.now() + std::chrono::seconds(5);
+  co_return false;
+}
+
+}  // namespace proxy

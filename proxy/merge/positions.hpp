@@ -1,0 +1,32 @@
+#pragma once
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/merge/commit.hpp"
+#include "proxy/merge/context.hpp"
+
+// What the groups say about a partition of a merge.
+namespace proxy {
+
+// The commit to continue at, which may be for a recreated topic. A topic that keeps its name has two default groups,
+// depending on the other topics in the command, and the position counts in both.
+Async<std::optional<MergeCommit>> read_commit(const MergeRoute& route);
+
+// How many partitions the topic had when it was first merged. `listed`: when this merge began.
+Async<std::int32_t> first_partition_count(const MergeRoute& route, std::int32_t listed);
+
+// Where a partition begins that has no position.
+Async<std::int64_t> start_offset(const MergeRoute& route, LogView source, config::Start start);
+
+// Another partition of the source that sends unshifted batches to the same one at the destination.
+Async<std::optional<TopicPartition>> find_unshifted_peer(const MergeRoute& route);
+
+// Whether the partition's sequences must be shifted, because it is not, or may not remain, the only one of its source
+// that writes to its destination.
+Async<bool> needs_shift(const MergeRoute& route);
+
+// Whether a default group at the destination has merged the partition there into this topic.
+Async<bool> has_opposite_merge(const MergeRoute& route);
+
+// Whether the group's commit would make the next owner look for the batches that are sent from now on.
+Async<bool> is_open_at_group(const MergeRoute& route, CommitDetails details);
+
+}  // namespace proxy

@@ -1,0 +1,103 @@
+#include "proxy/merge/recognition.hpp"
+
+#include <fmt/format.h>
+
+#include "codec/frame.hpp"
+#include "proxy/base/finally.hpp"
+#include "proxy/copy/topics/topic_config.hpp"
+#include "proxy/merge/positions.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+
+// A broker still appends the requests that it has received on a connection that is closed. So the search ends only when
+// no further batch has arrived for a second. It waits longer for a run that has timed out, or is seen to trickle in: a
+// quota makes the broker pause between its requests.
+Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration duration, Found found) {
+  constexpr Scheduler::Duration slow_pause = 15s;
+  Scheduler::Duration pause = duration > 10s ? slow_pause : 1s;
+  for (bool has_waited = false;; has_waited = true) {
+    const auto end = co_await await_replication();
+    scan_.extend_to(end);
+    bool has_found = false;
+    if (rest_.from < rest_.to && !scan_.is_at_end()) {
+      std::optional<TopicPartition> peer;
+      if (!is_shifted) peer = co_await find_unshifted_peer(route_);
+      if (peer)
+        co_return Result{end,
+                         fmt::format("another merge writes {} there, whose batches can be equal. Name all topics of "
+                                     "a source in one merge",
+                                     to_string(*peer))};
+      has_found = co_await match(found);
+    }
+    if (rest_.from >= rest_.to) co_return Result{end, ""};
+    if (has_waited && !has_found) co_return Result{end, scan_.doubt()};
+    if (has_waited) pause = std::min(4 * pause, slow_pause);
+    co_await route_.clusters.scheduler.sleep(pause);
+  }
+}
+
+// A batch above the high watermark could be lost with its leader. Returns the log end offset.
+Async<std::int64_t> Recognition::await_replication() {
+  const auto& view = logs_.destination;
+  const auto end = co_await log_end_offset(view);
+  for (const auto deadline = view.scheduler.now() + 5s;;) {
+    const auto replicated = co_await view.log.list_offset(view.leader, kafka::OffsetSpec::high_watermark);
+    if (replicated >= end) break;
+    if (view.scheduler.now() > deadline) throw RetriableError("the destination does not replicate its last records");
+    co_await view.scheduler.sleep_until(view.scheduler.next_tick(50ms));
+  }
+  if (end > scan_.offset()) co_await require_min_in_sync();
+  co_return end;
+}
+
+// Before Kafka 4, the high watermark advances with fewer replicas than acks=all demands.
+Async<> Recognition::require_min_in_sync() {
+  auto& destination = route_.clusters.destination;
+  const auto topic = co_await destination.topic(route_.to.topic, kafka::Freshness::refreshed);
+  const auto index = static_cast<std::size_t>(route_.to.partition);
+  if (index >= topic.in_sync_counts.size() || topic.in_sync_counts[index] == std::ssize(topic.replicas[index]))
+    co_return;
+  kafka::TopicConfig config;
+  try {
+    config = co_await destination.describe_config_at(logs_.destination.leader.node, route_.to.topic);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  if (topic.in_sync_counts[index] < number_of(config, "min.insync.replicas", 1))
+    throw RetriableError("the destination has fewer replicas in sync than min.insync.replicas");
+}
+
+// Goes on up to the first batch that is not there. Returns whether it has found any.
+Async<bool> Recognition::match(const Found& found) {
+  const auto memory =
+      co_await route_.clusters.context().comparisons.acquire(std::size_t{2} * DestinationScan::fetch_size);
+  const Finally release([this] { scan_.pause(); });
+  bool has_found = false;
+  while (rest_.from < rest_.to) {
+    const kafka::FetchRequest request{rest_.from, kafka::FetchMode::lookup, DestinationScan::fetch_size};
+    const auto slice = co_await read_slice(logs_.source, request);
+    if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
+    auto plan = batches_.plan(slice);
+    std::map<std::int64_t, std::optional<std::int64_t>> stored_ids;
+    for (;;) {
+      const auto write = co_await batches_.next(plan);
+      if (!write) break;
+      const std::int64_t id = codec::load<codec::RecordBatchHeader>(write->batch).producer_id;
+      if (!stored_ids.contains(id)) {
+        const auto stored_id = co_await route_.stored_id(logs_.destination.leader, id);
+        stored_ids[id] = stored_id;
+      }
+      const bool is_there = co_await scan_.find(write->batch, stored_ids[id]);
+      if (!is_there) co_return has_found;
+      has_found = true;
+      rest_.from = write->to;
+      found(*write, scan_.offset());
+    }
+    rest_.from = slice.to;
+  }
+  co_return has_found;
+}
+
+}  // namespace proxy

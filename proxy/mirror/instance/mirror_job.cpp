@@ -1,0 +1,39 @@
+#include "proxy/mirror/instance/mirror_job.hpp"
+
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/instance/engine.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+
+namespace proxy {
+
+Async<> MirrorJob::connect(kafka::Client& source, kafka::Client& destination) {
+  auto writing = destination.connect(kafka::Use::write);
+  auto topics = source.refresh_metadata();
+  co_await source.connect(kafka::Use::read);
+  co_await topics;
+  co_await writing;
+  auto problem = co_await foreign_group_problem(source, config_);
+  if (problem.empty()) problem = same_cluster_problem(config_, source.metadata(), destination.metadata());
+  if (!problem.empty()) throw FatalError(problem);
+}
+
+Async<std::optional<MirrorStatus>> MirrorJob::retired_status(kafka::Client& destination) {
+  return proxy::retired_status(config_, destination);
+}
+
+std::string MirrorJob::group(const std::string& destination_id) const {
+  return group_of(config_, destination_id);
+}
+
+std::unique_ptr<Instance> MirrorJob::start(Setting setting) {
+  if (config_.groups.empty())
+    log::info("no consumer group offsets are synced; select groups with --groups or `groups`",
+              {{"mirror", config_.name}});
+  return std::make_unique<Engine>(config_, std::move(setting));
+}
+
+std::string MirrorJob::unstarted_problem() const {
+  return config_.groups.empty() ? "" : no_final_group_sync;
+}
+
+}  // namespace proxy

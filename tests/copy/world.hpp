@@ -1,0 +1,154 @@
+#pragma once
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/cutover/report.hpp"
+#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "tests/memory/cluster.hpp"
+
+// Mirrors and commands, as the program has them, between clusters in memory.
+namespace standby {
+
+namespace kafka = proxy::kafka;
+using kafka::Acl;
+using kafka::TopicPartition;
+using memory::Cluster;
+using proxy::Async;
+using proxy::TopicRecord;
+using State = TopicRecord::State;
+
+inline constexpr const char* mirror_user = "User:mirror";
+
+class World;
+
+// What a command line says about a mirror.
+struct Route {
+  Cluster* from;
+  Cluster* to;
+  config::Mirror config = {};
+  std::string source_user = mirror_user, destination_user = mirror_user;
+  std::optional<config::Merge> merge = {};       // instead of `config`
+  std::shared_ptr<memory::IdListener> ids = {};  // of a merge
+  bool maps_ids = false;                         // itself, and not through a listener
+
+  const config::Copy& copy() const { return merge ? static_cast<const config::Copy&>(*merge) : config; }
+};
+
+// Selects all topics and groups, and ACLs if both clusters have an authorizer.
+Route route(Cluster& from, Cluster& to);
+
+// A merge of all topics, through a listener of a source that owns its region.
+Route merge_route(World& world, Cluster& from, Cluster& to);
+
+enum class Verb { promote, prepare, commit, cancel, promote_unfenced, failover, reverse, recopy };
+
+struct Outcome {
+  int exit_code = -1;
+  proxy::cutover::Report report = {};
+  std::string error = {};
+
+  // All that the command prints.
+  std::string text() const;
+};
+
+struct Readiness {
+  std::set<std::string> reasons, notes;  // the codes
+  std::string text;
+
+  bool is_ready() const { return reasons.empty(); }
+};
+
+// A process is killed by destroying it.
+class Process {
+ public:
+  virtual ~Process() = default;
+
+  const std::shared_ptr<memory::Faults> faults = std::make_shared<memory::Faults>();
+};
+
+class MirrorProcess : public Process {
+ public:
+  virtual proxy::MirrorStatus status() const = 0;
+};
+
+class CommandProcess : public Process {
+ public:
+  virtual const std::optional<Outcome>& outcome() const = 0;
+};
+
+std::unique_ptr<MirrorProcess> start_mirror(World& world, Route route, bool is_once = false);
+std::unique_ptr<CommandProcess> start_command(World& world, Verb verb, Route route);
+
+// The members of a mirror's consumer group.
+struct MirrorGroup {
+  struct Member {
+    std::set<std::string> topics = {};
+    std::set<TopicPartition> partitions = {};
+    memory::Time seen_at = {};
+  };
+
+  std::map<std::uint64_t, Member> members;
+};
+
+class World {
+ public:
+  explicit World(std::uint64_t seed = 1);
+  World(const World&) = delete;
+  World& operator=(const World&) = delete;
+  ~World();
+
+  // With an authorizer, the mirror's user gets the permissions of the manual.
+  Cluster& add(memory::Options options);
+  void rebuild(Cluster& cluster, const std::string& id);
+
+  void run_for(memory::Duration duration) { clock.run_for(duration); }
+  // Returns whether the condition came to hold.
+  bool run_until(const std::function<bool()>& condition, memory::Duration limit = std::chrono::minutes(15));
+
+  // Each of these runs a command to its end.
+  Outcome run(Verb verb, const Route& route);
+  int copy_once(const Route& route);  // the exit code
+  Readiness status(const Route& route);
+  int verify(const Route& route);
+  Outcome dry_run(const Route& route);
+
+  std::optional<TopicRecord> record(const Cluster& cluster, const std::string& topic);
+  std::optional<State> state(const Cluster& cluster, const std::string& topic);
+
+  // The log of all processes.
+  const std::vector<std::string>& log() const { return log_; }
+  bool has_logged(std::string_view text) const;
+  void note(const std::string& line);
+
+  memory::Clock clock;
+  memory::Network network{clock};
+  std::map<std::pair<std::string, std::string>, MirrorGroup> groups;  // by cluster id and name
+  std::uint64_t processes = 0;
+
+ private:
+  struct RecordCache {
+    std::pair<mapping::TopicId, std::int64_t> end;
+    proxy::StoredRecords records;
+  };
+
+  std::list<Cluster> clusters_;
+  std::map<const Cluster*, RecordCache> records_;
+  std::vector<std::string> log_;
+};
+
+// The two clients of a process.
+struct Clients {
+  Clients(World& world, const Route& route, const std::shared_ptr<memory::Faults>& faults = {})
+      : source(world.network.transport(route.source_user, faults), route.copy().source, "source"),
+        destination(world.network.transport(route.destination_user, faults, route.maps_ids ? nullptr : route.ids),
+                    route.to->config(), "destination") {}
+
+  kafka::Client source, destination;
+};
+
+Acl allow(const std::string& principal, Acl::Operation operation, const std::string& name,
+          Acl::Resource resource = Acl::Resource::topic);
+Acl deny(const std::string& principal, Acl::Operation operation, const std::string& name);
+
+// Whether `copy` has each committed record of `source` at its offset.
+bool has_all_records(const Cluster& source, const Cluster& copy, const std::string& topic);
+
+}  // namespace standby

@@ -1,0 +1,141 @@
+// Copies that begin without the source's history.
+#include "tests/copy/pair.hpp"
+
+namespace standby {
+namespace {
+
+// A has 20 records, and B the last ten.
+void start_late(Pair& pair) {
+  pair.create_orders();
+  pair.forth.config.start.kind = pair.back.config.start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  pair.fill(pair.a, orders, 10);
+  pair.mirror = start_mirror(pair, pair.forth);
+  pair.run_for(1min);
+  REQUIRE(pair.b.log_start(orders) == 10);
+  REQUIRE(pair.b.read(orders).size() == 10);
+}
+
+}  // namespace
+
+TEST_CASE("a late copy is ready and verifies, and its record has version 2 until the history is gone") {
+  Pair pair;
+  start_late(pair);
+  CHECK_THAT(pair.expect_status({}), mentions("began late"));
+  CHECK(pair.verify(pair.forth) == 0);
+  CHECK(pair.mirror->status().total.expired == 0);
+  CHECK_THAT(serialize(pair.record(pair.b, "orders").value()), mentions(R"("version":2)"));
+  pair.a.delete_records(orders, 10);
+  pair.run_for(2min);
+  CHECK_THAT(serialize(pair.record(pair.b, "orders").value()), mentions(R"("version":1)"));
+}
+
+TEST_CASE("a time starts a copy at a batch, and before the holes that precede it") {
+  Pair pair;
+  pair.create_orders();
+  pair.a.append_aborted(orders, 5);
+  pair.run_for(1min);
+  pair.forth.config.start = {config::Start::Kind::time, pair.clock.timestamp()};
+  pair.fill(pair.a, orders, 10);
+  CHECK_THAT(pair.dry_run(pair.forth).text(), mentions("begins late"));
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  CHECK(pair.b.log_start(orders) == 10);
+  CHECK(pair.b.read(orders).size() == 10);
+}
+
+TEST_CASE("a start in the future fails the dry run, and creates no topic") {
+  Pair pair;
+  pair.create_orders();
+  pair.forth.config.start = {config::Start::Kind::time, pair.clock.timestamp() + 86'400'000};
+  const auto findings = pair.dry_run(pair.forth);
+  CHECK_THAT(findings.text(), mentions("in the future"));
+  CHECK(pair.copy_once(pair.forth) != 0);
+  CHECK_FALSE(pair.b.has_topic("orders"));
+}
+
+TEST_CASE("the first source of a chain keeps the history that a late start in the middle has left out") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders();
+  auto first = route(pair.a, c);
+  first.config.start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.copy_once(first) == 0);
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.copy_once(first) == 0);
+  REQUIRE(pair.copy_once(route(c, pair.b)) == 0);
+  pair.mirror = start_mirror(pair, pair.forth);
+  pair.run_for(2min);
+  CHECK_THAT(pair.expect_status({}), mentions("began late"));
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.back.config.follow_log_start = true;
+  pair.mirror = start_mirror(pair, pair.back);
+  pair.run_for(2min);
+  CHECK(pair.a.read(orders).size() == 20);
+}
+
+TEST_CASE("status says that a late copy lacks keys once its source is compacted") {
+  Pair pair;
+  start_late(pair);
+  pair.a.alter_config("orders", {{{"cleanup.policy", "compact,delete"}}});
+  CHECK_THAT(pair.status(pair.forth).text, mentions("lacks keys"));
+}
+
+TEST_CASE("compacted topics and those that appear later keep their history") {
+  Pair pair;
+  pair.create_orders({{"cleanup.policy", "compact"}});
+  pair.forth.config.start.kind = config::Start::Kind::latest;
+  pair.start();
+  pair.a.create_topic("later", 1, 1);
+  pair.fill(pair.a, {"later", 0}, 10);
+  CHECK(pair.has_copy(pair.a, pair.b, "later"));
+}
+
+TEST_CASE("a group before the late start blocks a promotion until it has caught up") {
+  Pair pair;
+  start_late(pair);
+  pair.a.commit("billing", orders, 5);
+  pair.run_for(10s);
+  pair.expect_status({"group_before_start"});
+  CHECK_THAT(pair.expect(3, Verb::promote, pair.forth), mentions("would skip"));
+  pair.a.commit("billing", orders, 10);
+  pair.expect(0, Verb::promote, pair.forth);
+}
+
+TEST_CASE("the old source keeps its history through a failback and the next reversal") {
+  Pair pair;
+  start_late(pair);
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.back.config.follow_log_start = true;
+  pair.mirror = start_mirror(pair, pair.back);
+  pair.run_for(2min);
+  CHECK(pair.a.read(orders).size() == 20);
+  SECTION("there and back") {
+    pair.expect(0, Verb::promote, pair.back);
+    pair.expect(0, Verb::reverse, pair.forth);
+    pair.mirror = start_mirror(pair, pair.forth);
+    pair.run_for(1min);
+    pair.expect_status({});
+    CHECK(pair.a.read(orders).size() == 20);
+  }
+  SECTION("until later records are deleted") {
+    pair.b.delete_records(orders, 15);
+    pair.run_for(1min);
+    CHECK(pair.a.log_start(orders) == 15);
+  }
+}
+
+TEST_CASE("a recopy refuses to delete the history, and copies everything once that is gone") {
+  Pair pair;
+  start_late(pair);
+  pair.expect(0, Verb::failover, pair.forth);
+  pair.fill(pair.a, orders, 1);
+  CHECK_THAT(pair.expect(3, Verb::recopy, pair.back), mentions("offset 10 of orders-0"));
+  CHECK(pair.a.read(orders).size() == 21);
+  pair.a.delete_records(orders, 10);
+  pair.expect(0, Verb::recopy, pair.back);
+  CHECK(pair.a.read(orders) == pair.b.read(orders));
+}
+
+}  // namespace standby

@@ -1,0 +1,132 @@
+// Mirrors that meet each other's copies: loops, chains, and copies of another cluster.
+#include "tests/copy/pair.hpp"
+
+namespace standby {
+namespace {
+
+Route prefixed(Cluster& from, Cluster& to) {
+  auto path = route(from, to);
+  path.config.topic_prefix = from.id() + ".";
+  return path;
+}
+
+std::set<std::string> user_topics(const Cluster& cluster) {
+  std::set<std::string> names;
+  for (const auto& name : cluster.topics())
+    if (!name.starts_with("__")) names.insert(name);
+  return names;
+}
+
+}  // namespace
+
+TEST_CASE("three sites that mirror each other with a pattern settle on a fixed set of topics") {
+  World world(GENERATE(range<std::uint64_t>(1, 4)));
+  std::vector<Cluster*> sites;
+  for (const auto* name : {"a", "b", "c"}) sites.emplace_back(&world.add(named(name)))->create_topic("orders", 1, 1);
+  std::vector<std::unique_ptr<MirrorProcess>> mirrors;
+  for (auto* from : sites)
+    for (auto* to : sites)
+      if (from != to) mirrors.push_back(start_mirror(world, prefixed(*from, *to)));
+  world.run_for(150s);
+  CHECK(user_topics(*sites[0]) == Codes{"orders", "b.orders", "c.orders", "b.c.orders", "c.b.orders"});
+  for (const auto* site : sites) CHECK(user_topics(*site).size() == 5);
+  CHECK(world.has_logged("copying a topic that is itself a copy"));
+  const auto path = prefixed(*sites[0], *sites[1]);
+  const auto readiness = world.status(path);
+  CHECK(readiness.is_ready());
+  CHECK_THAT(readiness.text, mentions("would return there"));
+  CHECK(world.verify(path) == 0);
+}
+
+TEST_CASE("a copy does not return although its mirror has a group of its own, or has not stored its record yet") {
+  Pair pair;
+  pair.create_orders();
+  auto there = prefixed(pair.a, pair.b);
+  there.config.group = "mirrorpid-own";
+  pair.mirror = start_mirror(pair, there);
+  if (GENERATE(false, true)) {
+    while (!pair.b.has_topic("a.orders")) pair.run_for(100us);
+    pair.mirror.reset();
+    REQUIRE_FALSE(pair.record(pair.b, "a.orders"));
+  }
+  auto back = prefixed(pair.b, pair.a);
+  if (GENERATE(false, true)) back.config.topic_prefix.clear();
+  const auto opposite = start_mirror(pair, back);
+  pair.run_for(10s);
+  if (!pair.mirror) pair.mirror = start_mirror(pair, there);
+  pair.run_for(2min);
+  CHECK(user_topics(pair.a) == Codes{"orders"});
+  CHECK(user_topics(pair.b) == Codes{"a.orders"});
+}
+
+TEST_CASE("a copy that is named is restored to its source under a prefix") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  auto back = prefixed(pair.b, pair.a);
+  back.config.topics = {"orders"};
+  CHECK(pair.copy_once(back) == 0);
+  CHECK(pair.a.read({"b.orders", 0}).size() == 10);
+}
+
+TEST_CASE("a copy that began late is refused to another cluster that has deleted as much") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders();
+  pair.forth.config.start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  c.create_topic("orders", 1, 1);
+  pair.fill(c, orders, 30);
+  c.delete_records(orders, 20);
+  CHECK(pair.copy_once(route(c, pair.b)) != 0);
+  CHECK(pair.b.log_end(orders) == 10);
+}
+
+TEST_CASE("the empty copy of another cluster is refused, and its owner goes on") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.a.create_topic("orders", 2, 1);
+  c.create_topic("orders", 2, 1);
+  pair.fill(c, {"orders", 1}, 3);
+  if (GENERATE(false, true)) pair.fill(pair.a, orders, 10);  // only the other partition is empty then
+  pair.start();
+  CHECK_THAT(pair.dry_run(route(c, pair.b)).text(), mentions("a copy from cluster a"));
+  CHECK(pair.copy_once(route(c, pair.b)) != 0);
+  CHECK(pair.has_logged("it is the copy of cluster a"));
+  CHECK(pair.b.log_end({"orders", 1}) == 0);
+  pair.fill(pair.a, {"orders", 1}, 10);
+  CHECK(pair.has_copy(pair.a, pair.b));
+  CHECK(pair.record(pair.b, "orders").value().source_cluster_id == "a");
+}
+
+TEST_CASE("the empty end of a chain is taken over by a mirror from its beginning") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.a.create_topic("orders", 1, 1);
+  pair.start();
+  REQUIRE(pair.copy_once(route(pair.b, c)) == 0);
+  pair.fill(pair.a, orders, 10);
+  CHECK(pair.copy_once(route(pair.a, c)) == 0);
+  CHECK(has_all_records(pair.a, c, "orders"));
+}
+
+TEST_CASE("a source that returns with a new id is named, and the remedies lead back to it") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  pair.mirror.reset();
+  pair.rebuild(pair.a, "new");
+  pair.a.create_topic("orders", 1, 1);
+  pair.fill(pair.a, orders, 3);
+  CHECK(pair.copy_once(pair.forth) != 0);
+  CHECK(pair.has_logged("the source is a new or another cluster"));
+  CHECK_FALSE(pair.has_logged("another producer"));
+
+  pair.expect(0, Verb::failover, pair.forth);
+  CHECK_THAT(pair.expect(3, Verb::recopy, pair.back), mentions("delete the topic there and repeat the command"));
+  pair.a.delete_topic("orders");
+  pair.expect(0, Verb::recopy, pair.back);
+  CHECK(has_all_records(pair.b, pair.a, "orders"));
+}
+
+}  // namespace standby
