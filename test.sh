@@ -100,9 +100,10 @@ program=build/release/mirrorpid
 first_scripts=(tests/scripts/test_{documents,findings,folders}.py)
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
-long_modules=(tests/end_to_end/test_{merge_upgrade,reload,replication_{old_sources,tiered},tools,walkthrough}.py
-  tests/end_to_end/test_{backfill,clients,collisions_faults,cutover_demo,platforms,restarts,topology}.py
-  tests/end_to_end/test_switch_{failover,groups,order,streams,upgrade}.py)
+long_modules=(tests/end_to_end/{test_walkthrough,merge/test_merge_upgrade}.py
+  tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,tools,topology}.py
+  tests/end_to_end/mirror/test_{backfill,cutover_demo,platforms,replication_{old_sources,tiered}}.py
+  tests/end_to_end/switch/test_switch_{failover,groups,order,streams,upgrade}.py)
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 from tests.end_to_end import kafka
-from tests.end_to_end.direct_copy import copy_directly
+from tests.end_to_end.merge.direct_copy import copy_directly
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
 from tests.support.mapping import region_of

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from scripts.demo_merge import TIMEOUT_SECONDS, run_mirrorpid, say
 from tests.end_to_end import jvm, kafka, kafka_jars
-from tests.end_to_end.switching.applications import committed_records
+from tests.end_to_end.switch.applications import committed_records
 from tests.support import mirrorpid
 from tests.support.process import Process, temporary_directory, wait_until
 

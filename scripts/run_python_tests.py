@@ -196,10 +196,10 @@ def modules_under(top, folders, excepted):
     """Modules with the same `SHARES = "NAME"` come as one, joined by commas: they share a process, and its brokers."""
     groups = {}
     for folder in folders:
-        found = [top / folder] if folder.endswith(".py") else sorted((top / folder).rglob("test*.py"))
+        found = [top / folder] if folder.endswith(".py") else list((top / folder).rglob("test*.py"))
         if not found:
             sys.exit(f"there are no tests (test*.py) in {top / folder}")
-        for path in found:
+        for path in sorted(found, key=lambda path: (path.name, path)):
             if path in excepted:
                 continue
             shares = re.search(r'^SHARES = "(.+)"$', path.read_text(), re.MULTILINE)

@@ -5,11 +5,12 @@ import json
 import subprocess
 import unittest
 
-from tests.end_to_end import admin, kafka, merge_service, merging, programs
-from tests.end_to_end.direct_copy import copy_directly
-from tests.end_to_end.switching import applications
-from tests.end_to_end.switching.case import CLASSIC_ROLES, SETTLE, SwitchCase
-from tests.end_to_end.switching.clusters import SwitchCluster
+from tests.end_to_end import admin, kafka, programs
+from tests.end_to_end.merge import merge_service, merging
+from tests.end_to_end.merge.direct_copy import copy_directly
+from tests.end_to_end.switch import applications
+from tests.end_to_end.switch.case import CLASSIC_ROLES, SETTLE, SwitchCase
+from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
 from tests.support.process import wait_until

@@ -16,7 +16,7 @@ from typing import Any
 
 from tests.end_to_end import admin, jvm, kafka, kafka_jars, secured
 from tests.end_to_end.source_topics import produce, records
-from tests.end_to_end.switching.applications import committed_records
+from tests.end_to_end.switch.applications import committed_records
 from tests.support import mirrorpid, ports
 from tests.support.authority import Authority
 from tests.support.process import Process, wait_until

@@ -11,7 +11,8 @@ import shutil
 import subprocess
 import unittest
 
-from tests.end_to_end import copying, kafka, merge_service, merging
+from tests.end_to_end import copying, kafka
+from tests.end_to_end.merge import merge_service, merging
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
 from tests.support.process import temporary_directory, wait_until

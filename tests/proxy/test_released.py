@@ -2,7 +2,7 @@
 
 The files in released/ hold what a1aca34, 480e56f, a1d5cd7 and 47118d9 accept and print. The program may offer more,
 never less: add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
-tests/end_to_end/replication_cases/released_interface.py, and that of `switch` and `--trial` within the runs of
+tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch` and `--trial` within the runs of
 test_switch_failures.py and test_platforms.py. released_formats_test.cpp has stored records.
 """
 

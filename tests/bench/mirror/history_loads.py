@@ -7,7 +7,8 @@ import time
 from tests.bench.mirror.cluster import DistantCluster, Route, Topics
 from tests.bench.mirror.harness import Copy, Harness
 from tests.bench.mirror.mirrors import Mirror
-from tests.end_to_end import histories, kafka
+from tests.end_to_end import kafka
+from tests.end_to_end.mirror import histories
 
 _ROUND_TRIP = 0.001  # seconds, between the mirror and the brokers and among the brokers
 _RECORDS = 5  # between two holes

@@ -4,10 +4,10 @@ import contextlib
 import time
 
 from tests.end_to_end import kafka
-from tests.end_to_end.switching import outages
-from tests.end_to_end.switching.clusters import DefaultCluster
-from tests.end_to_end.switching.deployment import Deployment
-from tests.end_to_end.switching.producers import Producers
+from tests.end_to_end.switch import outages
+from tests.end_to_end.switch.clusters import DefaultCluster
+from tests.end_to_end.switch.deployment import Deployment
+from tests.end_to_end.switch.producers import Producers
 
 _KILLS = 3
 _INTERVAL_MS = 10

@@ -4,10 +4,10 @@ import contextlib
 from collections.abc import Callable
 
 from tests.end_to_end import admin, kafka, source_topics
-from tests.end_to_end.switching import applications
-from tests.end_to_end.switching.case import CLASSIC_ROLES
-from tests.end_to_end.switching.clusters import SwitchCluster
-from tests.end_to_end.switching.deployment import Deployment
+from tests.end_to_end.switch import applications
+from tests.end_to_end.switch.case import CLASSIC_ROLES
+from tests.end_to_end.switch.clusters import SwitchCluster
+from tests.end_to_end.switch.deployment import Deployment
 from tests.support.process import wait_until
 
 _TOPICS, _PARTITIONS, _TRANSACTIONAL_IDS = 200, 10, 500

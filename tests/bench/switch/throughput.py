@@ -11,9 +11,9 @@ import statistics
 from tests.bench import measure
 from tests.bench.switch.pauses import start_pair
 from tests.end_to_end import source_topics
-from tests.end_to_end.switching.balancer import Balancer
-from tests.end_to_end.switching.clusters import SwitchCluster
-from tests.end_to_end.switching.deployment import Deployment
+from tests.end_to_end.switch.balancer import Balancer
+from tests.end_to_end.switch.clusters import SwitchCluster
+from tests.end_to_end.switch.deployment import Deployment
 from tests.support import kafka_batch, kafka_wire, ports
 from tests.support.mirrorpid import Mirrorpid, Source
 from tests.support.process import Process, wait_until

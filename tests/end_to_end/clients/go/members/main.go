@@ -1,4 +1,4 @@
-// The groups that tests/end_to_end/switching/groups.py describes, with franz-go.
+// The groups that tests/end_to_end/switch/groups.py describes, with franz-go.
 package main
 
 import (

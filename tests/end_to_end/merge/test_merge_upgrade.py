@@ -1,0 +1,108 @@
+"""Merges that 0.3 began, a group with both releases, and the command with a proxy of 0.3."""
+
+import os
+import unittest
+from unittest import mock
+
+from tests.end_to_end import admin, released
+from tests.end_to_end.merge import merge_case, merging
+from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, values, write
+from tests.end_to_end.merge.merge_service import Service, entry
+from tests.end_to_end.versions import long_only
+from tests.support.process import wait_until
+
+SHARES = "two nodes"
+PARTITIONS = 4
+
+
+@long_only
+class Upgrade(merge_case.MergeCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.old = released.program(released.V0_3)
+        super().setUpClass()
+        cls.listener = cls.enterClassContext(merge_case.proxy(SOURCE, DESTINATION)).address("source")
+        with mock.patch.dict(os.environ, MIRRORPID=str(cls.old)):
+            cls.old_listener = cls.enterClassContext(merge_case.proxy(SOURCE, DESTINATION)).address("source")
+
+    def start(self, listener, *arguments, program=None):
+        """Returns once the instance has partitions."""
+        words = merging.arguments(SOURCE, listener, *arguments, "--session-timeout", "6s")
+        instance = merging.start(*words, program=program)
+        self.addCleanup(instance.kill)
+        wait_until(lambda: "partitions taken over" in instance.log(), merging.TIMEOUT, "an assignment")
+        return instance
+
+    @staticmethod
+    def wait_for_commits(group, topic):
+        """Until every partition has copied something that its source does not have yet."""
+        ends = {index: SOURCE.end_offset(topic, index) for index in range(PARTITIONS)}
+
+        def have_all_advanced():
+            commits = admin.committed(SOURCE, group, topic)
+            return all(commits.get(index, 0) > end for index, end in ends.items())
+
+        wait_until(have_all_advanced, merging.TIMEOUT, f"every partition to advance in {group}")
+
+    def test_an_old_and_a_new_instance_share_a_group_and_continue_each_other_s_positions(self):
+        topic, into = "mixed", "mixed-all"
+        group, arguments = f"mirrorpid-merge-{DESTINATION.cluster_id}-{into}", (topic, "--into", into)
+        SOURCE.create_topic(topic, PARTITIONS)
+        load = self.start_load(topic, PARTITIONS, 1)
+        instances = []
+        for program in (self.old, None, self.old):
+            instances.append(self.start(self.listener, *arguments, program=program))
+            self.wait_for_commits(group, topic)
+            if len(instances) == 2:
+                leaving = instances.pop(0)
+                self.assertEqual(leaving.terminate(), 0, leaving.log_tail())
+                self.wait_for_commits(group, topic)
+        self.assertEqual(load.terminate(), 0, load.log_tail())
+        self.assertEqual(instances[0].terminate(), 0, instances[0].log_tail())
+        merging.once(SOURCE, self.listener, *arguments)
+        self.assertEqual(values(DESTINATION, into), values(SOURCE, topic))
+
+    def test_the_command_and_the_service_continue_each_default_group_of_the_old_command(self):
+        for name, count in (("kept-one", 1), ("kept-two", 2)):  # 0.3 has another group for each
+            with self.subTest(name):
+                topics = name, f"{name}-web"
+                for topic in topics:
+                    SOURCE.create_topic(topic)
+                    write(SOURCE, topic, numbered(topic, 3), producer_id=1)
+                merging.once(SOURCE, self.old_listener, *topics[:count], "--into", name, program=self.old)
+                write(SOURCE, name, ["for the command"])
+                merging.once(SOURCE, self.listener, *topics, "--into", name)
+                write(SOURCE, name, ["for the service"])
+                with Service(DESTINATION, [entry("eu", SOURCE, *topics, into=name)], STATE_TOPIC) as service:
+                    service.wait_for_status("eu", partitions_copying=2, lag_known=True, lag_offsets=0)
+                expected = [text for topic in topics for text in values(SOURCE, topic)[0]]
+                self.assertCountEqual(values(DESTINATION, name)[0], expected)
+
+    def test_through_an_old_proxy_a_kill_loses_nothing_and_duplicates_come_with_a_warning(self):
+        # That proxy cannot say which ID a producer has at the destination, so no batch there is proof.
+        topic = "old-proxy"
+        arguments = topic, "--group", topic
+        SOURCE.create_topic(topic, PARTITIONS)
+        write(SOURCE, topic, numbered("plain", 3))
+        load = self.start_load(topic, PARTITIONS, 1)
+        instance = self.start(self.old_listener, *arguments)
+        self.wait_for_commits(topic, topic)
+        stored = merging.end_sum(DESTINATION, topic)
+        wait_until(lambda: merging.end_sum(DESTINATION, topic) > stored, merging.TIMEOUT, "a write")
+        instance.kill()
+        self.assertEqual(load.terminate(), 0, load.log_tail())
+        log = merging.once(SOURCE, self.old_listener, *arguments)
+        originals = values(SOURCE, topic)
+        for partition, texts in values(DESTINATION, topic).items():
+            self.assertEqual(list(dict.fromkeys(texts)), originals[partition])
+            if texts != originals[partition]:
+                self.assertRegex(log, rf"records may be stored twice.* partition={topic}-{partition}")
+
+    def test_through_an_old_proxy_a_producer_id_with_bit_62_is_mapped(self):
+        self.write_bit_62("old-proxy-bit-62")
+        merging.once(SOURCE, self.old_listener, "old-proxy-bit-62")
+        self.assert_bit_62_is_mapped("old-proxy-bit-62")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,156 @@
+"""Cutovers of topics that were deleted, recreated, truncated, hidden or partly offline."""
+
+import json
+
+from tests.end_to_end import admin, secured
+from tests.end_to_end.mirror.cutover.suite import scenario
+from tests.end_to_end.mirror.replication_cases import logs
+from tests.support import kafka_batch
+
+
+def topic_record(drill):
+    return json.loads({record.key: record.value for record in drill.b.read("__mirrorpid_topics")}[drill.topic.encode()])
+
+
+def adopted(drill):
+    """Creates a copy whose topic record is younger than its records, as after an upgrade from 480e56f."""
+    drill.mirrored()
+    drill.b.produce("__mirrorpid_topics", [(drill.topic.encode(), None)])
+    drill.once()
+    drill.assertTrue(topic_record(drill)["adopted"])
+
+
+def mirrored_with_sibling(drill):
+    """Returns the name of a second topic that the commands' pattern selects."""
+    sibling = f"{drill.topic}-sibling"
+    drill.selection += ".*"
+    drill.a.create_topic(sibling)
+    drill.mirrored()
+    return sibling
+
+
+def hide(drill, site, topic):
+    for user in ("User:promoter", "User:mirror"):
+        secured.allow(site, {secured.TOPIC: [secured.DESCRIBE]}, user, topic, secured.DENY)
+    site.create_topic(f"after-{drill.topic}")  # a broker that knows it has the ACLs too
+
+
+def assert_fails_over_at(drill, offsets):
+    (topic,) = drill.call("failover", "--format", "json").json()["topics"]
+    drill.assertEqual([row["end_offset"] for row in topic["partitions"]], offsets)
+
+
+@scenario(long=True)
+def cancel_does_not_take_a_hidden_topic_for_deleted(drill):
+    drill.mirrored()
+    drill.call("promote")
+    hide(drill, drill.b, drill.topic)
+    drill.selection += ".*"
+    with drill.unchanged():
+        drill.call("promote", "--cancel", exit_code=3)
+
+
+@scenario()
+def a_hidden_source_is_neither_ready_nor_promoted_nor_reversed(drill):
+    hide(drill, drill.a, mirrored_with_sibling(drill))
+    for name, code in (("status", 3), ("verify", 1), ("promote", 3)):
+        drill.assertRegex(drill.call(name, exit_code=code).text(), "sibling.*may not be described")
+    drill.call("failover")
+    drill.turn()
+    drill.assertRegex(drill.call("reverse", exit_code=3).output(), "sibling.*may not be described")
+
+
+@scenario(long=True)
+def failover_names_a_hidden_copy_and_moves_the_others(drill):
+    hide(drill, drill.b, mirrored_with_sibling(drill))
+    drill.assertRegex(drill.call("failover", exit_code=1).text(), "sibling.*may not be described")
+    drill.assert_failed_over()
+
+
+@scenario(long=True)
+def reverse_looks_past_the_holes_of_a_compacted_log_for_a_difference(drill):
+    drill.mirrored({"cleanup.policy": "compact"}, partitions=1)
+    drill.a.produce(drill.topic, logs.numbered(30))
+    drill.call("failover")
+    drill.b.produce(drill.topic, [(b"other", b"")])
+    with admin.transaction(drill.b, drill.topic, commits=False) as transaction:
+        drill.b.produce(drill.topic, logs.numbered(30), **transaction)
+    last = drill.b.produce(drill.topic, [(b"last", b"")])
+    drill.wait(lambda: drill.b.read(drill.topic)[-1].offset == last, "the abort marker")
+    # With the cutover at A's end, B looks as if it was truncated and has grown again.
+    record = topic_record(drill)
+    record["cutover"]["offsets"] = drill.a.ends(drill.topic)
+    drill.b.produce("__mirrorpid_topics", [(drill.topic.encode(), json.dumps(record).encode())])
+    drill.turn()
+    drill.assertIn("diverged from offset 5", drill.call("reverse", exit_code=3).output())
+
+
+@scenario("delete", long=["compact"])
+def copied_records_that_the_promoted_topic_lost_are_saved(drill, policy):
+    drill.mirrored({"cleanup.policy": policy})
+    drill.call("promote")
+    drill.turn()
+    drill.call("reverse")
+    drill.assert_mirroring()
+    # One more batch under the mirror's producer id is what A holds after an unclean election at B.
+    last = drill.a.raw_batches(drill.topic, 0)[-1]
+    producer = {"producer_id": last.producer_id, "producer_epoch": last.producer_epoch}
+    lost = drill.a.produce(drill.topic, [(b"lost", b"")], base_sequence=last.base_sequence + last.count, **producer)
+    file = drill.directory / "diverged.jsonl"
+    drill.call("reverse", "--save-diverged", file, exit_code=3)
+    drill.assertEqual(json.loads(file.read_text())["offset"], lost)
+
+
+@scenario(long=True)
+def verify_does_not_take_a_record_lost_in_a_failover_for_removed(drill):
+    drill.mirrored({"cleanup.policy": "compact,delete"})
+    lost = drill.a.append(drill.topic, kafka_batch.build([(b"key", b"lost")], timestamp=1))
+    drill.call("failover")
+    drill.b.produce(drill.topic, [(b"key", b"later")])
+    drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
+    drill.assertEqual(drill.b.delete_records(drill.topic, lost + 1), 0)
+    drill.assertIn("not copied before the promotion", drill.call("verify", exit_code=3).output())
+
+
+@scenario(long=True)
+def failover_of_an_adopted_copy_leaves_out_what_applications_already_wrote(drill):
+    adopted(drill)
+    drill.b.produce(drill.topic, [(b"early", b"")])
+    assert_fails_over_at(drill, drill.a.ends(drill.topic))
+
+
+@scenario(long=True, exclusive=True)
+def failover_with_an_offline_partition_seals_the_others_once(drill):
+    drill.b.create_topic(drill.topic, 2, leaders=[1, 3])
+    adopted(drill)
+    drill.b.stop(3)
+    try:
+        drill.call("failover", "--timeout", "30s", exit_code=1)
+        offset = drill.b.produce(drill.topic, [(b"application", b"")])
+    finally:
+        drill.b.start(3)
+    drill.assertIn("unfinished", drill.call("verify", exit_code=3).output())
+    assert_fails_over_at(drill, drill.a.ends(drill.topic))
+    drill.assertEqual(drill.b.ends(drill.topic)[0], offset + 1)
+
+
+@scenario(long=True)
+def failover_reports_no_lag_for_a_copy_whose_source_was_recreated(drill):
+    drill.mirrored()
+    drill.a.delete_topic(drill.topic)
+    drill.create()
+    drill.write()
+    drill.call("mirror", "--once", exit_code=1)
+    output = drill.call("failover", "--dry-run").output()
+    drill.assertRegex(output, "had stopped.*recreated")
+    drill.assertNotRegex(output, "lag 0|delete it")
+
+
+@scenario(long=True)
+def the_copy_of_a_deleted_topic_is_named_and_left_out(drill):
+    deleted = mirrored_with_sibling(drill)
+    drill.a.delete_topic(deleted)
+    drill.assertIn(f"{deleted} is left out", drill.call("promote").output())
+    drill.turn()
+    drill.assertIn(f"{deleted} is left out", drill.call("reverse").output())
+    drill.assertEqual(drill.a.state(drill.topic), "mirroring")

@@ -1,0 +1,126 @@
+"""The released JSON that only real brokers bring out. tests/proxy/test_released.py has the rest."""
+
+import base64
+import concurrent.futures
+import json
+import subprocess
+
+from tests.end_to_end import admin, copying
+from tests.end_to_end.merge import merging
+from tests.end_to_end.mirror.replication_cases import logs
+from tests.end_to_end.mirror.replication_cases.case import TIMEOUT, Case
+from tests.end_to_end.mirror.replication_cases.readiness import REPORTS_TOPIC
+from tests.proxy import test_released
+from tests.support.mirrorpid import Mirrorpid, Source, program
+from tests.support.process import wait_until
+
+
+def id_text(topic_id):
+    return base64.urlsafe_b64encode(topic_id).decode().rstrip("=")
+
+
+class Cases(Case):
+    maxDiff = None
+
+    def output(self, name, *arguments, exit_code=0):
+        options = ["--group", self.mirror_group, "--groups", self.group, "--format", "json", *arguments]
+        return self.json_of(copying.command(name, self.source, self.destination, self.topic, *options), exit_code)
+
+    def json_of(self, command, exit_code):
+        done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        self.assertEqual(done.returncode, exit_code, f"{command}\n{done.stdout}{done.stderr}")
+        return json.loads(done.stdout)
+
+    def assert_keeps(self, section, *documents):
+        test_released.assert_keeps(self, section, *documents)
+
+    def create_copy(self):
+        self.create_source()
+        admin.commit(self.source, self.group, self.topic, {0: 40})
+        self.once("--groups", self.group)
+
+    def write_transaction(self):
+        with admin.transaction(self.source, self.topic) as transaction:
+            logs.produce(self.source, self.topic, logs.numbered(1), **transaction)
+
+    def dry_run_with_holes(self):
+        """A dry run reports holes only if the source makes new ones while it looks. None if it has seen none."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            dry_run = pool.submit(self.output, "mirror", "--dry-run")
+            while not dry_run.done():
+                self.write_transaction()
+        rows = dry_run.result()
+        return rows if rows[0]["holes"] else None
+
+    def report_holes(self):
+        """Stores a progress report as a mirror does once it has measured a partition."""
+        copy = id_text(self.destination.metadata(self.topic)["topic_id"])
+        holes = {"source": 20, "destination": 900, "falls_behind": False, "pipelining": True}
+        report = {"version": 1, "topic_id": copy, "timestamp": logs.now(), "source_end": 100, "holes": holes}
+        logs.produce(self.destination, REPORTS_TOPIC, [(f"{self.topic}:0".encode(), json.dumps(report).encode())])
+
+    def test_the_dry_run_keeps_its_json(self):
+        self.create_source()
+        self.write_transaction()  # loads the coordinator
+        self.assert_keeps("mirror --dry-run", wait_until(self.dry_run_with_holes, TIMEOUT, "holes in the dry run"))
+
+    def test_check_keeps_the_json_of_its_preflight(self):
+        self.create_source()
+        self.destination.create_topic(self.topic)
+        logs.produce(self.destination, self.topic, logs.numbered(200, "foreign"))
+        mirrors = [{"name": "m", "source": {"bootstrap_servers": self.source.bootstrap}, "topics": [self.topic]}]
+        config = self._directory / "mirrorpid.yaml"
+        config.write_text(json.dumps(Mirrorpid([], self.destination.bootstrap, {"mirrors": mirrors}).config()))
+        document = self.json_of([program(), "check", "--config", config, "--connect", "--format", "json"], 3)
+        self.assert_keeps("check with mirrors", document)
+
+    def test_status_verify_and_progress_reports_keep_their_json(self):
+        self.create_copy()
+        self.report_holes()
+        ready = self.output("status")
+        admin.commit(self.source, self.group, self.topic, {0: 50})
+        logs.produce(self.source, self.topic, logs.numbered(5))
+        self.assert_keeps("status", ready, self.output("status", exit_code=3))
+        logs.produce(self.destination, self.topic, logs.numbered(5, "foreign"))
+        self.assert_keeps("verify", self.output("verify", exit_code=3))
+        self.once(exit_code=1)
+        reports = {record.key: record.value for record in logs.read(self.destination, REPORTS_TOPIC)}
+        self.assert_keeps("progress report, stopped", json.loads(reports[f"{self.topic}:0".encode()]))
+
+    def test_a_running_mirror_keeps_its_json(self):
+        self.create_copy()
+        self.serve(groups=[self.group])
+        self.wait(lambda: self.status()["groups"] and self.status()["failover_ready"], "readiness")
+        self.assert_keeps("/api/v1/status mirrors[]", self.status())
+
+    def test_merge_continues_at_a_released_commit_of_its_default_group(self):
+        self.create_source()
+        into = f"all-{self.topic}"
+        self.destination.create_topic(into)
+        ids = self.source.metadata(self.topic)["topic_id"], self.destination.metadata(into)["topic_id"]
+        metadata = id_text(bytes(one ^ other for one, other in zip(*ids, strict=True)))
+        group = f"mirrorpid-merge-{self.destination.cluster_id}-{into}"
+        admin.commit(self.source, group, self.topic, {0: 40}, metadata)
+        with Mirrorpid([Source("eu", self.source.cluster_id)], self.destination.bootstrap) as proxy:
+            log = merging.once(self.source, proxy.address("eu"), self.topic, "--into", into, "--format", "json")
+        self.assertEqual(logs.end_offset(self.destination, into), 60)
+        self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
+        details = " partition=0 offset=60 shifted=0 clean=[01] complete=0 first=1"
+        self.assertRegex(admin.committed(self.source, group, self.topic, "metadata")[0], f"^{metadata}{details}$")
+        self.assert_keeps("merge --once", json.loads(log.splitlines()[-1]))
+
+    def test_the_cutover_commands_keep_their_json(self):
+        self.create_copy()
+        logs.produce(self.source, self.topic, logs.numbered(5, "lost"))
+        planned, done = self.output("failover", "--dry-run"), self.output("failover", "--yes")
+        self.assert_keeps("failover", planned, done)
+        self.use(self.destination, self.source)
+        diverged = self.output("reverse", "--yes", exit_code=3)
+        file = self._directory / "diverged.jsonl"
+        recopied = self.output("reverse", "--yes", "--recopy", "--save-diverged", file)
+        self.assert_keeps("reverse", diverged, recopied)
+        self.assert_keeps("reverse --save-diverged", *map(json.loads, file.read_text().splitlines()))
+        promotions = [self.output("promote", option) for option in ("--dry-run", "--yes", "--yes")]
+        self.assert_keeps("promote", *promotions)
+        results = [one["result"] for one in (planned, done, diverged, recopied, *promotions)]
+        self.assertEqual(results, ["planned", "done", "diverged", "done", "planned", "done", "unchanged"])

@@ -1,0 +1,119 @@
+"""The first copy of a history with many holes, to three replicas."""
+
+import json
+import unittest
+
+from tests.end_to_end import copying, kafka, released
+from tests.end_to_end.mirror import compacted_topics, histories
+from tests.support.process import Process, temporary_directory, wait_until
+
+TIMEOUT = 180
+HOLES = 4000
+
+
+class Backfill:
+    @classmethod
+    def setUpClass(cls):
+        cls.source = kafka.Cluster("4.4.0")
+        copies = {"default.replication.factor": 3, "min.insync.replicas": 2}
+        cls.destination = kafka.Cluster(cls.version, nodes=3, extra=copies)
+        kafka.start_all([cls.source, cls.destination])
+        cls.addClassCleanup(cls.source.close)
+        cls.addClassCleanup(cls.destination.close)
+
+    def create(self, topic, partitions=2):
+        self.source.create_topic(topic, partitions)
+        histories.write(self.source, topic, partitions, HOLES)
+
+    def succeed(self, command, *arguments):
+        code, output = copying.run(command, self.source, self.destination, *arguments)
+        self.assertEqual(code, 0, output)
+        return output
+
+    def replicas(self, topic):
+        return {row["partition_index"]: row["replica_nodes"] for row in self.destination.metadata(topic)["partitions"]}
+
+    def interrupt_backfill(self, topic):
+        """Returns the assignment that the topic was created with. The rate keeps the backfill from finishing."""
+        self.create(topic)
+        mirror = copying.Mirror(self.source, self.destination, topic, "--rate", "100KiB", "--session-timeout", "6s")
+        self.addCleanup(mirror.kill)
+        wait_until(lambda: histories.in_sync_counts(self.destination, topic) == [1, 1], TIMEOUT, "single replicas")
+        wait_until(lambda: self.destination.end_offset(topic, 0), TIMEOUT, "the first records")
+        mirror.kill()
+        record = compacted_topics.topic_record(self.destination, topic)
+        self.assertEqual(record["state"], "backfilling")
+        return {row["partition"]: row["brokers"] for row in record["replicas"]["assignment"]}
+
+    def test_the_trial_and_the_dry_run_predict_the_backfill(self):
+        self.create("predicted")
+        output = self.succeed("mirror", "predicted", "--dry-run", "--trial", "--format", "json")
+        report = json.loads(next(line for line in output.splitlines() if line.startswith('{"trial"')))
+        self.assertEqual(report["topics"][0]["backlog"], "backfill")
+        self.assertEqual({row["step"]: row["result"] for row in report["trial"]}["backfill"], "works")
+        self.assertIn("topic=predicted phase=done", self.succeed("mirror", "predicted", "--once"))
+        self.assertTrue(histories.is_restored(self.destination, "predicted"))
+        self.succeed("verify", "predicted")
+
+    def test_another_instance_resumes_and_restores_the_assignment(self):
+        assignment = self.interrupt_backfill("resumed")
+        code, output = copying.run("status", self.source, self.destination, "resumed")
+        self.assertEqual((code, "lack replicas" in output), (3, True), output)
+        self.succeed("mirror", "resumed", "--once")
+        self.assertTrue(histories.is_restored(self.destination, "resumed"))
+        self.assertEqual(self.replicas("resumed"), assignment)
+        self.succeed("verify", "resumed")
+
+    def test_a_failover_restores_the_assignment(self):
+        assignment = self.interrupt_backfill("failed-over")
+        self.succeed("failover", "failed-over", "--yes")
+        self.assertTrue(histories.is_restored(self.destination, "failed-over", "promoted"))
+        self.assertEqual(self.replicas("failed-over"), assignment)
+
+    def test_release_0_3_leaves_a_backfill_alone(self):
+        program = released.program(released.V0_3)
+        self.interrupt_backfill("old")
+        before = (compacted_topics.topic_record(self.destination, "old"), self.destination.end_offset("old", 0))
+        arguments = copying.command("mirror", self.source, self.destination, "old", "--once")[1:]
+        old = Process([program, *arguments], temporary_directory("mirror-") / "log")
+        self.addCleanup(old.kill)
+        self.assertEqual(old.wait(TIMEOUT), 1)
+        self.assertIn("from a later release", old.log())
+        after = (compacted_topics.topic_record(self.destination, "old"), self.destination.end_offset("old", 0))
+        self.assertEqual(after, before)
+
+
+class BackfillOnKafka36(Backfill, unittest.TestCase):
+    version = "3.6.2"  # asks for min.insync.replicas even of a single replica
+
+
+class BackfillOnKafka44(Backfill, unittest.TestCase):
+    version = "4.4.0"
+
+
+class ThreeSites(unittest.TestCase):
+    def test_sites_that_mirror_each_other_settle_on_a_fixed_set_of_topics(self):
+        sites = {name: kafka.Cluster("4.4.0") for name in "abc"}
+        kafka.start_all(list(sites.values()))
+        for site in sites.values():
+            self.addCleanup(site.close)
+            site.create_topic("orders")
+        mirrors = {
+            (source, destination): copying.Mirror(sites[source], sites[destination], ".*", "--prefix", f"{source}-")
+            for source in sites
+            for destination in sites
+            if source != destination
+        }
+        for mirror in mirrors.values():
+            self.addCleanup(mirror.kill)
+        # Of a site's five topics, three have passed each other site.
+        for mirror in mirrors.values():
+            wait_until(lambda one=mirror: one.log().count(": left out: ") == 3, TIMEOUT, "the returning topics")
+        with sites["a"].connect() as connection:
+            names = {topic["name"] for topic in connection.call("Metadata", 9, {"topics": None})["topics"]}
+        expected = {"orders", "b-orders", "c-orders", "b-c-orders", "c-b-orders"}
+        self.assertEqual({name for name in names if not name.startswith("__")}, expected)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,41 @@
+"""Ten switches between clusters of three brokers whose partitions have other leaders."""
+
+import os
+import unittest
+
+from tests.end_to_end.switch.case import SETTLE, SwitchCase, java_and_librdkafka
+from tests.end_to_end.switch.clusters import SwitchCluster
+from tests.end_to_end.switch.producers import Producers
+from tests.end_to_end.versions import long_only
+
+SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "10"))
+
+
+@long_only
+class Order(SwitchCase):
+    def test_no_record_of_20_java_producers_and_the_other_clients_is_lost_doubled_or_out_of_order(self):
+        extra = {"default.replication.factor": 3, "min.insync.replicas": 2, "broker.session.timeout.ms": 60_000}
+        # A partition's old leader is either missing in the new cluster, or a follower there.
+        clusters = (SwitchCluster("4.4.0", extra, node_ids=ids) for ids in ([1, 2, 3], [2, 3, 4]))
+        active, standby = self.start_clusters(*clusters)
+        deployment = self.deploy(active, standby)
+        producers = Producers(deployment, active, "numbers", 20, interval_ms=50)
+        self.addCleanup(producers.close)
+        running = self.start_clients(deployment, active, java_and_librdkafka(has_new_protocols=True))
+        producers.wait_for_progress()
+        for number in range(SWITCHES):
+            if number > 0:
+                deployment.reverse()
+            deployment.switch(standby, "--replicas", "2", *SETTLE, victims="idempotent")
+            self.assertNotEqual(active.leaders("numbers"), standby.leaders("numbers"))
+            active, standby = standby, active
+            producers.wait_for_progress()
+            running.wait_for_progress()
+        self.assertEqual(deployment.state()["term"], SWITCHES)
+        with self.subTest("the 20 producers"):
+            producers.finish_and_check(self, active)
+        running.finish_and_check(self, active)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,63 @@
+"""A deployment of 0.3 is upgraded under running clients, after two switches."""
+
+import unittest
+
+from tests.end_to_end import released
+from tests.end_to_end.switch import applications
+from tests.end_to_end.switch.case import SETTLE, SwitchCase
+from tests.end_to_end.switch.clusters import SwitchCluster
+from tests.end_to_end.switch.deployment import Deployment
+from tests.end_to_end.versions import long_only
+from tests.support import mirrorpid
+
+ROLES = ("idempotent", "transactional", "classic", "transform")
+
+
+@long_only
+class Upgrade(SwitchCase):
+    def assert_refuses(self, deployment, program, cluster):
+        """Returns the refusal as text."""
+        deployment.program = program
+        refusal = deployment.run(*deployment.aimed_at(cluster), "--yes", exit_codes=(3,))
+        self.assertEqual((deployment.state()["term"], deployment.state()["phase"]), (2, "idle"))
+        return str(refusal["problems"])
+
+    def test_the_journal_continues_and_no_command_switches_a_mix_of_releases(self):
+        old, new = released.program(released.V0_3), mirrorpid.program()
+        a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
+        deployment = Deployment(a, b)
+        self.addCleanup(deployment.close)
+        deployment.program = old
+        deployment.start()
+        running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
+        for target in (b, a):
+            deployment.switch(target, "--settle", "1s")
+            running.wait_for_progress()
+            deployment.reverse()
+        deployment.wait_until_switchable(b)
+
+        deployment.program = new
+        deployment.restart(0)
+        running.wait_for_progress()
+        for replica in (0, 1):
+            with deployment.connect(1, replica) as connection:
+                self.assertEqual(connection.call("Metadata", 9, {"topics": []})["cluster_id"], a.cluster_id)
+        deployment.wait_for_refusal(b, "old_replica", "")
+        self.assert_refuses(deployment, new, b)
+        self.assertIn("replica", self.assert_refuses(deployment, old, b))
+        running.wait_for_progress()
+
+        deployment.program = new
+        deployment.restart(1)
+        deployment.wait_until_switchable(b, "--replicas", "2")
+        self.assertIn("replica", self.assert_refuses(deployment, old, b))
+        deployment.program = new
+        upgraded = applications.now()
+        deployment.switch(b, "--replicas", "2", *SETTLE, victims="idempotent")
+        self.assertEqual(deployment.state()["term"], 3)
+        running.wait_for_progress()
+        running.finish_and_check(self, b, spared_since=upgraded)
+
+
+if __name__ == "__main__":
+    unittest.main()
