@@ -285,18 +285,18 @@ class AdminEndpoint(ReleasedCase):
         wait_until(lambda: status_key in request(port, "/api/v1/status")[1], 60, status_key)
         return port
 
-    def start_replica(self):
+    def start_switch(self):
         """A proxy with `switch` whose journal cannot be read. Returns its admin port."""
         port = ports.free_ports()
         extra = {"admin": {"listen": f"127.0.0.1:{port}"}, "switch": {}}
-        replica = proxy_for(self.enterContext(ScriptedBroker()), extra=extra)
-        self.addCleanup(replica.close)
-        replica.launch(fresh_ports=True)
+        instance = proxy_for(self.enterContext(ScriptedBroker()), extra=extra)
+        self.addCleanup(instance.close)
+        instance.launch(fresh_ports=True)
         wait_until(lambda: "has_lease" in request(port, "/api/v1/status")[1], 60, "the switch's status")
         return port
 
-    def test_a_replica_of_a_switch_keeps_its_metrics_and_json(self):
-        port = self.start_replica()
+    def test_an_instance_of_a_switch_keeps_its_metrics_and_json(self):
+        port = self.start_switch()
         self.assertEqual([], missing("/metrics with switch", metrics_shape(request(port, "/metrics")[1])))
         assert_keeps(self, "/api/v1/status with switch", json.loads(request(port, "/api/v1/status")[1]))
 

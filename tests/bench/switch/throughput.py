@@ -1,6 +1,6 @@
 """The proxy's throughput after a switch, as a share of that without `switch`.
 
-A real switch writes the tables. Then the replica, which has no peer and so needs no lease, finds a sink at the address
+A real switch writes the tables. Then the instance, which has no peer and so needs no lease, finds a sink at the address
 of its bootstrap server, as in tests/bench/measure.py.
 """
 
@@ -49,14 +49,14 @@ def _switch_once(stack: contextlib.ExitStack) -> SwitchCluster:
     a, b = start_pair(stack)
     a.create_topic("orders")
     source_topics.produce(a, "orders", [(b"", b"")], producer_id=_PRODUCER_ID, producer_epoch=0, base_sequence=0)
-    with contextlib.closing(Deployment(a, b, replicas=1)) as deployment:
+    with contextlib.closing(Deployment(a, b, instances=1)) as deployment:
         deployment.start()
         deployment.switch(b, "--settle", "0s")
     a.kill(1)
     return b
 
 
-def _start_replica(bench: measure.Bench, cluster: SwitchCluster, shape: measure.Shape) -> tuple[Process, int]:
+def _start_instance(bench: measure.Bench, cluster: SwitchCluster, shape: measure.Shape) -> tuple[Process, int]:
     port = ports.free_ports()
     settings = {"destination": {"bootstrap_servers": [f"127.0.0.1:{port}"]}, "switch": {}, "limits": {"threads": 1}}
     proxy = Mirrorpid(
@@ -67,7 +67,7 @@ def _start_replica(bench: measure.Bench, cluster: SwitchCluster, shape: measure.
     )
     with contextlib.closing(Balancer({port: [cluster.address()[1]]})):
         bench.stack.enter_context(proxy)
-        wait_until(lambda: "switch: idle" in proxy.log(), 60, "the replica to read its journal")
+        wait_until(lambda: "switch: idle" in proxy.log(), 60, "the instance to read its journal")
     bench.start("sink", port, bench.file(shape.answer))
     measure.wait_for_port(port)
     return proxy.process, proxy.address("eu")[1]
@@ -78,7 +78,7 @@ def compare(stack: contextlib.ExitStack) -> None:
     for shape in _shapes():
         with contextlib.ExitStack() as processes:
             bench = measure.Bench(processes, 0.7)
-            relays = bench.mirrorpid(bench.sink(shape.answer)), _start_replica(bench, cluster, shape)
+            relays = bench.mirrorpid(bench.sink(shape.answer)), _start_instance(bench, cluster, shape)
             rounds = [[bench.load(shape, relay).bytes_per_second for relay in relays] for _ in range(_ROUNDS)]
             if "connection closed" in relays[1][0].log():
                 raise RuntimeError(f"{shape.name}: not all went through\n{relays[1][0].log_tail()}")

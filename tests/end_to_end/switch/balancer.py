@@ -1,4 +1,4 @@
-"""A TCP load balancer in front of the replicas, which can lose responses."""
+"""A TCP load balancer in front of the instances, which can lose responses."""
 
 import asyncio
 import contextlib
@@ -33,7 +33,7 @@ class Balancer:
         self._victims = client_id_part and client_id_part.encode()
 
     def spread_members(self, shift=0):
-        """New connections of a client with `member-N` in its id go to the replica N + shift. Not for TLS."""
+        """New connections of a client with `member-N` in its id go to the instance N + shift. Not for TLS."""
         self._shift = shift
 
     def close(self):
@@ -64,14 +64,14 @@ class Balancer:
     async def _serve(self, targets, client_reader, client_writer):
         with contextlib.closing(client_writer), contextlib.suppress(asyncio.CancelledError, OSError):
             first_request = b"" if self._shift is None else await client_reader.read(1 << 20)
-            if not (replica := await self._connect(targets, first_request)):
+            if not (instance := await self._connect(targets, first_request)):
                 return
-            replica[1].write(first_request)
+            instance[1].write(first_request)
             link = _Link()
-            with contextlib.closing(replica[1]):
+            with contextlib.closing(instance[1]):
                 tasks = [
-                    self._requests(link, client_reader, replica[1]),
-                    self._responses(link, replica[0], client_writer),
+                    self._requests(link, client_reader, instance[1]),
+                    self._responses(link, instance[0], client_writer),
                 ]
                 _, pending = await asyncio.wait(map(asyncio.create_task, tasks), return_when=asyncio.FIRST_COMPLETED)
                 for task in pending:

@@ -54,13 +54,13 @@ class SwitchCase(unittest.TestCase):
         return running
 
     def assert_handover(self, deployment, report, clean, unclean_names):
-        """In the command's report, and in the status and the metrics of each replica."""
+        """In the command's report, and in the status and the metrics of each instance."""
         counts = {"clean": clean, "unclean": len(unclean_names)}
         self.assertEqual(report["group_handover"], counts, report["findings"])
-        for replica in range(len(deployment.replicas)):
-            deployment.wait(lambda one=replica: deployment.status(one)["switch"]["phase"] == "idle", "the switch's end")
-            self.assertEqual(deployment.status(replica)["switch"]["groups"], counts | {"unclean_names": unclean_names})
-            metrics = deployment.metrics(replica)
+        for instance in range(len(deployment.instances)):
+            deployment.wait(lambda i=instance: deployment.status(i)["switch"]["phase"] == "idle", "the switch's end")
+            self.assertEqual(deployment.status(instance)["switch"]["groups"], counts | {"unclean_names": unclean_names})
+            metrics = deployment.metrics(instance)
             self.assertEqual({key: metrics.get("mirrorpid_switch_groups", handover=key) for key in counts}, counts)
             named = [labels["group"] for name, labels, _ in metrics.all if name == "mirrorpid_switch_unclean_group"]
             self.assertEqual(named, unclean_names)
@@ -75,6 +75,6 @@ class SwitchCase(unittest.TestCase):
             if deployment.state()["term"] > 0:
                 deployment.reverse()
             lost = deployment.balancer.lost_bytes
-            deployment.switch(target, "--replicas", len(deployment.replicas), *SETTLE, *options, victims=victims)
+            deployment.switch(target, "--replicas", len(deployment.instances), *SETTLE, *options, victims=victims)
             self.assertEqual(deployment.balancer.lost_bytes > lost, victims is not None)
             running.wait_for_progress()

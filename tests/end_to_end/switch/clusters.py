@@ -1,4 +1,4 @@
-"""The clusters behind the replicas."""
+"""The clusters behind the instances."""
 
 import time
 
@@ -29,7 +29,7 @@ class _Cluster(kafka.Cluster):
         return super().connect(node, timeout)
 
     def settings(self):
-        """The cluster in the replicas' file."""
+        """The cluster in the instances' file."""
         return {"bootstrap_servers": self.bootstrap}
 
     def topics(self):
@@ -69,11 +69,11 @@ class DefaultCluster(_Cluster):
 
 
 class RoutedCluster(DefaultCluster, relays.RelayedCluster):
-    """Replicas reach it through relays, so a test can choose the address from which they seem to come."""
+    """Instances reach it through relays, so a test can choose the address from which they seem to come."""
 
     def settings(self):
         return {"bootstrap_servers": self.relayed.bootstrap}
 
-    def show_replicas_at(self, host):
+    def show_instances_at(self, host):
         for relay in self.relays.values():
             relay.source_host = host

@@ -1,4 +1,4 @@
-"""Replicas with `switch` behind a load balancer, and the commands for their file."""
+"""Instances with `switch` behind a load balancer, and the commands for their file."""
 
 import json
 import urllib.request
@@ -17,30 +17,30 @@ def findings(output, code):
 
 
 class Deployment:
-    def __init__(self, destination, peer, replicas=2, switch=None, listener=None):
+    def __init__(self, destination, peer, instances=2, switch=None, listener=None):
         self.destination, self.peer = destination, peer
         self.switch_settings, self._listener = switch or {}, listener or {}
         self.directory = temporary_directory("mirrorpid-switch-")
         # Each range has the bootstrap port, then those of the nodes, then the admin endpoint's.
         self._front = ports.free_ports(len(NODES) + 1)
-        self._firsts = [ports.free_ports(len(NODES) + 2) for _ in range(replicas)]
+        self._firsts = [ports.free_ports(len(NODES) + 2) for _ in range(instances)]
         self.balancer = Balancer({self._front + i: [first + i for first in self._firsts] for i in (0, *NODES)})
-        self.replicas = [None] * replicas
+        self.instances = [None] * instances
         self.bootstrap = f"127.0.0.1:{self._front}"
-        self.program = mirrorpid.program()  # of the replicas and commands that start from now on
+        self.program = mirrorpid.program()  # of the instances and commands that start from now on
         self._commands = []
         self.write_files()
 
     def close(self):
-        for process in filter(None, (*self.replicas, *self._commands)):
+        for process in filter(None, (*self.instances, *self._commands)):
             process.kill()
         self.balancer.close()
 
-    def file(self, replica=0):
-        return self.directory / f"replica-{replica}.yaml"
+    def file(self, instance=0):
+        return self.directory / f"instance-{instance}.yaml"
 
     def write_files(self, instead=None):
-        for replica, first in enumerate(self._firsts):
+        for instance, first in enumerate(self._firsts):
             nodes = {
                 node: {"advertise": f"127.0.0.1:{self._front + node}", "listen_port": first + node} for node in NODES
             }
@@ -51,57 +51,57 @@ class Deployment:
             config["limits"] = {"threads": 2}
             new = self.directory / "new.yaml"
             new.write_text(json.dumps(config, indent=1))
-            new.replace(instead or self.file(replica))
+            new.replace(instead or self.file(instance))
 
-    # ---- Replicas
+    # ---- Instances
 
-    def launch(self, replica):
-        command = [self.program, "serve", "--config", self.file(replica)]
-        self.replicas[replica] = Process(command, self.directory / f"replica-{replica}.log")
+    def launch(self, instance):
+        command = [self.program, "serve", "--config", self.file(instance)]
+        self.instances[instance] = Process(command, self.directory / f"instance-{instance}.log")
 
-    def start(self, *replicas):
-        replicas = replicas or range(len(self.replicas))
-        for replica in replicas:
-            self.launch(replica)
-        for replica in replicas:
-            self.wait(lambda replica=replica: self.status(replica).get("ready"), f"replica {replica} to be ready")
+    def start(self, *instances):
+        instances = instances or range(len(self.instances))
+        for instance in instances:
+            self.launch(instance)
+        for instance in instances:
+            self.wait(lambda instance=instance: self.status(instance).get("ready"), f"instance {instance} to be ready")
 
-    def stop(self, *replicas):
-        for replica in replicas or range(len(self.replicas)):
-            assert self.replicas[replica].terminate() == 0, self.logs()
+    def stop(self, *instances):
+        for instance in instances or range(len(self.instances)):
+            assert self.instances[instance].terminate() == 0, self.logs()
 
-    def restart(self, *replicas):
-        for replica in replicas or range(len(self.replicas)):
-            self.stop(replica)
-            self.start(replica)
+    def restart(self, *instances):
+        for instance in instances or range(len(self.instances)):
+            self.stop(instance)
+            self.start(instance)
 
-    def connect(self, node, replica=0):
-        """A client's connection to a broker, through one replica."""
-        return kafka_wire.Connection("127.0.0.1", self._firsts[replica] + node)
+    def connect(self, node, instance=0):
+        """A client's connection to a broker, through one instance."""
+        return kafka_wire.Connection("127.0.0.1", self._firsts[instance] + node)
 
-    def metrics(self, replica=0):
-        return prometheus.Samples(self.get("/metrics", replica))
+    def metrics(self, instance=0):
+        return prometheus.Samples(self.get("/metrics", instance))
 
-    def get(self, path, replica=0):
-        url = f"http://127.0.0.1:{self._firsts[replica] + len(NODES) + 1}{path}"
+    def get(self, path, instance=0):
+        url = f"http://127.0.0.1:{self._firsts[instance] + len(NODES) + 1}{path}"
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=30) as response:
             return response.read().decode()
 
-    def status(self, replica=0):
-        """Empty if the replica does not respond."""
+    def status(self, instance=0):
+        """Empty if the instance does not respond."""
         try:
-            return json.loads(self.get("/api/v1/status", replica))
+            return json.loads(self.get("/api/v1/status", instance))
         except OSError:
             return {}
 
     def state(self):
-        """The switch, as the first replica that responds sees it."""
-        states = (self.status(replica).get("switch") for replica in range(len(self.replicas)))
+        """The switch, as the first instance that responds sees it."""
+        states = (self.status(instance).get("switch") for instance in range(len(self.instances)))
         return next(filter(None, states), {})
 
     def logs(self):
         return "\n".join(
-            f"--- {one.log_path}\n{one.log_tail(25)}" for one in (*self.replicas, *self._commands[-1:]) if one
+            f"--- {one.log_path}\n{one.log_tail(25)}" for one in (*self.instances, *self._commands[-1:]) if one
         )
 
     def wait(self, condition, what):
@@ -115,7 +115,7 @@ class Deployment:
 
     # ---- Commands
 
-    def begin(self, *words, file="replica-0.yaml"):
+    def begin(self, *words, file="instance-0.yaml"):
         log = self.directory / f"command-{len(self._commands)}"
         command = [self.program, *words, "--config", self.directory / file, "--format", "json"]
         self._commands.append(Process(command, log.with_suffix(".log"), stdout=log.with_suffix(".json")))
@@ -196,7 +196,7 @@ class Deployment:
             self.wait(lambda: '"hold"' in command.log() or command.exit_code is not None, "the switch to hold")
             self.balancer.lose_responses(None)
         result = self.result(command)
-        self.wait(lambda: self.state().get("active_cluster") == cluster.cluster_id, "the replicas to follow")
+        self.wait(lambda: self.state().get("active_cluster") == cluster.cluster_id, "the instances to follow")
         return result
 
     def reverse(self, *options):

@@ -10,7 +10,7 @@ _TIMEOUT = 300  # seconds
 
 def three_brokers():
     """All are controllers, so that each can stop."""
-    extra = {"default.replication.factor": 3, "min.insync.replicas": 2}
+    extra = {"default.replication.factor": 3, "min.insync.instances": 2}
     return DefaultCluster("4.4.0", nodes=3, controllers=3, extra=extra)
 
 
@@ -36,11 +36,11 @@ def wait_for_heartbeats(cluster):
             ends.add(cluster.end_offset(JOURNAL, 0, leader))
         return len(ends - {None}) > 3
 
-    wait_until(has_grown, _TIMEOUT, "the replicas' heartbeats")
+    wait_until(has_grown, _TIMEOUT, "the instances' heartbeats")
 
 
 def interrupt(cluster, node, end):
-    """`end(node)` stops or kills a broker. It returns once the replicas have done without it."""
+    """`end(node)` stops or kills a broker. It returns once the instances have done without it."""
     end(node)
     wait_for_heartbeats(cluster)
     cluster.start(node)

@@ -11,7 +11,7 @@ _PARTITIONS = 9
 
 class Producers(client.Client):
     def __init__(self, deployment, cluster, topic, count, interval_ms=100, bootstrap=None):
-        """They use the replicas, unless `bootstrap` is given."""
+        """They use the instances, unless `bootstrap` is given."""
         self._topic, self._count = topic, count
         # Neighbours share a leader, whereas Kafka spreads them. So after a switch a request to an old leader has both
         # partitions that it refuses and one that delays the response.

@@ -69,7 +69,7 @@ class Failover(SwitchCase):
         self.expect_writes_at(self.b, "orders")
 
         self.b.start(2)
-        self.deployment.wait(lambda: not findings(self.status(), "unfinished"), "the replicas to finish the topic")
+        self.deployment.wait(lambda: not findings(self.status(), "unfinished"), "the instances to finish the topic")
         self.expect_writes_at(self.b, "spread")
 
     def test_a_topic_that_reverse_has_left_diverged_is_named_by_the_failover_and_opened_by_cancel(self):

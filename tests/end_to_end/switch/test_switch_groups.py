@@ -1,4 +1,4 @@
-"""For groups, a switch is an ordinary rebalance. Members have the default heartbeats, and use both replicas."""
+"""For groups, a switch is an ordinary rebalance. Members have the default heartbeats, and use both instances."""
 
 import contextlib
 import time
@@ -32,7 +32,7 @@ class Handover(SwitchCase):
         self.groups.start(self.a)
 
     def there_and_back(self, running, group_count):
-        """On the way back, each member is held by one replica and rejoins through the other."""
+        """On the way back, each member is held by one instance and rejoins through the other."""
         for shift, target in enumerate((self.b, self.a)):
             if shift:
                 self.deployment.reverse()

@@ -27,19 +27,19 @@ class Journals(SwitchCase):
                 cluster.write(topic, topic.encode())
         return clusters
 
-    def test_the_journal_of_an_earlier_migration_keeps_replicas_from_starting_until_it_is_ended(self):
+    def test_the_journal_of_an_earlier_migration_keeps_instances_from_starting_until_it_is_ended(self):
         x, a, b = self.clusters_with("earlier", "orders", None)
-        earlier = self.deploy(x, b, replicas=1)
+        earlier = self.deploy(x, b, instances=1)
         earlier.switch(b, "--settle", "0s")
         self.assertTrue(findings(earlier.run("switch", "end", "--yes", exit_codes=(3,)), "replicas_running"))
         earlier.stop()
         x.kill(1)
 
-        deployment = self.enterContext(contextlib.closing(Deployment(a, b, replicas=1)))
+        deployment = self.enterContext(contextlib.closing(Deployment(a, b, instances=1)))
         deployment.launch(0)
-        self.assertNotEqual(deployment.replicas[0].wait(TIMEOUT), 0)
+        self.assertNotEqual(deployment.instances[0].wait(TIMEOUT), 0)
         for text in (x.cluster_id, b.bootstrap[0], "`destination`", "mirrorpid switch end"):
-            self.assertIn(text, deployment.replicas[0].log())
+            self.assertIn(text, deployment.instances[0].log())
         self.assertEqual(a.topics(), {"orders"})
 
         self.assertEqual(deployment.run("switch", "end", "--dry-run")["result"], "planned")
@@ -55,12 +55,12 @@ class Journals(SwitchCase):
         self.assertNotIn("earlier", a.topics())
 
     @long_only
-    def test_no_switch_begins_while_replicas_select_different_topics(self):
+    def test_no_switch_begins_while_instances_select_different_topics(self):
         a, b = self.clusters_with("orders", None)
         a.create_topic("visits")
         a.write("visits", b"visit")
-        first = self.deploy(a, b, replicas=1, switch={"exclude": ["visits"]})
-        second = self.deploy(a, b, replicas=1, switch={"exclude": ["orders"]})
+        first = self.deploy(a, b, instances=1, switch={"exclude": ["visits"]})
+        second = self.deploy(a, b, instances=1, switch={"exclude": ["orders"]})
         for deployment in (first, second):
             deployment.wait_for_refusal(b, "selection", "")
         self.assertTrue(findings(first.run(*first.aimed_at(b), "--yes", exit_codes=(3,)), "selection"))
@@ -79,7 +79,7 @@ class Journals(SwitchCase):
             cluster.create_topic("moved")
             source_topics.produce_transaction(cluster, "moved", source_topics.records(1))
         producer = producer_of(b, "moved")
-        deployment = self.deploy(a, b, replicas=1, switch={"exclude": ["moved"]})
+        deployment = self.deploy(a, b, instances=1, switch={"exclude": ["moved"]})
         deployment.wait_for_refusal(b, "transaction_used", "moved")
         deployment.run(*deployment.aimed_at(b), "--yes", exit_codes=(3,))
         self.assertEqual(producer_of(b, "moved"), producer)

@@ -1,4 +1,4 @@
-"""Many switches under running clients, while replicas, brokers and the command are killed at random moments."""
+"""Many switches under running clients, while instances, brokers and the command are killed at random moments."""
 
 import collections
 import math
@@ -17,7 +17,7 @@ SEED = int(os.environ.get("MIRRORPID_SEED", "1"))
 STEPS = ("sync", "settle", "drain", "hold", "fence", "compare", "tables", "commit", "commit", "activate", "open")
 # If Kafka 4.4.0 loads its groups twice at once after a kill, their members never expire. Then the standby is restarted.
 REFUSALS_MAX = 20
-VICTIMS = ("command", "command", "replica", "replica", "broker", None, None, None)
+VICTIMS = ("command", "command", "instance", "instance", "broker", None, None, None)
 
 
 @unittest.skipUnless(IS_LONG, "needs MIRRORPID_LONG=1")
@@ -35,10 +35,10 @@ class SwitchKills(SwitchCase):
             target.start(1)
         if victim == "command":
             command.kill()
-        if victim == "replica":
-            replica = chance.randrange(len(deployment.replicas))
-            deployment.replicas[replica].kill()
-            deployment.start(replica)
+        if victim == "instance":
+            instance = chance.randrange(len(deployment.instances))
+            deployment.instances[instance].kill()
+            deployment.start(instance)
         if victim == "broker":
             cluster = chance.choice((deployment.destination, deployment.peer))
             cluster.kill(1)
@@ -46,7 +46,7 @@ class SwitchKills(SwitchCase):
         result = {} if victim == "command" else deployment.result(command, 0, 1, 3)
 
         def has_ended():
-            states = [deployment.status(replica).get("switch", {}) for replica in range(len(deployment.replicas))]
+            states = [deployment.status(instance).get("switch", {}) for instance in range(len(deployment.instances))]
             return all(one.get("phase") == "idle" and one["has_lease"] and not one["problem"] for one in states)
 
         deployment.wait(has_ended, "the switch to end")

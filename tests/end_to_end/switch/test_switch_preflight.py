@@ -1,4 +1,4 @@
-"""The preflight judges what the replicas see of real clients, and its remedies lead to a switch."""
+"""The preflight judges what the instances see of real clients, and its remedies lead to a switch."""
 
 import unittest
 
@@ -39,7 +39,7 @@ class Preflight(SwitchCase):
         a, b = self.start_clusters(RoutedCluster("4.4.0"), RoutedCluster("4.4.0"))
         a.create_topic("orders")
         for cluster in (a, b):
-            cluster.show_replicas_at("127.0.0.2")
+            cluster.show_instances_at("127.0.0.2")
         deployment = self.deploy(a, b)
         self.writer(deployment, deployment.bootstrap, "orders")
         classic = self.subscriber(deployment, deployment.bootstrap, "billing", "classic", "orders")
@@ -50,9 +50,9 @@ class Preflight(SwitchCase):
         pattern.tell("commit")
 
         deployment.stop()
-        deployment.wait(lambda: a.groups_with_members() == {"billing", "audit"}, "the old replicas' sessions to end")
+        deployment.wait(lambda: a.groups_with_members() == {"billing", "audit"}, "the old instances' sessions to end")
         for cluster in (a, b):
-            cluster.show_replicas_at("127.0.0.3")
+            cluster.show_instances_at("127.0.0.3")
         deployment.start()
         for subscriber in (classic, pattern):
             subscriber.wait_for_more("committed")
@@ -98,7 +98,7 @@ class Preflight(SwitchCase):
     def test_a_transactional_producer_at_kafka_2_8_is_refused(self):
         a, b = self.start_clusters(OldCluster("2.8.2"), DefaultCluster("4.4.0"))
         a.create_topic("orders")
-        deployment = self.deploy(a, b, replicas=1)
+        deployment = self.deploy(a, b, instances=1)
         producer = self.client(deployment, client.java("Zombie", "3.9.2"), deployment.bootstrap, "orders")
         producer.wait_for("replaced")
         deployment.wait_for_refusal(b, "transactions_unlisted", "")

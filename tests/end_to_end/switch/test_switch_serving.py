@@ -16,15 +16,15 @@ from tests.support.kafka_wire import Closed
 class Serving(SwitchCase):
     @contextlib.contextmanager
     def connections_that_stay(self, deployment, nodes):
-        """A connection to each node through each replica must outlive the block."""
+        """A connection to each node through each instance must outlive the block."""
 
         def probe():
             for connection in connections:
                 self.assertTrue(connection.call("Metadata", 9, {"topics": []})["brokers"])
 
         with contextlib.ExitStack() as stack:
-            replicas = range(len(deployment.replicas))
-            connections = [stack.enter_context(deployment.connect(node, one)) for node in nodes for one in replicas]
+            instances = range(len(deployment.instances))
+            connections = [stack.enter_context(deployment.connect(node, one)) for node in nodes for one in instances]
             probe()
             yield
             probe()
@@ -55,7 +55,7 @@ class Serving(SwitchCase):
     def test_after_a_switch_a_connection_to_a_stopped_broker_does_not_stay_with_another_one(self):
         a, b = self.start_clusters(DefaultCluster("4.4.0"), outages.three_brokers())
         a.create_topic("orders")
-        deployment = self.deploy(a, b, replicas=1)
+        deployment = self.deploy(a, b, instances=1)
         deployment.switch(b, "--settle", "0s")
         node = b.nodes[-1]
         b.stop(node)
@@ -108,7 +108,7 @@ class Serving(SwitchCase):
             other.stop(1)
             other.move(1)  # the name no longer leads to it while it gets its journal
             (fourth,) = self.start_clusters(DefaultCluster("4.4.0"))
-            self.deploy(other, fourth, replicas=1).wait_until_switchable(fourth)
+            self.deploy(other, fourth, instances=1).wait_until_switchable(fourth)
             point_name_at(other, "foreign_journal")
             self.assertNotIn("orders", other.topics())
             self.assertNotIn("unrelated", b.topics())

@@ -39,8 +39,8 @@ class Upgrade(SwitchCase):
         deployment.program = new
         deployment.restart(0)
         running.wait_for_progress()
-        for replica in (0, 1):
-            with deployment.connect(1, replica) as connection:
+        for instance in (0, 1):
+            with deployment.connect(1, instance) as connection:
                 self.assertEqual(connection.call("Metadata", 9, {"topics": []})["cluster_id"], a.cluster_id)
         deployment.wait_for_refusal(b, "old_replica", "")
         self.assert_refuses(deployment, new, b)

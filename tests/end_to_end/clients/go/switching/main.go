@@ -34,7 +34,7 @@ func keepsRunning(kind string) bool {
 	return err != nil
 }
 
-// By default, franz-go takes a new connection that is closed, as by a restarting replica, for a wrong security setting.
+// By default, franz-go takes a new connection that a restarting instance closes for a wrong security setting.
 func options(name string, more ...kgo.Opt) []kgo.Opt {
 	bootstrap, err := os.ReadFile(filepath.Join(directory, "bootstrap"))
 	check(err)
