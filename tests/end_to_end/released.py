@@ -22,6 +22,7 @@ class Release(typing.NamedTuple):
 V0_1 = Release("480e56fc690d6fc6d51b3c3fe5048993186eafa2", "MIRRORPID_RELEASED")  # has the first mirror engine
 V0_2 = Release("a1d5cd7da275ed678e530fcebd10f1be03e7aa76", "MIRRORPID_RELEASED_0_2")
 V0_3 = Release("47118d998c4ab9b7fdc61fdb57f3402c705a3eb4", "MIRRORPID_RELEASED_0_3")  # has the first switch
+V0_4 = Release("6f053052571bbcf459ec51880fbaa8bda553cc35", "MIRRORPID_RELEASED_0_4")
 _BUILD_TIMEOUT = 3600  # seconds
 
 

@@ -1,5 +1,5 @@
-// What 47118d9 (version 0.3) stored in real clusters. CHANGELOG.md promises that it stays readable, so never change
-// these bytes.
+// What 47118d9 (version 0.3) and 6f05305 (version 0.4) stored in real clusters. CHANGELOG.md promises that it stays
+// readable, so never change these bytes.
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
@@ -75,6 +75,34 @@ constexpr std::string_view released_report =
     R"({"version":1,"topic_id":"2bFoGaZYQOCmImdnXzlL5g","timestamp":1798316619982,"source_end":2406,)"
     R"("reached_timestamp":1798316619982,"holes":{"source":4.3E0,"destination":5.84E2,"falls_behind":false,)"
     R"("pipelining":true}})";
+
+// Topic records of version 2, which 0.4 added.
+constexpr std::string_view released_late_start_record =
+    R"({"version":2,"state":"mirroring","source_cluster_id":"S62ZMbN-11ZrigEqOZVVSw","source_topic":"case-008",)"
+    R"("source_topic_id":"3REmx7XPTa68oIqRlBPKYg","destination_topic_id":"aGeSvTtRT1uagrXEVI3eVQ","adopted":false,)"
+    R"("follow_log_start":null,"initial_offsets":[100],"seed_ends":[],)"
+    R"("original_configs":{"message.timestamp.after.max.ms":"3600000"},"source_configs":{"min.insync.replicas":"1",)"
+    R"("retention.bytes":"-1","retention.ms":"604800000"},"mirror":{"group":"mirror-case-008","groups":[],)"
+    R"("acls":false,"quotas":false,"name":"","source":["127.0.0.1:25045"]},"generation":0,"retained_from":[],)"
+    R"("start_offsets":[100]})";
+constexpr std::string_view released_reversed_record =
+    R"({"version":2,"state":"mirroring","source_cluster_id":"S1qi3vUtu2sAR52bb6IyYQ","source_topic":"case-008",)"
+    R"("source_topic_id":"aGeSvTtRT1uagrXEVI3eVQ","destination_topic_id":"3REmx7XPTa68oIqRlBPKYg","adopted":false,)"
+    R"("follow_log_start":true,"initial_offsets":[],"seed_ends":[],"original_configs":{},"source_configs":{},)"
+    R"("mirror":{"group":"mirror-case-008","groups":["app-case-008"],"acls":false,"quotas":false,"name":"",)"
+    R"("source":["127.0.0.1:25391"]},"generation":1,"reversed_at":{"offsets":[105],"timestamp":1798546298802},)"
+    R"("history_ends":[100]})";
+// Not from a cluster: the first record, with the other keys that 0.4 added.
+constexpr std::string_view released_backfill_record =
+    R"({"version":2,"state":"backfilling","source_cluster_id":"S62ZMbN-11ZrigEqOZVVSw","source_topic":"case-008",)"
+    R"("source_topic_id":"3REmx7XPTa68oIqRlBPKYg","destination_topic_id":"aGeSvTtRT1uagrXEVI3eVQ","adopted":false,)"
+    R"("follow_log_start":null,"initial_offsets":[0],"seed_ends":[],)"
+    R"("original_configs":{"message.timestamp.after.max.ms":"3600000"},"source_configs":{"min.insync.replicas":"1",)"
+    R"("retention.bytes":"-1","retention.ms":"604800000"},"mirror":{"group":"mirror-case-008","groups":[],)"
+    R"("acls":false,"quotas":false,"name":"","source":["127.0.0.1:25045"]},"generation":0,)"
+    R"("replicas":{"assignment":[{"partition":0,"brokers":[2,3,1]}],"min_insync_replicas":"2"},)"
+    R"("upstream":[{"cluster_id":"S2KTeZuAl2Z-sN1KUHlbbw","topic":"orders"}],"retained_from":[],"chained":true,)"
+    R"("retention_lowered_at":1798546298802,"held_retention_ms":"604800000"})";
 
 mapping::TopicId released_id(std::string_view text) {
   return mapping::TopicId::parse(text).value_or(mapping::TopicId());
@@ -206,6 +234,36 @@ TEST_CASE("a topic record of 0.3 keeps its values when it is written again") {
   const auto written = serialize(parse_topic_record(released_topic_record).value_or(TopicRecord()));
   CAPTURE(written);
   CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released_topic_record)));
+}
+
+TEST_CASE("merge continues at a commit of 0.4, and knows the destination's offset") {
+  const TopicPartition partition{"orders", 0};
+  const std::string metadata = "2h7gSolzB6MyCVfet5slpA partition=0 offset=105 shifted=1 clean=1 complete=0 first=1";
+  const kafka::GroupOffsets commits{{partition, {105, metadata}}};
+  const TopicSettings settings{.source_id = released_id("3REmx7XPTa68oIqRlBPKYg"),
+                               .destination_id = released_id("Bw_GjTy8Sg2Oqd1PI4jvxg")};
+  const CommitDetails details{.offset = 105, .is_shifted = true, .is_clean = true, .first_partitions = 1};
+  const auto commit = find_commit(commits, partition).value();
+  CHECK(commit.position == 105);
+  CHECK(commit.is_for(settings));
+  CHECK(commit.details == details);
+  // An instance of 0.4 in the same group must be able to read what this release commits.
+  CHECK((topic_pair_id(settings).text() + text_of(details)).starts_with(metadata));
+}
+
+TEST_CASE("the topic records of version 2 are read whole") {
+  const std::vector<std::int64_t> offsets{100};
+  CHECK(parse_topic_record(released_late_start_record).value().start_offsets == offsets);
+  CHECK(parse_topic_record(released_reversed_record).value().history_ends == offsets);
+  const TopicRecord::Replicas replicas{.assignment = {{0, {2, 3, 1}}}, .min_in_sync = "2"};
+  CHECK(parse_topic_record(released_backfill_record).value().replicas == replicas);
+}
+
+TEST_CASE("a topic record of 0.4 keeps its values when it is written again") {
+  const auto released = GENERATE(released_late_start_record, released_reversed_record, released_backfill_record);
+  const auto written = serialize(parse_topic_record(released).value_or(TopicRecord()));
+  CAPTURE(written);
+  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released)));
 }
 
 TEST_CASE("a progress report of 0.3 keeps its values when it is written again") {

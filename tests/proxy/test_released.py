@@ -1,9 +1,9 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what a1aca34, 480e56f, a1d5cd7 and 47118d9 accept and print. The program may offer more,
-never less: add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
-tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch` and `--trial` within the runs of
-test_switch_failures.py and test_platforms.py. released_formats_test.cpp has stored records.
+The files in released/ hold what a1aca34, 480e56f, a1d5cd7, 47118d9 and 6f05305 accept and print. The program may offer
+more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
+tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial` within the
+runs of their own tests there. released_formats_test.cpp has stored records.
 """
 
 import contextlib
@@ -44,6 +44,8 @@ def metrics_shape(text):
             labels["le"] = f"{float(labels['le']):g}"
         if name == "mirrorpid_build_info":  # the versions depend on the build
             labels = dict.fromkeys(labels, "*")
+        if name == "mirrorpid_merge_topic_problem" and "reason" in labels:  # its wording is not promised
+            labels["reason"] = "*"
         lines.add(name + "{" + ",".join(f'{key}="{value}"' for key, value in sorted(labels.items())) + "}")
     return lines
 
@@ -79,6 +81,12 @@ def request(port, path, method="GET"):
         return response.status, response.read().decode()
 
 
+def merge_of(source):
+    """The keys of a file with one merge."""
+    merge = {"name": "eu", "source": {"bootstrap_servers": [source]}, "topics": ["orders"], "into": "all"}
+    return {"merges": [merge], "state": {"topic": "__mirror_state"}}
+
+
 class ReleasedCase(SessionCase):
     maxDiff = None
 
@@ -104,7 +112,8 @@ class Commands(ReleasedCase):
         observed = set()
         proxy_commands = ("serve", "check", "map", "decode", "state list", "demo", "health")
         mirror_commands = ("mirror", "merge", "verify", "status", "promote", "failover", "reverse")
-        for command in (*proxy_commands, *mirror_commands, "switch", "switch status", "switch cancel"):
+        switch_commands = ("switch", "switch status", "switch cancel", "switch end")
+        for command in (*proxy_commands, *mirror_commands, *switch_commands):
             options = self.run_program(*command.split(), "--help").stdout
             observed |= {f"{command} {flag}" for flag in re.findall(r"(?:^ +|, ?)(--?[a-z][a-z-]*)", options, re.M)}
         self.assertEqual([], missing("flags", observed))
@@ -161,6 +170,22 @@ class Commands(ReleasedCase):
                 result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
                 self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
 
+    def test_the_flags_of_6f05305_are_parsed(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        direct = f"--from {source} --to {destination} --source-config absent --instance-group g orders"
+        starts = ("earliest", "latest", "2024-12-01", "2024-12-01T08:00:00+01:00")
+        copies = [f"{command} --start {start}" for command in ("mirror", "merge") for start in starts]
+        copies += [f"merge --partitions 3 --chained {choice}" for choice in ("auto", "copy", "skip")]
+        copies += [f"mirror --backfill {choice}" for choice in ("auto", "always", "never")]
+        others = ("verify", "status", "promote", "failover", "reverse")
+        switches = (f"--to {destination} --accept open_transaction,uncommitted --yes", "end --dry-run", "end --yes")
+        lines = [f"{command} {direct}" for command in (*copies, *others)]
+        lines += [f"switch {words} --config absent --log-level warn --format text" for words in switches]
+        for line in lines:
+            with self.subTest(line=line):
+                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
+                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
+
     def test_map_and_decode_keep_their_json(self):
         self.assert_json("map", "map", "--cluster-id", CLUSTER_ID, "5", "-1")
         mapped = self.assert_json("map", "map", "--region", "42", "5", "-1")[0]["mapped"]
@@ -182,6 +207,16 @@ class Commands(ReleasedCase):
         source.choose_ports()
         config = self.write_config(Mirrorpid([source], [self.enterContext(unreachable_address())]))
         self.assert_json("health", "health", "-c", config, "--timeout-ms", "100", exit_code=1)
+
+    def test_health_keeps_its_json_for_a_file_without_listeners(self):
+        admin, source, destination = (self.enterContext(unreachable_address()) for _ in range(3))
+        config = self.write_config(Mirrorpid([], [destination], {"admin": {"listen": admin}, **merge_of(source)}))
+        self.assert_json("health", "health", "-c", config, "--timeout-ms", "100", exit_code=1)
+
+    def test_check_keeps_the_json_of_a_merge_s_findings(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        config = self.write_config(Mirrorpid([], [destination], merge_of(source)))
+        self.assert_json("check with merges", "check", "--config", config, "--connect", exit_code=1)
 
     def test_state_list_reads_released_records_and_keeps_its_json(self):
         vectors = json.loads((REPOSITORY / "tests/vectors/state_records.json").read_text())
@@ -251,6 +286,14 @@ class Configuration(ReleasedCase):
         self.check(text)
         self.check(re.sub(r"(?m)^switch:\n( .*\n)+", "switch: {}\n", text))
 
+    def test_every_key_of_6f05305_is_accepted(self):
+        (self.directory / "client.properties").write_text("security.protocol=PLAINTEXT\n")
+        (self.directory / "fips.properties").write_text(
+            "security.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM\nsasl.aws.region=us-east-1\n"
+            'sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required awsShouldUseFips="true";\n')
+        self.check((RELEASED / "6f05305.yaml").read_text())
+        self.check((RELEASED / "6f05305-switch.yaml").read_text())
+
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
         self.assertIn("lend_certificate: true", self.check(text, exit_code=2).stderr)
@@ -299,6 +342,22 @@ class AdminEndpoint(ReleasedCase):
         port = self.start_switch()
         self.assertEqual([], missing("/metrics with switch", metrics_shape(request(port, "/metrics")[1])))
         assert_keeps(self, "/api/v1/status with switch", json.loads(request(port, "/api/v1/status")[1]))
+
+    def test_a_merge_keeps_its_metrics_json_and_log_fields(self):
+        port = ports.free_ports()
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        extra = {"admin": {"listen": f"127.0.0.1:{port}"}, "log": {"format": "json"}, **merge_of(source)}
+        service = Mirrorpid([], [destination], extra)
+        self.addCleanup(service.close)
+        service.launch()
+        wait_until(lambda: re.search(r'"records":\[\d', request(port, "/api/v1/history")[1]), 60, "a sample")
+        self.assertEqual([], missing("/metrics with merges", metrics_shape(request(port, "/metrics")[1])))
+        wait_until(lambda: source in request(port, "/api/v1/events")[1], 60, "a warning about the source")
+        for path in ("/api/v1/status", "/api/v1/history", "/api/v1/events"):
+            assert_keeps(self, f"{path} with merges", json.loads(request(port, path)[1]))
+        service.process.terminate()
+        lines = map(json.loads, service.log().splitlines())
+        assert_keeps(self, "log with merges", *(line for line in lines if line.get("mirror") == "eu"))
 
     def test_every_route_responds(self):
         port = self.start_serving()

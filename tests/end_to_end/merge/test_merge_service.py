@@ -8,6 +8,7 @@ from tests.end_to_end.merge import merge_case, merging
 from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, producer_ids, values, write
 from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.versions import IS_LONG, long_only
+from tests.proxy.test_released import assert_keeps, metrics_shape, missing, request
 from tests.support.mapping import mapped, region_of
 from tests.support.mirrorpid import Source
 
@@ -67,6 +68,9 @@ class Serving(merge_case.MergeCase):
         self.assertEqual((problem["topic"], problem["state"]), (wide, "refused"))
         self.assertIn(reason, problem["reason"])
         self.assertFalse(service.status().get("mirrors"))
+        assert_keeps(self, "/api/v1/status with a refused merge", service.status())
+        series = metrics_shape(request(service.admin_port, "/metrics")[1])
+        self.assertEqual([], missing("/metrics with a refused merge", series))
         metrics = service.metrics()
         for state in ("refused", "merging"):
             self.assertEqual(metrics.get("mirrorpid_merge_topics", merge="eu", state=state), 1)
@@ -77,6 +81,7 @@ class Serving(merge_case.MergeCase):
         self.assertRegex(service.log(), rf" error .*{wide}.*{reason}.* mirror=eu")
         checked = service.check("--format", "json")
         self.assertEqual(checked.returncode, 3, checked)
+        assert_keeps(self, "check with a refused merge", json.loads(checked.stdout))
         (finding,) = json.loads(checked.stdout)["problems"]
         self.assertEqual((finding["merge"], finding["topic"]), ("eu", wide))
         self.assertIn(reason, finding["message"])

@@ -1,4 +1,4 @@
-"""Merges that 0.3 began, a group with both releases, and the command with a proxy of 0.3."""
+"""Merges that 0.3 began, groups with an instance of 0.3 or 0.4, and the command with a proxy of 0.3."""
 
 import os
 import unittest
@@ -45,12 +45,18 @@ class Upgrade(merge_case.MergeCase):
         wait_until(have_all_advanced, merging.TIMEOUT, f"every partition to advance in {group}")
 
     def test_an_old_and_a_new_instance_share_a_group_and_continue_each_other_s_positions(self):
-        topic, into = "mixed", "mixed-all"
+        self.share_a_group("mixed", self.old)
+
+    def test_an_instance_of_0_4_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
+        self.share_a_group("mixed-0-4", released.program(released.V0_4))
+
+    def share_a_group(self, topic, old):
+        into = f"{topic}-all"
         group, arguments = f"mirrorpid-merge-{DESTINATION.cluster_id}-{into}", (topic, "--into", into)
         SOURCE.create_topic(topic, PARTITIONS)
         load = self.start_load(topic, PARTITIONS, 1)
         instances = []
-        for program in (self.old, None, self.old):
+        for program in (old, None, old):
             instances.append(self.start(self.listener, *arguments, program=program))
             self.wait_for_commits(group, topic)
             if len(instances) == 2:

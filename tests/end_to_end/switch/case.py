@@ -7,6 +7,7 @@ from tests.end_to_end import kafka
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.client import Client
 from tests.end_to_end.switch.deployment import Deployment, findings
+from tests.proxy.test_released import assert_keeps
 
 CLASSIC_ROLES = ("idempotent", "transactional", "classic", "static", "assign", "transform")
 SETTLE = ("--settle", "12s")  # a limit that a busy machine keeps, below the members' session timeout
@@ -60,6 +61,7 @@ class SwitchCase(unittest.TestCase):
         for instance in range(len(deployment.instances)):
             deployment.wait(lambda i=instance: deployment.status(i)["switch"]["phase"] == "idle", "the switch's end")
             self.assertEqual(deployment.status(instance)["switch"]["groups"], counts | {"unclean_names": unclean_names})
+            assert_keeps(self, "/api/v1/status after a switch", deployment.status(instance))
             metrics = deployment.metrics(instance)
             self.assertEqual({key: metrics.get("mirrorpid_switch_groups", handover=key) for key in counts}, counts)
             named = [labels["group"] for name, labels, _ in metrics.all if name == "mirrorpid_switch_unclean_group"]

@@ -9,6 +9,7 @@ from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.switch.deployment import TIMEOUT, Deployment, findings
 from tests.end_to_end.switch.outages import JOURNAL
 from tests.end_to_end.versions import long_only
+from tests.proxy.test_released import assert_keeps
 
 
 def producer_of(cluster, transactional_id):
@@ -44,7 +45,9 @@ class Journals(SwitchCase):
 
         self.assertEqual(deployment.run("switch", "end", "--dry-run")["result"], "planned")
         self.assertIn(JOURNAL, b.topics())
-        self.assertEqual(deployment.run("switch", "end", "--yes")["result"], "done")
+        ended = deployment.run("switch", "end", "--yes")
+        self.assertEqual(ended["result"], "done")
+        assert_keeps(self, "switch end", ended)
         deployment.wait(lambda: JOURNAL not in b.topics(), "the journal to be gone")
         deployment.switch_settings = {"exclude": ["earlier"]}
         deployment.write_files()

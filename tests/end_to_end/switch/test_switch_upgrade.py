@@ -1,4 +1,4 @@
-"""A deployment of 0.3 is upgraded under running clients, after two switches."""
+"""Deployments of 0.3 and 0.4 are upgraded under running clients."""
 
 import unittest
 
@@ -57,6 +57,26 @@ class Upgrade(SwitchCase):
         self.assertEqual(deployment.state()["term"], 3)
         running.wait_for_progress()
         running.finish_and_check(self, b, spared_since=upgraded)
+
+    def test_instances_of_0_4_and_of_this_release_switch_together_under_either_command(self):
+        old, new = released.program(released.V0_4), mirrorpid.program()
+        a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
+        deployment = Deployment(a, b)
+        self.addCleanup(deployment.close)
+        deployment.program = old
+        deployment.start()
+        deployment.program = new
+        deployment.restart(0)
+        running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
+        for program, target in ((old, b), (new, a)):
+            deployment.program = program
+            deployment.switch(target, "--replicas", "2", *SETTLE, victims="idempotent")
+            running.wait_for_progress()
+            deployment.reverse()
+        deployment.restart(1)
+        running.wait_for_progress()
+        self.assertEqual(deployment.state()["term"], 2)
+        running.finish_and_check(self, a)
 
 
 if __name__ == "__main__":

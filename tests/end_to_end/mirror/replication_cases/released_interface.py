@@ -107,7 +107,9 @@ class Cases(Case):
         self.assertEqual(admin.committed(self.source, group, self.topic), {0: 100})
         details = " partition=0 offset=60 shifted=0 clean=[01] complete=0 first=1"
         self.assertRegex(admin.committed(self.source, group, self.topic, "metadata")[0], f"^{metadata}{details}$")
-        self.assert_keeps("merge --once", json.loads(log.splitlines()[-1]))
+        lines = [json.loads(line) for line in log.splitlines()]
+        self.assert_keeps("merge --once", lines[-1])
+        self.assert_keeps("merge, by message", {line["message"]: line for line in lines})
 
     def test_the_cutover_commands_keep_their_json(self):
         self.create_copy()
