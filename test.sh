@@ -4,7 +4,7 @@
 #   ./test.sh --quick  the same without Kafka
 #   ./test.sh --rest   what CI runs after that: sanitizers, clang-tidy and the other tests on real Kafka
 #   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, planted
-#                      bugs, the thread sanitizer, arm64, and fuzzing (FUZZ_SECONDS a target, 120 by default)
+#                      bugs, g++ 14, the thread sanitizer, arm64, and fuzzing (FUZZ_SECONDS a target, 120 by default)
 # Each step's output is in build/test-logs/SIZE/STEP.log. A step that fails does not stop the next ones. The last lines
 # name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
@@ -156,11 +156,12 @@ rest() {
 long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
-  step planted-bugs check 7200 tests/planted_bugs.py replicator build/release
-  step standby-planted-bugs check 7200 tests/planted_bugs.py standby build/release
-  step merge-planted-bugs check 7200 tests/planted_bugs.py merge build/release
-  step switch-planted-bugs check 7200 tests/planted_bugs.py switch build/release
-  step scale check 1800 build/release/tests/mirror/replication/simulation_tests '[.scale]'
+  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
+  step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
+  step merge-planted-bugs check 7200 tests/simulation/planted_bugs.py merge build/release
+  step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
+  step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
+  step compile-debian13 build 10800 scripts/compile_debian13.py
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan
   python_tests proxy-tests-tsan 10800 build/tsan/mirrorpid "$jobs" tests/proxy
