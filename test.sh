@@ -156,11 +156,11 @@ rest() {
 long_part() {
   python_tests installation 10800 $program 1 tests/installation
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
-  step planted-bugs check 7200 tests/simulation/planted_bugs.py replicator build/release
-  step standby-planted-bugs check 7200 tests/simulation/planted_bugs.py standby build/release
-  step merge-planted-bugs check 7200 tests/simulation/planted_bugs.py merge build/release
-  step switch-planted-bugs check 7200 tests/simulation/planted_bugs.py switch build/release
-  step scale check 1800 build/release/tests/simulation/simulation_tests '[.scale]'
+  step planted-bugs check 7200 tests/planted_bugs.py replicator build/release
+  step standby-planted-bugs check 7200 tests/planted_bugs.py standby build/release
+  step merge-planted-bugs check 7200 tests/planted_bugs.py merge build/release
+  step switch-planted-bugs check 7200 tests/planted_bugs.py switch build/release
+  step scale check 1800 build/release/tests/mirror/replication/simulation_tests '[.scale]'
   step compile-debian13 build 10800 scripts/compile_debian13.py
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan

@@ -129,7 +129,7 @@ std::shared_ptr<const StateStore> Service::store() const {
 Runners Service::runners_of(const Generation& generation, const std::set<std::string>& names) {
   const auto& config = generation.config;
   Runners runners;
-  for (const auto& copy : config.mirrors)
+  for (const auto& mirror : config.mirrors)
     if (names.contains(mirror.name)) runners.emplace_back(std::make_unique<MirrorJob>(mirror), config.destination);
   for (const auto& merge : config.merges) {
     if (!names.contains(merge.name)) continue;

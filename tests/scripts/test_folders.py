@@ -9,11 +9,13 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s+[<"]([^>"]+)[>"]', re.MULTILINE)
 LEAVES = ("codec", "mapping", "config")
 ROOMS = {  # a room includes itself and those behind it
-    "proxy": ("commands", "demo", "server", "switching", "mirror", "session", "filters", "state", "clusters", "net",
-              "base"),
+    "proxy": ("commands", "demo", "server", "switching", "mirror", "merge", "copy", "session", "filters", "state",
+              "clusters", "net", "base"),
     "mapping": ("state",),
-    "proxy/mirror": ("service", "trial", "cutover", "preflight", "assessment", "merge", "instance",
-                     "access", "sync", "verify", "lifecycle", "replication", "model"),
+    "proxy/mirror": ("trial", "cutover", "preflight", "assessment", "instance", "access", "sync", "verify",
+                     "lifecycle", "replication", "model"),
+    "proxy/merge": (),
+    "proxy/copy": ("runner", "reading", "preflight", "topics", "model"),
     "proxy/switching": ("command", "instance", "preflight", "handover", "journal"),
     "proxy/filters": ("switch",),
     "proxy/clusters": ("wire", "auth", "client"),
@@ -24,8 +26,8 @@ def sources(folder):
     return sorted((REPOSITORY / folder).rglob("*.[ch]pp"))
 
 
-def includes(folder):
-    for path in sources(folder):
+def includes(*folders):
+    for path in (path for folder in folders for path in sources(folder)):
         for included in INCLUDE.findall(path.read_text()):
             yield path.relative_to(REPOSITORY), included
 
@@ -69,26 +71,38 @@ class Rooms(unittest.TestCase):
                      if path.parent != REPOSITORY / folder}
             self.assertEqual(set(ROOMS.get(folder, ())), found)
 
-    def test_no_file_of_the_mirror_is_outside_its_folders(self):
-        self.assertEqual([], list((REPOSITORY / "proxy/mirror").glob("*.[ch]pp")))
+    def test_no_file_of_the_mirror_or_of_what_it_shares_is_outside_their_folders(self):
+        for folder in ("proxy/mirror", "proxy/copy"):
+            self.assertEqual([], list((REPOSITORY / folder).glob("*.[ch]pp")))
+
+    def test_the_mirror_and_the_switch_include_nothing_of_the_merge(self):
+        for path, included in includes("proxy/mirror", "proxy/switching"):
+            with self.subTest(path=str(path), include=included):
+                self.assertFalse(included.startswith("proxy/merge/"))
+
+    def test_what_mirrors_and_merges_share_names_neither_configuration_type(self):
+        for path in sources("proxy/copy"):
+            with self.subTest(path=str(path)):
+                self.assertNotRegex(path.read_text(), r"config::(Mirror|Merge)\b")
 
     def test_no_file_of_the_switch_is_outside_its_folders(self):
         self.assertEqual([], list((REPOSITORY / "proxy/switching").glob("*.[ch]pp")))
 
-    def test_the_mirror_includes_nothing_of_the_proxys_data_path(self):
-        for path, included in includes("proxy/mirror"):
+    def test_mirrors_and_merges_include_nothing_of_the_proxys_data_path(self):
+        for path, included in includes("proxy/mirror", "proxy/merge", "proxy/copy"):
             with self.subTest(path=str(path), include=included):
                 self.assertFalse(included.startswith(("proxy/session/", "proxy/filters/")))
 
     def test_the_switch_steers_sessions_only_through_the_gate_and_the_client_view_and_sees_only_their_usage(self):
         used = {included for _, included in includes("proxy/switching")
-                if included.startswith(("proxy/session/", "proxy/filters/", "proxy/mirror/service/"))}
+                if included.startswith(("proxy/session/", "proxy/filters/", "proxy/copy/runner/"))}
         allowed = ("gate", "client_view", "client_usage", "client_report")
         self.assertEqual({f"proxy/filters/switch/{name}.hpp" for name in allowed}, used)
 
-    def test_the_mirror_and_the_switch_reach_kafka_only_through_the_client(self):
-        for path, included in (*includes("proxy/mirror"), *includes("proxy/switching")):
-            if path.parts[2] != "service" and included.startswith(("proxy/clusters/", "proxy/net/", "boost/asio")):
+    def test_the_three_jobs_reach_kafka_only_through_the_client(self):
+        with_sockets = ("proxy/clusters/", "proxy/net/", "proxy/state/", "proxy/copy/runner/", "boost/asio")
+        for path, included in includes("proxy/mirror", "proxy/merge", "proxy/copy", "proxy/switching"):
+            if path.parts[2] not in ("runner", "state_mapper.hpp") and included.startswith(with_sockets):
                 with self.subTest(path=str(path), include=included):
                     self.assertTrue(included.startswith("proxy/clusters/client/"))
 

@@ -3,19 +3,11 @@
 #include "mapping/producer_id.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/scheduler.hpp"
+#include "proxy/copy/model/seed_phase.hpp"
 #include "proxy/copy/model/status.hpp"
 #include "proxy/copy/reading/logs.hpp"
 
 namespace proxy {
-
-// The steps of seeding a compacted topic. Cleanup settings apply to a whole topic, so its partitions take them
-// together.
-enum class SeedPhase {
-  none,
-  writing,   // with the delete policy, up to each partition's seed end, with padding in the holes
-  rolling,   // with segment.ms=1, a marker at the seed end closes the segment; the cleaner skips the active one
-  cleaning,  // replication continues with markers while the cleaner removes the padding
-};
 
 // A list of offsets by partition omits its trailing zeros.
 inline std::int64_t offset_of(const std::vector<std::int64_t>& offsets, std::int32_t partition) {

@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
-#include "proxy/copy/reading/context.hpp"
+#include "proxy/copy/model/seed_phase.hpp"
 #include "proxy/copy/topics/fence_marks.hpp"
 
 // The configuration of a copy, derived from its source's.
