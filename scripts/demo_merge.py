@@ -1,8 +1,11 @@
 """The first part of ./demo.sh --kafka: two sources in one partition, without the proxy and with it."""
 
 import collections
+import json
+import pathlib
 import shlex
 import subprocess
+import tempfile
 import time
 
 from tests.end_to_end import kafka
@@ -75,17 +78,21 @@ def demonstrate(sources: dict[str, kafka.Cluster], destination: kafka.Cluster) -
     say(f"{acknowledged} records were acknowledged, and {stored} are in the log: {acknowledged - stored} are lost.")
     say("The broker took the second producer's batches for retries of the first one's.")
 
-    say("\n== 3. The same batches through the proxy, which has a listener for each source")
-    listeners = [mirrorpid.Source(name, cluster.cluster_id) for name, cluster in sources.items()]
-    say("$ mirrorpid serve --config mirrorpid.yaml &")
-    with mirrorpid.Mirrorpid(listeners, destination.bootstrap, extra={"state": {"replication_factor": 1}}) as proxy:
-        for name, cluster in sources.items():
-            listener = "{}:{}".format(*proxy.address(name))
-            run_mirrorpid("merge", "--from", cluster.bootstrap[0], "--to", listener, TOPIC, "--into", MERGED, "--once")
-        sent, stored = len(sources) * BATCHES * BATCH_RECORDS, show_log(destination, MERGED)
-        say(f"{sent} records were sent, and {stored} are in the log.")
-        if stored != sent:
-            raise RuntimeError("every record should have arrived once")
+    say("\n== 3. The same batches, merged with mapped producer IDs")
+    to = destination.bootstrap[0]
+    for cluster in sources.values():
+        run_mirrorpid("merge", "--from", cluster.bootstrap[0], "--to", to, TOPIC, "--into", MERGED, "--once")
+    sent, stored = len(sources) * BATCHES * BATCH_RECORDS, show_log(destination, MERGED)
+    say(f"{sent} records were sent, and {stored} are in the log.")
+    if stored != sent:
+        raise RuntimeError("every record should have arrived once")
 
-        say("\n== 4. The two clusters share a region, so the second one's producer has a salt in __mirror_state")
-        run_mirrorpid("state", "list", "--config", "mirrorpid.yaml", directory=str(proxy.directory))
+    say("\n== 4. The two clusters share a region, so the second one's producer has a salt in __mirror_state")
+    merges = [
+        {"name": name, "source": {"bootstrap_servers": cluster.bootstrap}, "topics": [TOPIC], "into": MERGED}
+        for name, cluster in sources.items()
+    ]
+    with tempfile.TemporaryDirectory() as directory:
+        config = {"version": 1, "destination": {"bootstrap_servers": [to]}, "merges": merges}
+        pathlib.Path(directory, "mirrorpid.yaml").write_text(json.dumps(config))
+        run_mirrorpid("state", "list", "--config", "mirrorpid.yaml", directory=directory)

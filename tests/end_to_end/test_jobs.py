@@ -1,7 +1,9 @@
 """One pass through each job of mirrorpid, on three brokers that the tests share. ./test.sh runs only this module on
 real Kafka, so it needs nothing but Java and Maven."""
 
+import concurrent.futures
 import json
+import re
 import subprocess
 import unittest
 
@@ -13,11 +15,13 @@ from tests.end_to_end.switch.case import CLASSIC_ROLES, SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
+from tests.support.mapping import region_of
 from tests.support.process import wait_until
 
 VERSION = "4.4.0"
 TIMEOUT = 300  # seconds
 MESSAGE_TOO_LARGE = 10
+SALT_RECORD = b"\0\3"  # how its key in the state topic begins
 # The ids differ only in bits that the region leaves out, so equal producer IDs of the two collide even when mapped.
 EU = SwitchCluster(VERSION, cluster_id="4L6g3nShT-eMCtK--X86sw")
 US = SwitchCluster(VERSION, cluster_id="5L6g3nShT-eMCtK--X86sw")
@@ -119,8 +123,69 @@ class Merges(unittest.TestCase):
         with merge_service.Service(HUB, merges, "__mirror_state_merges") as service:
             for name in SOURCES:
                 service.wait_for_status(name, records=1)
+
+            def mappings():
+                found = {name: merge["mapping"] for name, merge in service.merges().items()}
+                return found if sorted(one["salts"] for one in found.values()) == [0, 1] else None
+
+            eu, us = map(service.wait_for(mappings, "the salt in the status").get, SOURCES)
+            service.reload([*merges, merge_service.entry("again", EU, "clicks", into="eu-clicks")])
+            service.wait_for_status("again", records=1)
+            log = service.log()
         self.assertCountEqual(values(HUB, "all-clicks"), [b"eu", b"us"])
         self.assertEqual(len({batch.producer_id for batch in read_batches(HUB, "all-clicks")[0]}), 2)
+        self.assertEqual((eu["region"], us["region"]), (region_of(EU.cluster_id),) * 2)
+        self.assertEqual((eu["region_shared_with"], us["region_shared_with"]), ([US.cluster_id], [EU.cluster_id]))
+        self.assertEqual(log.count("state topic loaded"), 1, log)
+        for line in log.splitlines():
+            if name := re.search(r" mirror=(\S+)", line):
+                self.assertTrue(line.endswith(f" merge={name[1]}"), line)
+
+    def test_two_commands_at_once_store_one_salt_and_a_position_continues_in_every_form(self):
+        """At a destination of its own, so that both commands also create the state topic."""
+        hub = self.enterContext(kafka.Cluster(VERSION))
+        sent = []
+
+        def send(cluster):
+            producer = {"producer_id": 99_999, "producer_epoch": 0, "base_sequence": cluster.end_offset("taps", 0)}
+            sent.append(f"{cluster.cluster_id} {len(sent)}".encode())
+            self.assertEqual(produce(cluster, "taps", [sent[-1].decode()], **producer), 0)
+
+        def assert_each_arrived_once():
+            self.assertCountEqual(values(hub, "all-taps"), sent)
+            self.assertEqual(len({batch.producer_id for batch in read_batches(hub, "all-taps")[0]}), 2)
+
+        def run_commands(address_of):
+            for cluster in SOURCES.values():
+                send(cluster)
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                commands = [pool.submit(merging.once, cluster, address_of(name), "taps", "--into", "all-taps")
+                            for name, cluster in SOURCES.items()]
+            for command in commands:
+                self.assertRegex(command.result(), r"all is copied mirror=merge records=1 .* merge=merge\n")
+            assert_each_arrived_once()
+
+        for cluster in SOURCES.values():
+            cluster.create_topic("taps")
+        run_commands(lambda _: hub.address())
+
+        merges = [merge_service.entry(name, cluster, "taps", into="all-taps") for name, cluster in SOURCES.items()]
+        service = merge_service.Service(hub, merges, "__mirror_state")
+        service.extra["state"] = {}  # the command has the defaults
+        with service:
+            for name, cluster in SOURCES.items():
+                send(cluster)
+                service.wait_for_status(name, records=1)
+        assert_each_arrived_once()
+
+        listeners = [mirrorpid.Source(name, cluster.cluster_id) for name, cluster in SOURCES.items()]
+        with mirrorpid.Mirrorpid(listeners, hub.bootstrap, extra={"state": {}}) as proxy:
+            run_commands(proxy.address)
+        run_commands(lambda _: hub.address())
+
+        keys = [record.key for batches in read_batches(hub, "__mirror_state").values()
+                for batch in batches for record in batch.read_records()]
+        self.assertEqual(sum(key.startswith(SALT_RECORD) for key in keys), 1)
 
 
 class Mirror(unittest.TestCase):

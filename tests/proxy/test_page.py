@@ -233,6 +233,19 @@ class MadeUp(unittest.TestCase):
         for text in ("failover", "Mirror", "No client has connected", "duplicates"):
             self.assertNotIn(text, shown.text)
 
+    def test_a_merge_shows_its_region_and_salts_or_its_listener(self):
+        def mapping(cluster_id, others, salts):
+            return {"cluster_id": cluster_id, "region": 0x0DDE7554, "region_shared_with": others, "salts": salts}
+
+        shown = self.show(mirrors=None, merges=[
+            MERGE | {"name": "eu", "mapping": mapping("A", ["B"], 0)},
+            MERGE | {"name": "us", "mapping": mapping("B", ["A", HOSTILE], 1200)},
+            MERGE | {"name": "ap", "listener": "proxy:19092"},
+        ])
+        for text in ("Region 0x0dde7554, shared with us · no salts", f"shared with eu, cluster {HOSTILE} · 1,200 salts",
+                     "The listener at proxy:19092 maps its producer IDs."):
+            self.assertIn(text, shown.text)
+
     def test_merges_and_mirrors_are_counted_apart(self):
         shown = self.show(merges=[MERGE | {"name": "us", "into": "", "lag_offsets": 0, "lag_known": False}])
         self.assertIn("1 merge with an unknown lag, 1 mirror with a lag of 1,234,567 records.", shown.text)

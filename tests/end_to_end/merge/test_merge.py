@@ -184,14 +184,17 @@ class MirroredThrough:
         acknowledged = sum(copy_directly(cluster, self.destination, TOPIC, "control") for cluster in SOURCES.values())
         self.assertLess(merging.end_sum(self.destination, "control"), acknowledged)
 
-    def test_a_broker_and_the_listener_of_another_source_are_refused(self):
-        eu, logged = SOURCES["eu"], len(self.destination.broker_log())
-        log = merging.once(eu, self.destination.address(), TOPIC, "--into", "refused", exit_code=1)
-        self.assertIn("is not a listener of the mirrorpid proxy", log)
-        self.assertNotIn("InvalidRequestException", self.destination.broker_log()[logged:])
+    def test_the_listener_of_another_source_is_refused(self):
+        eu = SOURCES["eu"]
         log = merging.once(eu, self.proxy.address("us"), TOPIC, "--into", "refused", exit_code=1)
         self.assertIn(f"listener for cluster {SOURCES['us'].cluster_id}, but --from is cluster {eu.cluster_id}", log)
         self.assertEqual(self.destination.leaders("refused"), {})
+
+    def test_the_command_maps_at_a_broker_as_the_listener_does(self):
+        logged = len(self.destination.broker_log())
+        merging.once(SOURCES["eu"], self.destination.address(), TOPIC, "--into", "unlistened")
+        self.assert_holds(self.destination, "unlistened", self.expected_of("eu"))
+        self.assertNotIn("InvalidRequestException", self.destination.broker_log()[logged:])
 
     def test_too_few_partitions_are_an_error_until_they_are_added(self):
         self.destination.create_topic("narrow", PARTITIONS - 1)

@@ -42,6 +42,12 @@ class Serving(merge_case.MergeCase):
         self.assertEqual(producer_ids(DESTINATION, topic), expected)
         self.assertGreater(service.metrics().get("mirrorpid_api_requests_total", source="door", api="Produce"), 0)
 
+    def test_a_broker_under_the_key_listener_is_refused(self):
+        SOURCE.create_topic("no-listener")
+        service = self.serve(entry("eu", SOURCE, "no-listener", listener={"bootstrap_servers": DESTINATION.bootstrap}))
+        service.wait_for(lambda: "is not a listener" in service.merges()["eu"]["problem"], "the refusal")
+        self.assertEqual(DESTINATION.leaders("no-listener"), {})
+
     def test_in_both_directions_no_record_returns_with_a_producer_id_or_without(self):
         topic = "served-both-ways"
         for name, cluster in (("a", SOURCE), ("b", DESTINATION)):
