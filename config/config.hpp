@@ -72,6 +72,7 @@ struct StateTopic {
   std::chrono::milliseconds write_timeout = std::chrono::seconds(10);  // 100 ms to 5 min
   // After so long without use a salt may be forgotten: as long as brokers remember a producer, or longer.
   std::chrono::milliseconds producer_id_expiration = std::chrono::hours(24);  // 4 h to 365 d
+  bool is_assumed = false;  // these are the defaults of a command that has no file
 
   bool operator==(const StateTopic&) const = default;
 };

@@ -27,6 +27,7 @@ class IdMapper {
   virtual MappingStatus status() const = 0;
 };
 
-using MakeMapper = std::function<std::unique_ptr<IdMapper>(const std::string& source_cluster_id)>;
+using MakeMapper =
+    std::function<std::unique_ptr<IdMapper>(const std::string& source_id, const std::string& destination_id)>;
 
 }  // namespace proxy

@@ -133,13 +133,18 @@ Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition,
     co_return status->state == PartitionStatus::State::copying ? status->position : -1;
   }
   if (!is_member()) co_return -1;
-  const kafka::Group group{clusters_.group};
-  const auto commits = co_await clusters_.source.group_offsets(group);
-  const auto commit = find_commit(*commits, partition);
-  const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
-  const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
-  if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
-  co_return position;
+  try {
+    const kafka::Group group{clusters_.group};
+    const auto commits = co_await clusters_.source.group_offsets(group);
+    const auto commit = find_commit(*commits, partition);
+    const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
+    const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
+    if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
+    co_return position;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    throw FatalError(error.what());
+  }
 }
 
 MirrorStatus Merger::status(const std::string& membership_error) const {

@@ -112,10 +112,10 @@ Service::Service(config::Config config, std::function<void()> on_failure) : on_f
   copies_ = runners_of(first, changed(copy_fingerprints(first.config)));
 }
 
-// A reload keeps the store, unless its connections to the destination have to change.
+// A reload keeps the store, unless its connections to the destination have to change, or nothing maps IDs any more.
 std::shared_ptr<SharedStore> Service::store_for(const config::Config& config) const {
-  if (!config.state) return nullptr;
-  if (!generations_.empty() &&
+  if (!config.state || (config.sources.empty() && config.merges.empty())) return nullptr;
+  if (!generations_.empty() && generations_.back().store &&
       this->config().destination.fingerprint_with_files == config.destination.fingerprint_with_files)
     return generations_.back().store;
   return std::make_shared<SharedStore>(config.destination, *config.state, on_failure_);

@@ -73,7 +73,7 @@ class Service {
         : config(std::move(the_config)), store(std::move(the_store)), server(config, store) {}
 
     config::Config config;
-    const std::shared_ptr<SharedStore> store;  // null with `state: off`
+    const std::shared_ptr<SharedStore> store;  // null with `state: off`, or with mirrors alone
     Server server;
     const std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
   };

@@ -180,6 +180,14 @@ Attempt StateTopicSetup::check_configs(const std::atomic<bool>& is_stopping) {
   if (auto refused =
           refusal_of_policy(configs.value("cleanup.policy"), config_.topic, destination_.bootstrap_servers.front()))
     return {Attempt::Kind::refused, refused->reason + " or choose another `state.topic`"};
+  const auto retention = configs.value("delete.retention.ms");
+  std::int64_t retention_ms = 0;
+  std::from_chars(retention.data(), retention.data() + retention.size(), retention_ms);
+  // The topic's creator has stored its expiration there. A shorter one would delete salts that others still use.
+  if (config_.is_assumed && retention_ms > expiration_.count())
+    return {Attempt::Kind::refused, fmt::format("the state topic '{}' has delete.retention.ms={}, so its users have a "
+                                                "longer `state.producer_id_expiration`",
+                                                config_.topic, retention)};
   if (std::exchange(has_warned_, true)) return {Attempt::Kind::done, {}};
   const auto advise = [&](std::string_view name, std::string_view wanted) {
     log::warn("the state topic has a setting that should be changed", {{"topic", config_.topic},
@@ -187,9 +195,6 @@ Attempt StateTopicSetup::check_configs(const std::atomic<bool>& is_stopping) {
                                                                        {"value", configs.value(name)},
                                                                        {"wanted", std::string(wanted)}});
   };
-  const auto retention = configs.value("delete.retention.ms");
-  std::int64_t retention_ms = 0;
-  std::from_chars(retention.data(), retention.data() + retention.size(), retention_ms);
   if (retention_ms < expiration_.count()) advise("delete.retention.ms", fmt::format(">= {}", expiration_.count()));
   if (configs.value("unclean.leader.election.enable") == "true") advise("unclean.leader.election.enable", "false");
   if (copies_ > 1 && configs.value("min.insync.replicas") == "1") advise("min.insync.replicas", "2");

@@ -93,7 +93,7 @@ Result<> StateStore::prepare_topic() {
     if (kind == StateTopicSetup::Attempt::Kind::done) return {};
     if (kind == StateTopicSetup::Attempt::Kind::refused) return Failure{std::move(reason)};
     if (kind == StateTopicSetup::Attempt::Kind::again && reason != last_reason && !is_stopping_)
-      log::warn("the state topic is not available yet: nobody is served from this configuration until it is",
+      log::warn("the state topic is not available yet, and no producer ID is mapped until it is",
                 {{"topic", config_.topic}, {"reason", reason}});
     last_reason = std::move(reason);
     if (!is_stopping_) wake_.wait(pause);

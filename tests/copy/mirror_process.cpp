@@ -19,8 +19,9 @@ bool is_up(const Cluster& cluster) {
 
 std::unique_ptr<proxy::Job> job_of(const Route& route) {
   if (!route.merge) return std::make_unique<proxy::MirrorJob>(route.config);
-  return std::make_unique<proxy::MergeJob>(
-      *route.merge, [ids = route.ids](const std::string&) { return std::make_unique<ModelMapper>(ids); });
+  return std::make_unique<proxy::MergeJob>(*route.merge, [ids = route.ids](const std::string&, const std::string&) {
+    return std::make_unique<ModelMapper>(ids);
+  });
 }
 
 // One life of a mirror, which ends when a cluster is replaced.

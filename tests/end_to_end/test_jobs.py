@@ -187,6 +187,9 @@ class Merges(unittest.TestCase):
                 for batch in batches for record in batch.read_records()]
         self.assertEqual(sum(key.startswith(SALT_RECORD) for key in keys), 1)
 
+        admin.alter_configs(hub, "__mirror_state", {"delete.retention.ms": 7 * 86_400_000})
+        self.assertIn("a longer `state.producer_id_expiration`", merging.once(EU, hub.address(), "taps", exit_code=1))
+
 
 class Mirror(unittest.TestCase):
     @staticmethod

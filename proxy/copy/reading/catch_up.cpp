@@ -91,7 +91,7 @@ Async<> CatchUp::wait_for(TopicPartition partition) {
       break;
     } catch (const kafka::Error& error) {
       last_error_ = to_string(partition) + ": " + error.what();
-      if (error.is_retriable() || error.code() == kafka::Code::offset_out_of_range) continue;
+      if (target || error.is_retriable() || error.code() == kafka::Code::offset_out_of_range) continue;
       failure = error.what();
       break;
     } catch (const std::runtime_error& error) {
