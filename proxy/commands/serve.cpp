@@ -74,7 +74,8 @@ void warn_of_shared_regions(const config::Config& config, const Server& server) 
               {{"region", std::to_string(region)},
                {"owner", owner},
                {"salted", fmt::format("{}", fmt::join(salted[region], ", "))}});
-    if (salted[region].contains(first))
+    // Sources that were registered at the same moment own parts of the region, which no order restores.
+    if (salted[region].contains(first) && !owners[region].contains(first))
       log::warn(
           "put the owner of this region before the others in the configuration: if the state topic is ever lost "
           "and recreated, the first one owns it, and producer IDs would collide",

@@ -22,8 +22,10 @@ Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
     co_await mapper_->load(source.scheduler());
   } catch (const BlockedError& error) {
     if (config_.is_from_file()) throw;
-    throw BlockedError(fmt::format(
-        "{}. The command has the defaults of `state` and `region`; a file's `merges` can have others", error.what()));
+    throw BlockedError(
+        fmt::format("the command has the defaults of `state` and `region`, so run this merge from a file's `merges`, "
+                    "with the settings of the destination's other instances: {}",
+                    error.what()));
   }
 }
 
