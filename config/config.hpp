@@ -178,6 +178,7 @@ struct Copy {
   std::chrono::milliseconds session_timeout = std::chrono::seconds(10);  // 6 s to 5 min
   std::optional<std::int16_t> replication_factor = {};                   // of new copies; unset: like the source
   Start start = {};
+  bool pipelining = true;                // whether batches may be sent with acks=0, ahead of one that is acknowledged
   Origin origin = Origin::command_line;  // there, `name` means nothing
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
@@ -199,9 +200,8 @@ struct Mirror final : Copy {
   std::optional<std::chrono::milliseconds> log_start_delay = {};  // up to 30 days; unset: as last given, or 0
   Seeding seeding = Seeding::automatic;
   Backfill backfill = Backfill::automatic;
-  bool pipelining = true;  // whether partitions that holes hold back may take the faster write path
-  bool acls = false;       // whether the ACLs of the selected topics and groups are synced
-  bool quotas = false;     // whether client quotas are synced
+  bool acls = false;    // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;  // whether client quotas are synced
 
   const char* kind() const override { return "mirror"; }
 };
@@ -271,6 +271,9 @@ std::vector<const Copy*> copies_of(const Config& config);
 
 // Where a merge of the file connects to write.
 const Cluster& destination_of(const Config& config, const Merge& merge);
+
+// Where a command reads what a merge has written. A listener of the same file need not run, so that is its cluster.
+const Cluster& readable_destination_of(const Config& config, const Merge& merge);
 
 // The mirror of `switch` from this cluster to the other.
 Mirror switch_mirror(const Config& config, const Cluster& source);

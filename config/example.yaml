@@ -96,6 +96,7 @@ merges:
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
     # listener: {bootstrap_servers: ["mirrorpid.example:19092"]}  # without it the merge maps the IDs itself
+    # pipelining: off                 # one acknowledged request per batch, for gateways that drop acks=0 requests
     # A mirror's exclude, group, rate_max, memory_max, session_timeout and replication_factor apply too.
 
 # Topics that are copied with the same records at the same offsets.

@@ -26,9 +26,10 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
 }
 
 Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
-  const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region",
-                         "listener", "group", "rate_max", "memory_max", "session_timeout", "replication_factor"});
+  const Section section(
+      reader, node, node.place,
+      {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region", "listener", "group",
+       "rate_max", "memory_max", "session_timeout", "replication_factor", "pipelining"});
   Merge merge;
   read_copy(reader, node, section, config, names, merge);
   merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
@@ -80,6 +81,14 @@ void read_merges(Reader& reader, const Section& root, Config& config, std::set<s
 
 const Cluster& destination_of(const Config& config, const Merge& merge) {
   if (merge.listener) return *merge.listener;
+  return config.destination;
+}
+
+const Cluster& readable_destination_of(const Config& config, const Merge& merge) {
+  const auto is_its = [&](const Source& source) {
+    return is_listener(source, merge.listener->bootstrap_servers.front());
+  };
+  if (merge.listener && std::ranges::none_of(config.sources, is_its)) return *merge.listener;
   return config.destination;
 }
 

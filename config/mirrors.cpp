@@ -85,6 +85,7 @@ void read_copy_settings(Reader& reader, const Section& section, Copy& copy) {
   section.read("session_timeout", copy.session_timeout, parse_session_timeout);
   section.read("replication_factor", copy.replication_factor, parse_replication_factor);
   section.read("start", copy.start, parse_start);
+  section.read("pipelining", copy.pipelining, parse_pipelining);
 }
 
 void read_mirror_settings(const Section& section, Mirror& mirror) {
@@ -92,7 +93,6 @@ void read_mirror_settings(const Section& section, Mirror& mirror) {
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("backfill", mirror.backfill, parse_backfill);
-  section.read("pipelining", mirror.pipelining, parse_pipelining);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
 }

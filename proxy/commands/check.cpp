@@ -159,16 +159,12 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
 }
 
 preflight::CopyReport connect_merge(const config::Config& config, const config::Merge& merge) {
-  // A listener of this file need not run yet, so the check goes to the cluster behind it.
-  const auto& listener = merge.listener;
-  const bool is_remote = listener && std::ranges::none_of(config.sources, [&](const config::Source& source) {
-                           return config::is_listener(source, listener->bootstrap_servers.front());
-                         });
+  const auto& cluster = readable_destination_of(config, merge);
   try {
     EventLoop loop;
     kafka::WireClient source(loop, merge.source, "source");
-    const auto target = is_remote ? kafka::Target::listener : kafka::Target::brokers;
-    kafka::WireClient destination(loop, is_remote ? *listener : config.destination, "destination",
+    const auto target = &cluster == &config.destination ? kafka::Target::brokers : kafka::Target::listener;
+    kafka::WireClient destination(loop, cluster, "destination",
                                   {.target = target, .listener_of = &source.metadata().cluster_id});
     return run_preflight(loop, merge, source, destination);
   } catch (const std::runtime_error& error) {

@@ -52,6 +52,10 @@ struct MergeCommand : CopyCommand {
 // Merges topics until it is told to stop. The destination is a cluster, or the source's listener of the proxy.
 int merge(MergeCommand command);
 
+// `status` and `verify`, for the merges of a file or one that flags describe. Not empty.
+int status(std::vector<MergeCommand> commands);
+int verify(std::vector<MergeCommand> commands);
+
 struct MirrorCommand : CopyCommand {
   config::Mirror mirror;
   std::shared_ptr<const config::Config> switch_file;  // the file that it is from, if that has `switch`

@@ -1,7 +1,5 @@
 #include "proxy/commands/mirror_common.hpp"
 
-#include <fmt/format.h>
-
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/copy/runner/runner.hpp"
@@ -22,13 +20,6 @@ bool prepare(CopyCommand& command, config::Copy& copy) {
     return false;
   }
   return true;
-}
-
-std::string duration_text(double seconds) {
-  if (seconds < 60) return fmt::format("{:.0f} s", seconds);
-  if (seconds < 3600) return fmt::format("{:.0f} min", seconds / 60);
-  if (seconds < 86400) return fmt::format("{:.1f} h", seconds / 3600);
-  return fmt::format("{:.1f} d", seconds / 86400);
 }
 
 }  // namespace proxy

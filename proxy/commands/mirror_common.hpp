@@ -12,8 +12,6 @@ inline bool prepare(MirrorCommand& command) {
   return prepare(command, command.mirror);
 }
 
-std::string duration_text(double seconds);
-
 // Prints what a prepared command would do, and returns the exit code.
 int dry_run(const MirrorCommand& command);
 

@@ -3,7 +3,7 @@
 #include "proxy/clusters/cluster.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/merge/check.hpp"
+#include "proxy/merge/inspect/check.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy {

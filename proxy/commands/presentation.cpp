@@ -15,7 +15,8 @@ std::string wrap_text(std::string_view lead, std::string_view text, std::size_t 
   for (std::string_view rest = printable; !rest.empty();) {
     auto size = rest.size() <= room ? rest.size() : rest.rfind(' ', room);
     // A suggested command gets a line of its own, however long, so that it can be pasted.
-    if (const auto command = rest.find("kafka-acls.sh "); command < size) size = command == 0 ? rest.size() : command;
+    const auto command = std::min(rest.find("kafka-acls.sh "), rest.find("kafka-consumer-groups.sh "));
+    if (command < size) size = command == 0 ? rest.size() : command;
     if (size == std::string_view::npos)
       for (size = room; (static_cast<unsigned char>(rest[size]) & 0xc0U) == 0x80;) --size;
     lines += fmt::format("{:<{}}{}\n", lines.empty() ? lead : "", lead.size(), rest.substr(0, size));
@@ -33,21 +34,31 @@ std::string count_text(std::uint64_t count, std::size_t width) {
   return text;
 }
 
-boost::json::object finding_json(const Finding& finding) {
-  boost::json::array subjects;
-  for (const auto& subject : finding.subjects) subjects.emplace_back(log::printable(subject));
-  return {{"code", finding.type->code},
-          {"severity", name_of(finding.severity)},
-          {"subjects", std::move(subjects)},
-          {"left_out", finding.is_left_out},
-          {"message", log::printable(finding.message)},
-          {"remedy", log::printable(finding.remedy)}};
+std::string duration_text(double seconds) {
+  if (seconds < 60) return fmt::format("{:.0f} s", seconds);
+  if (seconds < 3600) return fmt::format("{:.0f} min", seconds / 60);
+  if (seconds < 86400) return fmt::format("{:.1f} h", seconds / 3600);
+  return fmt::format("{:.1f} d", seconds / 86400);
 }
 
-boost::json::array findings_json(const std::vector<Finding>& findings) {
-  boost::json::array rows;
-  for (const auto& finding : findings) rows.push_back(finding_json(finding));
-  return rows;
+std::string age_text(std::optional<std::int64_t> milliseconds, const char* otherwise) {
+  constexpr std::int64_t longest = std::chrono::milliseconds(std::chrono::days(9999)).count();
+  if (!milliseconds) return otherwise;
+  return *milliseconds > longest ? ">9999 d" : duration_text(static_cast<double>(*milliseconds) / 1000);
+}
+
+std::string list_text(const char* title, const std::vector<std::string>& entries) {
+  constexpr std::size_t entries_max = 20;
+  if (entries.empty()) return "";
+  auto text = fmt::format("\n{}:\n", title);
+  for (std::size_t i = 0; i < std::min(entries.size(), entries_max); ++i) text += wrap_text("- ", entries[i]);
+  if (entries.size() > entries_max)
+    text += fmt::format("- and {} more: --format json lists all\n", entries.size() - entries_max);
+  return text;
+}
+
+boost::json::value seconds_json(std::optional<std::int64_t> milliseconds) {
+  return milliseconds ? boost::json::value(static_cast<double>(*milliseconds) / 1000) : boost::json::value();
 }
 
 std::map<std::string, std::vector<GroupDifference>> differences_by_group(const GroupComparison& comparison) {

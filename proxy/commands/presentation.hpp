@@ -2,7 +2,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-#include "proxy/copy/model/finding.hpp"
+#include "proxy/copy/model/finding_json.hpp"
 #include "proxy/mirror/verify/group_comparison.hpp"
 
 // Output that the commands share.
@@ -14,10 +14,16 @@ inline constexpr std::size_t terminal_width = 80;
 std::string wrap_text(std::string_view lead, std::string_view text, std::size_t width = terminal_width);
 // A count in at most `width` characters, from 4 on: 1234567, or 1234k.
 std::string count_text(std::uint64_t count, std::size_t width);
+std::string duration_text(double seconds);
+std::string age_text(std::optional<std::int64_t> milliseconds, const char* otherwise);
+// The first entries under a title. Empty without entries.
+std::string list_text(const char* title, const std::vector<std::string>& entries);
 
-// With the keys code, severity, subjects, left_out, message and remedy.
-boost::json::object finding_json(const Finding& finding);
-boost::json::array findings_json(const std::vector<Finding>& findings);
+template <typename T>
+boost::json::value or_null(const std::optional<T>& value) {
+  return value ? boost::json::value(*value) : boost::json::value();
+}
+boost::json::value seconds_json(std::optional<std::int64_t> milliseconds);
 
 // Each compared group with the offsets that differ.
 std::map<std::string, std::vector<GroupDifference>> differences_by_group(const GroupComparison& comparison);

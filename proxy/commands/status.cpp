@@ -19,8 +19,6 @@ using assessment::Standing;
 using assessment::TopicFacts;
 using Number = std::optional<std::int64_t>;
 
-constexpr std::size_t entries_max = 20;  // of a list in the text
-
 // The lag of a whole topic is unknown if that of a partition is.
 struct TopicLag {
   Number offsets, behind_ms;
@@ -58,12 +56,6 @@ std::vector<const TopicFacts*> listed_topics(const Facts& facts) {
 
 // ---- Text
 
-std::string time_text(Number milliseconds, const char* otherwise) {
-  constexpr std::int64_t longest = std::chrono::milliseconds(std::chrono::days(9999)).count();
-  if (!milliseconds) return otherwise;
-  return *milliseconds > longest ? ">9999 d" : duration_text(static_cast<double>(*milliseconds) / 1000);
-}
-
 std::string topic_table(const Facts& result) {
   constexpr std::size_t name_width = 28;
   const auto row = [](const std::string& name, const auto&... cells) {
@@ -77,17 +69,8 @@ std::string topic_table(const Facts& result) {
     const auto* unknown = topic->destination.record && topic->destination.record->is_promoted() ? "-" : "?";
     text += row(log::printable(topic->topic.name), state_name(result, *topic), topic->partitions.size(),
                 lag.offsets ? count_text(static_cast<std::uint64_t>(*lag.offsets), 10) : unknown,
-                time_text(lag.behind_ms, unknown), time_text(lag.report_age_ms, lag.offsets ? "live" : "-"));
+                age_text(lag.behind_ms, unknown), age_text(lag.report_age_ms, lag.offsets ? "live" : "-"));
   }
-  return text;
-}
-
-std::string list_text(const char* title, const std::vector<std::string>& entries) {
-  if (entries.empty()) return "";
-  auto text = fmt::format("\n{}:\n", title);
-  for (std::size_t i = 0; i < std::min(entries.size(), entries_max); ++i) text += wrap_text("- ", entries[i]);
-  if (entries.size() > entries_max)
-    text += fmt::format("- and {} more: --format json lists all\n", entries.size() - entries_max);
   return text;
 }
 
@@ -112,15 +95,6 @@ std::string to_text(const Facts& result, const Verdict& verdict) {
 
 // ---- JSON
 
-template <typename T>
-boost::json::value or_null(const std::optional<T>& value) {
-  return value ? boost::json::value(*value) : boost::json::value();
-}
-
-boost::json::value seconds(Number milliseconds) {
-  return milliseconds ? boost::json::value(static_cast<double>(*milliseconds) / 1000) : boost::json::value();
-}
-
 template <typename Strings>
 boost::json::array to_array(const Strings& strings) {
   boost::json::array array(strings.begin(), strings.end());
@@ -144,7 +118,7 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
                             {"lag_offsets", or_null(one.lag())},
                             {"held_offsets", or_null(one.held)},
                             {"start_offset", record ? offset_of(record->start_offsets, index) : 0},
-                            {"behind_seconds", seconds(one.behind_ms)},
+                            {"behind_seconds", seconds_json(one.behind_ms)},
                             {"holes_per_second", rate(&HoleRates::source)},
                             {"holes_per_second_max", rate(&HoleRates::destination)}});
     }
@@ -153,8 +127,8 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
                       {"destination_topic", topic->topic.destination_name},
                       {"state", state_name(result, *topic)},
                       {"lag_offsets", or_null(lag.offsets)},
-                      {"behind_seconds", seconds(lag.behind_ms)},
-                      {"report_age_seconds", seconds(lag.report_age_ms)},
+                      {"behind_seconds", seconds_json(lag.behind_ms)},
+                      {"report_age_seconds", seconds_json(lag.report_age_ms)},
                       {"partitions", std::move(partitions)}});
   }
   return {{"ready", verdict.reasons.empty()},         {"source_reachable", result.has_source()},
@@ -182,6 +156,9 @@ int status(MirrorCommand command) {
     const assessment::Request request{.config = command.mirror, .purpose = assessment::Purpose::status};
     const auto result = loop.run(assessment::survey(request, source, destination, probe));
     const Verdict verdict(assess(result));
+    const auto is_no_copy = [](const Finding& one) { return one.type->code == std::string_view("diverged"); };
+    if (!command.mirror.is_from_file() && std::ranges::any_of(verdict.reasons, is_no_copy))
+      log::info("the topics are judged as a mirror's copies. If a merge writes them, add --merged");
     if (command.format == Format::json)
       print(boost::json::serialize(to_json(result, verdict)));
     else

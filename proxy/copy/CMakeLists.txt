@@ -8,7 +8,7 @@ optimise_lightly(copy)
 get_target_property(client_headers kafka_client_lib PRECOMPILE_HEADERS)
 target_precompile_headers(copy PRIVATE ${client_headers})
 
-file(GLOB sources CONFIGURE_DEPENDS reading/*.cpp)
+file(GLOB sources CONFIGURE_DEPENDS reading/*.cpp records/*.cpp)
 add_library(copy_reading ${sources})
 target_link_libraries(copy_reading PUBLIC copy)
 target_precompile_headers(copy_reading REUSE_FROM kafka_client_lib)

@@ -1,6 +1,6 @@
 # The mapper needs the state topic's threads, so it is compiled with them in the library `proxy`. The rest uses no
 # sockets, and runs on the in-memory cluster.
-file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/state_mapper.cpp$")
 add_library(merge ${sources})
 target_link_libraries(merge PUBLIC copy_reading)

@@ -7,12 +7,44 @@
 namespace proxy {
 namespace {
 
+std::string_view value_of(std::string_view text, std::string_view key) {
+  const auto at = text.find(fmt::format(" {}=", key));
+  if (at == std::string_view::npos) return {};
+  text.remove_prefix(at + key.size() + 2);
+  return text.substr(0, text.find(' '));
+}
+
+// Takes a number of a list, and the separator behind it.
+template <typename Number>
+bool take_number(std::string_view& text, Number& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  text.remove_prefix(std::min(static_cast<std::size_t>(end - text.data()) + 1, text.size()));
+  return error == std::errc();
+}
+
+// POSITION:OFFSET:EPOCH,...
+Marks parse_marks(std::string_view text) {
+  Marks marks;
+  for (Mark mark; take_number(text, mark.position) && take_number(text, mark.offset) && take_number(text, mark.epoch);)
+    add_mark(marks, mark);
+  return marks;
+}
+
+// POSITION:OFFSET:UNTIL,...
+std::vector<Watch> parse_watches(std::string_view text) {
+  std::vector<Watch> watches;
+  for (Watch watch; watches.size() < watches_max && take_number(text, watch.position) &&
+                    take_number(text, watch.offset) && take_number(text, watch.until);)
+    watches.push_back(watch);
+  return watches;
+}
+
 // Unknown keys are left for later releases.
 std::optional<CommitDetails> parse_details(std::string_view text) {
   const auto number = [&](std::string_view key) {
     std::int64_t value = -1;
-    if (const auto at = text.find(fmt::format(" {}=", key)); at != std::string_view::npos)
-      std::from_chars(text.data() + at + key.size() + 2, text.data() + text.size(), value);
+    const auto digits = value_of(text, key);
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
     return value;
   };
   const auto partition = number("partition"), offset = number("offset");
@@ -22,35 +54,70 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
                        number("shifted") == 1,
                        number("clean") == 1,
                        std::max<std::int64_t>(number("complete"), 0),
-                       static_cast<std::int32_t>(std::clamp<std::int64_t>(number("first"), 0, INT32_MAX))};
+                       static_cast<std::int32_t>(std::clamp<std::int64_t>(number("first"), 0, INT32_MAX)),
+                       std::clamp<std::int64_t>(number("serial"), 0, INT64_MAX / 2),
+                       static_cast<std::uint64_t>(std::max<std::int64_t>(number("doubts"), 0)),
+                       parse_marks(value_of(text, "marks")),
+                       parse_watches(value_of(text, "watches"))};
 }
 
 }  // namespace
+
+// The mark that goes is the one whose neighbours are the closest for their age.
+void add_mark(Marks& marks, const Mark& mark) {
+  constexpr std::size_t marks_max = 10;
+  marks.push_back(mark);
+  if (marks.size() <= marks_max) return;
+  const auto age = [&](std::size_t index) {
+    return static_cast<double>(mark.position) - static_cast<double>(marks[index].position) + 1000;
+  };
+  std::size_t closest = 1;
+  for (std::size_t index = 2; index + 1 < marks.size(); ++index)
+    if (age(index - 1) / age(index + 1) < age(closest - 1) / age(closest + 1)) closest = index;
+  marks.erase(marks.begin() + static_cast<std::ptrdiff_t>(closest));
+}
 
 bool MergeCommit::is_for(const TopicSettings& settings) const {
   return !pair || *pair == topic_pair_id(settings);
 }
 
 mapping::TopicId topic_pair_id(const TopicSettings& settings) {
+  return topic_pair_id(settings.source_id, settings.destination_id);
+}
+
+mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::TopicId& destination) {
   mapping::TopicId id;
-  std::ranges::transform(settings.source_id.bytes, settings.destination_id.bytes, id.bytes.begin(), std::bit_xor());
+  std::ranges::transform(source.bytes, destination.bytes, id.bytes.begin(), std::bit_xor());
   return id;
 }
 
 std::string text_of(const CommitDetails& details) {
-  return fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}", details.partition,
-                     details.offset, details.is_shifted, details.is_clean, details.complete_at,
-                     details.first_partitions);
+  auto text =
+      fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}", details.partition,
+                  details.offset, details.is_shifted, details.is_clean, details.complete_at, details.first_partitions);
+  if (details.serial > 0) text += fmt::format(" serial={}", details.serial);
+  if (details.doubts > 0) text += fmt::format(" doubts={}", details.doubts);
+  for (const auto* lead = " marks="; const auto& mark : details.marks)
+    fmt::format_to(std::back_inserter(text), "{}{}:{}:{}", std::exchange(lead, ","), mark.position, mark.offset,
+                   mark.epoch);
+  for (const auto* lead = " watches="; const auto& watch : details.watches)
+    fmt::format_to(std::back_inserter(text), "{}{}:{}:{}", std::exchange(lead, ","), watch.position, watch.offset,
+                   watch.until);
+  return text;
+}
+
+MergeCommit parse_commit(const kafka::CommittedOffset& committed) {
+  const std::string_view metadata = committed.metadata;
+  MergeCommit commit{committed.offset, committed.leader_epoch,
+                     mapping::TopicId::parse(metadata.substr(0, metadata.find(' ')))};
+  if (commit.pair) commit.details = parse_details(metadata);
+  return commit;
 }
 
 std::optional<MergeCommit> find_commit(const kafka::GroupOffsets& commits, const TopicPartition& partition) {
   const auto found = commits.find(partition);
   if (found == commits.end() || found->second.offset < 0) return std::nullopt;
-  const std::string_view metadata = found->second.metadata;
-  MergeCommit commit{found->second.offset, found->second.leader_epoch,
-                     mapping::TopicId::parse(metadata.substr(0, metadata.find(' ')))};
-  if (commit.pair) commit.details = parse_details(metadata);
-  return commit;
+  return parse_commit(found->second);
 }
 
 bool supersedes(const MergeCommit& other, const std::optional<MergeCommit>& own, const TopicSettings& settings) {

@@ -4,6 +4,32 @@
 // The commits of a merge's group; docs/internals/formats.md describes their metadata.
 namespace proxy {
 
+// A point that a partition can go back to if the destination's log is truncated: everything before `position` was
+// stored before `offset`, and nothing from it on.
+struct Mark {
+  std::int64_t position = 0;
+  std::int64_t offset = 0;
+  std::int32_t epoch = -1;  // the destination's leader epoch of the batch before `offset`; -1: unknown
+
+  bool operator==(const Mark&) const = default;
+};
+
+// The oldest first.
+using Marks = std::vector<Mark>;
+
+// Keeps a few, which are the further apart the older they are. The oldest stays.
+void add_mark(Marks& marks, const Mark& mark);
+
+// The batches from `position` on were sent again from `offset` on, although an earlier request may still be on its way.
+struct Watch {
+  std::int64_t position = 0;
+  std::int64_t offset = 0;
+  std::int64_t until = 0;  // in milliseconds since 1970
+
+  bool operator==(const Watch&) const = default;
+};
+inline constexpr std::size_t watches_max = 8;
+
 // What the next owner of a partition needs to find the batches that were sent after the commit.
 struct CommitDetails {
   std::int32_t partition = 0;         // at the destination
@@ -12,6 +38,10 @@ struct CommitDetails {
   bool is_clean = false;              // the owner has stopped, and no batch from the position on is stored
   std::int64_t complete_at = 0;       // when the copy last had every tombstone; 0: unknown
   std::int32_t first_partitions = 0;  // of the topic when it was first merged. Later ones have no history to leave out
+  std::int64_t serial = 0;            // rises when the position moves to another cluster, goes back or is reset
+  std::uint64_t doubts = 0;           // of all owners
+  Marks marks = {};                   // none: release 0.4 has made the commit
+  std::vector<Watch> watches = {};    // the oldest first
 
   bool operator==(const CommitDetails&) const = default;
 };
@@ -27,10 +57,12 @@ struct MergeCommit {
 };
 
 mapping::TopicId topic_pair_id(const TopicSettings& settings);
+mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::TopicId& destination);
 
 // What follows the pair's id in the metadata.
 std::string text_of(const CommitDetails& details);
 
+MergeCommit parse_commit(const kafka::CommittedOffset& committed);
 std::optional<MergeCommit> find_commit(const kafka::GroupOffsets& commits, const TopicPartition& partition);
 
 // Whether a partition continues at another group's commit, rather than at that of its own.

@@ -28,6 +28,12 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       mapper(std::move(id_mapper)),
       group(group_of(merge, destination.metadata().cluster_id)),
       origin(source, destination.metadata().cluster_id, merge.state_topic),
+      own_ids(destination, source.metadata().cluster_id, merge.state_topic),
+      positions(destination, merge.name),
+      source_positions(source, merge.name),
+      source_moves(source, merge.name),
+      destination_moves(destination, merge.name),
+      may_pipeline(merge.pipelining),
       comparisons_(scheduler, merge.memory_max / 2),
       context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
 
@@ -53,6 +59,25 @@ Async<std::optional<std::int64_t>> MergeRoute::stored_id(kafka::Leader leader, s
   const mapping::ProducerId producer{id};
   const auto mapped = co_await clusters.mapper->map(clusters.scheduler, leader.topic_id, to.partition, producer);
   co_return mapped.value;
+}
+
+Async<bool> MergeRoute::is_stored_as(kafka::Leader leader, std::int64_t id, std::int64_t stored) const {
+  if (stored >= mapping::no_producer_id.value ||
+      mapping::layout::producer_of({id}) != mapping::layout::producer_of({stored}))
+    co_return false;
+  if (id < 0) co_return id == stored;
+  if (clusters.mapper || clusters.destination.cluster().is_listener()) {
+    const auto actual = co_await stored_id(leader, id);
+    co_return actual == stored;
+  }
+  co_await clusters.own_ids.refresh();
+  co_return clusters.own_ids.may_have(leader.topic_id, to.partition, {stored});
+}
+
+std::string MergeRoute::reset_command(const std::string& where) const {
+  return fmt::format("{} --reset-offsets --group={} --topic={}:{} {} --execute",
+                     clusters.source.cluster().tool_command("kafka-consumer-groups.sh"), shell_word(clusters.group),
+                     shell_word(from.topic), from.partition, where);
 }
 
 FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end) {

@@ -4,7 +4,9 @@
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/context.hpp"
 #include "proxy/merge/id_mapper.hpp"
+#include "proxy/merge/moves.hpp"
 #include "proxy/merge/origin.hpp"
+#include "proxy/merge/position_store.hpp"
 
 namespace proxy {
 
@@ -39,8 +41,13 @@ class MergeClusters {
   kafka::Client& source;
   kafka::Client& destination;
   const std::unique_ptr<IdMapper> mapper;
-  const std::string group;  // the instances' consumer group at the source
-  Origin origin;
+  const std::string group;         // the instances' consumer group at the source
+  Origin origin;                   // the destination's IDs at the source
+  Origin own_ids;                  // the source's IDs at the destination, for commands that map none themselves
+  PositionStore positions;         // at the destination
+  PositionStore source_positions;  // of the merges into the source
+  Moves source_moves, destination_moves;
+  bool may_pipeline;  // until a run is damaged
 
   const ReplicationContext& context() const { return context_; }
 
@@ -49,14 +56,26 @@ class MergeClusters {
   ReplicationContext context_;
 };
 
+// What the topic task tells the partitions of one topic. Its `write_block` holds all of them.
+struct MergeSettings : TopicSettings {
+  bool is_stamped = false;    // the destination has LogAppendTime
+  std::string shortage = {};  // why the partitions wait that the destination lacks
+};
+
 // A partition of the source, and the one that it is merged into.
 struct MergeRoute {
   MergeClusters& clusters;
   TopicPartition from, to;
-  const TopicSettings& settings;
+  const MergeSettings& settings;
+
+  PositionKey key() const { return {to.topic, clusters.source.metadata().cluster_id, from}; }
+  // The command with which an operator sets the position.
+  std::string reset_command(const std::string& where) const;
 
   // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
   Async<std::optional<std::int64_t>> stored_id(kafka::Leader leader, std::int64_t id) const;
+  // Whether a batch that is sent with `id` is stored with `stored`.
+  Async<bool> is_stored_as(kafka::Leader leader, std::int64_t id, std::int64_t stored) const;
 };
 
 FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);

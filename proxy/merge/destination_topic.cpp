@@ -10,8 +10,11 @@ namespace {
 // It means "never", like the highest value, and no operator would choose it. Unlike a record in some topic, a setting
 // needs no further permission, and the merges of all sources see it.
 constexpr const char* own_never = "9223372036854775040";
-// Mirrors do not copy this setting.
-constexpr const char* creator_key = "message.timestamp.before.max.ms";
+
+std::string retention_text(const kafka::TopicConfig& topic) {
+  return fmt::format("cleanup.policy={} retention.ms={} retention.bytes={}", topic.value("cleanup.policy"),
+                     topic.value("retention.ms"), topic.value("retention.bytes"));
+}
 
 }  // namespace
 
@@ -22,12 +25,31 @@ bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& ot
   return (!is_compacted(topic) || is_compacted(other)) && !is_lower("retention.ms") && !is_lower("retention.bytes");
 }
 
+// A compacted source is kept by unlimited retention. Compaction would remove other sources' records.
+kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  kafka::Configs settings;
+  const bool ends_compaction = is_compacted(topic) && !is_compacted(source);
+  if (ends_compaction) settings["cleanup.policy"] = "delete";
+  for (const auto* key : {"retention.ms", "retention.bytes"}) {
+    const auto own = std::to_string(retention_limit(topic, key)), needed = std::to_string(retention_limit(source, key));
+    if (retains_less(key, own, needed))
+      settings[key] = needed;
+    else if (ends_compaction)
+      settings[key] = own;
+  }
+  return settings;
+}
+
 // Unlike a mirror's copy, the topic is live from the start, and so needs min.insync.replicas.
 kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t replicas) {
   kafka::Configs settings{{creator_key, own_never}};
   const auto min_in_sync = std::min(number_of(source, "min.insync.replicas", 1), replicas);
   if (min_in_sync > 1) settings["min.insync.replicas"] = std::to_string(min_in_sync);
   return settings;
+}
+
+bool is_stamped(const kafka::TopicConfig& topic) {
+  return topic.value("message.timestamp.type") == "LogAppendTime";
 }
 
 bool is_created_by_merge(const kafka::TopicConfig& topic) {
@@ -56,14 +78,12 @@ kafka::ConfigChanges after_history(const kafka::TopicConfig& source) {
 
 std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
   std::vector<std::string> differences;
-  if (!keeps_as_much(topic, source))
-    differences.emplace_back(
-        "removes records that the source keeps: compare their cleanup.policy, retention.ms and retention.bytes");
-  if (topic.value("message.timestamp.type") == "LogAppendTime")
-    differences.emplace_back(
-        "has LogAppendTime, which replaces the records' timestamps, so a failure can cause duplicates");
+  if (!source.values.empty() && !keeps_as_much(topic, source))
+    differences.push_back(fmt::format("removes records that the source keeps: it has {}, and the source {}",
+                                      retention_text(topic), retention_text(source)));
+  if (is_stamped(topic)) differences.emplace_back("has LogAppendTime, which replaces the records' timestamps");
   if (const auto codec = topic.value("compression.type"); !codec.empty() && codec != "producer")
-    differences.emplace_back("has its own compression.type, which changes batches, so a failure can cause duplicates");
+    differences.emplace_back("has its own compression.type, so its brokers compress batches again");
   if (number_of(topic, "max.message.bytes", INT64_MAX) < number_of(source, "max.message.bytes", 0))
     differences.emplace_back("has a lower max.message.bytes than the source, so large batches are split");
   return differences;

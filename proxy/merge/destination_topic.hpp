@@ -5,9 +5,13 @@
 namespace proxy {
 
 bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& other);
+// The settings with which `topic` keeps all that it kept, and all that `source` keeps.
+kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 
 // What a new topic gets beside or instead of the settings of a mirror's copy.
 kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t replicas);
+// The setting that marks it. Mirrors do not copy that.
+inline constexpr const char* creator_key = "message.timestamp.before.max.ms";
 // A merge alters only such a topic.
 bool is_created_by_merge(const kafka::TopicConfig& topic);
 
@@ -20,5 +24,8 @@ kafka::ConfigChanges after_history(const kafka::TopicConfig& source);
 // Each follows "topic NAME at the destination". `used` is how many of its partitions get the source's.
 std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source);
 std::optional<std::string> partition_difference(std::int32_t partitions, std::int32_t used, std::int32_t source);
+
+// Whether brokers replace the timestamps of its records.
+bool is_stamped(const kafka::TopicConfig& topic);
 
 }  // namespace proxy

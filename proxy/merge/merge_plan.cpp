@@ -28,7 +28,12 @@ MergePlan::MergePlan(const LogSlice& slice, std::size_t batch_size_max)
       filter_(slice.fetched.aborted),
       rest_(slice.fetched.records) {}
 
+std::int64_t MergePlan::offset_of(const Write& write, std::int32_t index) const {
+  return offsets_.empty() ? write.from + index : offsets_.at(static_cast<std::size_t>(index));
+}
+
 std::optional<Write> MergePlan::next() {
+  offsets_.clear();
   while (!reader_) {
     batch_ = codec::take_batch(rest_);
     if (batch_.empty()) return std::nullopt;
@@ -83,6 +88,7 @@ Write MergePlan::rebuild_records() {
     for (auto piece = reader_->read_content(); !piece.empty(); piece = reader_->read_content())
       writer.append_content(piece);
     position_ = record_.offset + 1;
+    offsets_.push_back(record_.offset);
     next_record();
   } while (reader_ && writer.size() + record_.content_size <= size_max);
   const auto batch = std::make_shared<std::vector<std::byte>>(

@@ -19,6 +19,8 @@ class MergePlan {
 
   // Throws FatalError at a corrupt batch, and RetriableError at a mirror's padding.
   std::optional<Write> next();
+  // The source's offset of a record of the last write.
+  std::int64_t offset_of(const Write& write, std::int32_t index) const;
 
  private:
   bool needs_rebuild() const;
@@ -34,6 +36,7 @@ class MergePlan {
   std::span<std::byte> batch_;                 // the current one
   codec::RecordBatchHeader header_{};          // as at the source
   std::optional<codec::RecordReader> reader_;  // set while the current batch is being rebuilt
+  std::vector<std::int64_t> offsets_;          // of the last write's records, if it was rebuilt
   codec::RecordHead record_{};                 // the reader's current record
 };
 

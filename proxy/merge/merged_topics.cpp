@@ -1,10 +1,16 @@
 #include "proxy/merge/merged_topics.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "config/patterns.hpp"
 #include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/destination_topic.hpp"
+#include "proxy/merge/findings.hpp"
+#include "proxy/merge/groups.hpp"
+#include "proxy/merge/position.hpp"
+#include "proxy/merge/traces.hpp"
 
 namespace proxy {
 
@@ -33,6 +39,7 @@ Async<> MergedTopics::pass() {
   auto listing = clusters_.destination.refresh_metadata();
   co_await clusters_.source.refresh_metadata();
   co_await listing;
+  co_await judge_merge();
   const auto selection = select_topics(clusters_.config, "", clusters_.source.metadata(), {});
   const auto note = [this](const std::string& text) {
     if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}});
@@ -58,9 +65,34 @@ Async<> MergedTopics::pass() {
   for (auto& one : attempts) co_await one;
 }
 
+Async<> MergedTopics::judge_merge() {
+  std::array readings{clusters_.source_moves.refresh(), clusters_.destination_moves.refresh(),
+                      clusters_.positions.refresh()};
+  std::vector<Finding> found;
+  auto group = co_await judge_group(clusters_);
+  if (group) found.push_back(std::move(*group));
+  for (auto& reading : readings) co_await reading;
+  if (!clusters_.positions.refusal().empty())
+    found.push_back({&merge_found::position_not_kept,
+                     Severity::warning,
+                     {},
+                     "positions cannot be kept at the destination, so they are lost if the group expires or the source "
+                     "moves. A partition that is not recognised there then starts over",
+                     fmt::format("Grant Create, Read and Write on the topic {} there, as `mirrorpid check --connect` "
+                                 "prints it. The cause: {}",
+                                 positions_topic_name, clusters_.positions.refusal())});
+  publish(findings_, std::move(found));
+}
+
 Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic> selected) {
   std::string delay, refusal;
+  for (const auto& source : selected) found_.erase(source.name);
+  const auto foreign = std::ranges::find(findings_, Severity::problem, &Finding::severity);
   try {
+    if (foreign != findings_.end()) {  // the instance has to leave that group
+      for (const auto& source : selected) topics_.at(source.name).settings.reset();
+      throw BlockedError(foreign->explanation());
+    }
     std::vector<Async<Source>> describing;
     describing.reserve(selected.size());
     for (const auto& topic : selected) describing.push_back(describe_source(topic));
@@ -78,67 +110,157 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
     auto& topic = topics_.at(source.name);
     // A topic that runs continues: its partitions report what stops them.
     topic.delay = topic.settings && !refusal.empty() ? refusal : delay;
-    if (!topic.settings && !refusal.empty()) refuse(source.name, refusal);
+    if (!refusal.empty()) refuse(source.name, refusal);
+    auto found = found_.extract(source.name);
+    if (delay.empty()) publish(topic.findings, found ? std::move(found.mapped()) : std::vector<Finding>());
   }
 }
 
-Async<> MergedTopics::prepare(const std::string& destination, const std::vector<Source>& sources) {
+Async<> MergedTopics::prepare(const std::string& name, const std::vector<Source>& sources) {
   const bool is_same_cluster = clusters_.source.metadata().cluster_id == clusters_.destination.metadata().cluster_id;
-  if (is_same_cluster && topics_.contains(destination))
+  if (is_same_cluster && topics_.contains(name))
     throw BlockedError(
         fmt::format("topic {} would be copied into itself, because the source and the destination are one "
                     "cluster. Check the addresses, or name a topic with {} that is not selected",
-                    destination, clusters_.setting("into")));
+                    name, clusters_.setting("into")));
   if (clusters_.config.start.timestamp > clusters_.scheduler.timestamp())
     throw BlockedError(clusters_.setting("start") + " is in the future: correct it, or wait until then");
   const auto& listed = clusters_.destination.metadata().topics;
-  auto target = listed.contains(destination) ? listed.at(destination) : kafka::TopicMetadata();
-  if (target.partitions() == 0) target = co_await create(destination, sources);
-  auto partitions = target.partitions();
-  const auto needed = clusters_.partitions_for(std::ranges::max(sources, {}, &Source::partitions).partitions);
-  if (partitions < needed) partitions = co_await grow(destination, partitions, needed);
-
+  auto target = listed.contains(name) ? listed.at(name) : kafka::TopicMetadata();
+  const bool is_planned = target.partitions() == 0 && mode_ == AdminMode::validate_only;
+  if (target.partitions() == 0) target = co_await create(name, sources);
+  Destination destination{name, target.id, target.partitions(), sources.front().config};
+  if (!is_planned) destination.config = co_await describe_destination(name);
+  const auto obstacle = write_obstacle(destination);
   for (const auto& source : sources) {
     auto& topic = topics_.at(source.name);
     if (topic.settings && (topic.settings->source_id != source.id || topic.settings->destination_id != target.id))
       topic = {};
+    if (topic.settings) topic.settings->write_block = obstacle;
+  }
+  if (!obstacle.empty()) throw BlockedError(obstacle);
+  const auto needed = clusters_.partitions_for(std::ranges::max(sources, {}, &Source::partitions).partitions);
+  if (destination.partitions < needed) destination.partitions = co_await grow(destination, needed);
+
+  for (const auto& source : sources) {
+    auto& topic = topics_.at(source.name);
     const auto used = clusters_.partitions_for(source.partitions);
-    const auto shortage = partitions < used ? too_few_partitions(clusters_, destination, partitions, used) : "";
+    const auto shortage =
+        destination.partitions < used ? too_few_partitions(clusters_, name, destination.partitions, used) : "";
     // Once a topic runs, only the partitions wait that the source has added.
     if (!topic.settings && !shortage.empty()) {
       refuse(source.name, shortage);
       continue;
     }
-    if (!topic.settings) co_await admit(source, destination, target.id);
-    if (const auto difference = partition_difference(partitions, used, source.partitions);
+    bool is_foreign = false;
+    if (!topic.settings && !is_planned) is_foreign = co_await is_foreign_table(source, destination);
+    if (is_foreign) {
+      refuse(source.name,
+             fmt::format("topic {0} at the destination is compacted and has records of its own, whose values the merge "
+                         "would overwrite. Add it to {1}, or name it literally to merge it all the same",
+                         name, clusters_.setting("exclude")));
+      continue;
+    }
+    if (is_fenced(source.config))
+      found_[source.name].push_back({&merge_found::source_moved,
+                                     Severity::problem,
+                                     {source.name},
+                                     "the topic is fenced at the source, so its new records go to another cluster",
+                                     "Give the merge that cluster's address once the topic is promoted"});
+    co_await keep_as_much(source, destination);
+    if (!topic.settings) co_await admit(source, destination);
+    std::vector<std::string> differences;
+    if (!destination.config)
+      differences.emplace_back("may not be described, so its settings are not compared with the source's");
+    if (destination.config && !is_planned) differences = setting_differences(*destination.config, source.config);
+    if (auto difference = partition_difference(destination.partitions, used, source.partitions);
         difference && shortage.empty())
-      warn(source.name, fmt::format("topic {} at the destination {}", destination, *difference));
-    topic.settings->write_block = shortage;
+      differences.push_back(std::move(*difference));
+    for (const auto& difference : differences)
+      warn(source.name, fmt::format("topic {} at the destination {}", name, difference));
+    topic.settings->shortage = shortage;
+    topic.settings->is_stamped = destination.config && is_stamped(*destination.config);
     topic.settings->is_source_compacted = is_compacted(source.config);
     topic.settings->delete_retention_ms = number_of(source.config, "delete.retention.ms", INT64_MAX);
+    if (destination.config)
+      topic.settings->batch_size_max =
+          static_cast<std::size_t>(number_of(*destination.config, "max.message.bytes", INT64_MAX));
     topic.partitions = source.partitions;
     topic.refusal.clear();
   }
 }
 
-Async<> MergedTopics::admit(const Source& source, std::string destination, mapping::TopicId id) {
-  std::optional<kafka::TopicConfig> actual = source.config;
-  const bool exists = mode_ == AdminMode::apply || id != mapping::TopicId();
-  if (exists) actual = co_await describe_destination(destination);
-  std::vector<std::string> differences;
-  if (!actual) differences.emplace_back("may not be described, so its settings are not compared with the source's");
-  if (actual && exists) differences = setting_differences(*actual, source.config);
-  for (const auto& difference : differences)
-    warn(source.name, fmt::format("topic {} at the destination {}", destination, difference));
-  if (actual && mode_ == AdminMode::apply && !histories_.contains(destination)) {
-    const auto history = co_await History::begin(clusters_, source.name, source.config, *actual);
-    if (history) histories_[destination] = history;
+// Why nothing may be written to the topic. Empty: it may.
+std::string MergedTopics::write_obstacle(const Destination& destination) const {
+  if (const auto record = clusters_.destination_moves.record_of(destination.name, destination.id); is_a_copy(record))
+    return fmt::format(
+        "topic {} at the destination is a mirror's copy of cluster {}, which a merge's records would damage. Merge "
+        "into that cluster, or promote the copy",
+        destination.name, record->source_cluster_id);
+  if (destination.config && is_fenced(*destination.config))
+    return fmt::format(
+        "topic {} at the destination is fenced, because it moves to another cluster. Give the merge that cluster's "
+        "address once the topic is promoted",
+        destination.name);
+  return "";
+}
+
+// Such as _schemas or the topics of Kafka Connect, which every cluster has for itself.
+Async<bool> MergedTopics::is_foreign_table(const Source& source, const Destination& destination) {
+  const auto& config = clusters_.config;
+  const auto is_its_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == source.name; };
+  const auto& settings = destination.config.value_or(source.config);
+  if (!config.into.empty() || std::ranges::any_of(config.topics, is_its_name) || !is_compacted(settings) ||
+      (destination.config && is_created_by_merge(settings)) ||
+      clusters_.positions.has_writer(destination.name, destination.id))
+    co_return false;
+  const MergeSettings ids{{source.id, destination.id}};
+  const MergeRoute first{clusters_, {source.name, 0}, {destination.name, 0}, ids};
+  const auto choice = co_await find_position(first);
+  if (choice.position) co_return false;
+  std::vector<Async<Contents>> pending;
+  for (TopicPartition partition{destination.name}; partition.partition < destination.partitions; ++partition.partition)
+    pending.push_back(contents_of(clusters_.destination, partition));
+  const auto contents = co_await gather(std::move(pending));
+  // A listener's clients have mapped IDs too, so those count only where no position could show a merge.
+  const auto most = std::ranges::max(contents);
+  co_return most == Contents::foreign || (most == Contents::mapped && clusters_.positions.refusal().empty());
+}
+
+// A topic that a merge has created follows its sources' retention upwards.
+Async<> MergedTopics::keep_as_much(const Source& source, Destination& destination) {
+  if (mode_ != AdminMode::apply || !destination.config || !is_created_by_merge(*destination.config) ||
+      source.config.values.empty())
+    co_return;
+  const auto settings = settings_to_keep(*destination.config, source.config);
+  if (settings.empty()) co_return;
+  try {
+    co_await alter_topic(clusters_.destination, destination.name, settings);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    warn(source.name, fmt::format("topic {} at the destination cannot get its source's retention: {}", destination.name,
+                                  error.what()));
+    co_return;
+  }
+  std::vector<std::string> changes;
+  for (const auto& [key, value] : settings) {
+    destination.config->values[key] = value;
+    changes.push_back(fmt::format("{}={}", key, value));
+  }
+  log::warn(fmt::format("topic {} at the destination gets {}, so that it keeps what its source keeps. To manage it "
+                        "yourself, delete its setting {}, which marks it as a merge's",
+                        destination.name, fmt::join(changes, ", "), creator_key),
+            {{"mirror", clusters_.config.name}, {"source_topic", source.name}});
+}
+
+Async<> MergedTopics::admit(const Source& source, const Destination& destination) {
+  if (destination.config && mode_ == AdminMode::apply && !histories_.contains(destination.name)) {
+    const auto history = co_await History::begin(clusters_, source.name, source.config, *destination.config);
+    if (history) histories_[destination.name] = history;
   }
   const auto& settings = topics_.at(source.name).settings =
-      std::make_shared<TopicSettings>(TopicSettings{source.id, id});
-  // Every owner splits batches in the same places, and so can recognise them.
-  settings->batch_size_max =
-      static_cast<std::size_t>(number_of(actual.value_or(kafka::TopicConfig()), "max.message.bytes", INT64_MAX));
+      std::make_shared<MergeSettings>(MergeSettings{{source.id, destination.id}});
+  settings->batch_size_max = SIZE_MAX;  // until the destination tells its limit
 }
 
 // Only a compacted log can end with a hole, so without its configuration a partition would wait there, and lose
@@ -151,6 +273,9 @@ Async<MergedTopics::Source> MergedTopics::describe_source(SelectedTopic topic) {
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unsupported_api) throw;
   }
+  // A mirror's copy has its source's retention only in its record.
+  if (const auto record = clusters_.source_moves.record_of(topic.name, topic.id); is_a_copy(record))
+    for (const auto& [key, value] : record->real_configs()) source.config.values[key] = value;
   co_return source;
 }
 
@@ -196,17 +321,16 @@ Async<kafka::TopicMetadata> MergedTopics::create(std::string destination, std::v
 }
 
 // Returns how many partitions the topic has now.
-Async<std::int32_t> MergedTopics::grow(std::string destination, std::int32_t present, std::int32_t needed) {
-  const auto config = co_await describe_destination(destination);
-  if (!config || !is_created_by_merge(*config)) co_return present;
-  const auto permissions = co_await clusters_.destination.topic_permissions(destination);
-  if (permissions.lacks(kafka::Permission::alter)) co_return present;
+Async<std::int32_t> MergedTopics::grow(const Destination& destination, std::int32_t needed) {
+  if (!destination.config || !is_created_by_merge(*destination.config)) co_return destination.partitions;
+  const auto permissions = co_await clusters_.destination.topic_permissions(destination.name);
+  if (permissions.lacks(kafka::Permission::alter)) co_return destination.partitions;
   if (mode_ == AdminMode::validate_only) co_return needed;
   const kafka::SendGuard none;
-  const bool has_added = co_await clusters_.destination.create_partitions(destination, needed, none);
+  const bool has_added = co_await clusters_.destination.create_partitions(destination.name, needed, none);
   if (has_added)
     log::info("added partitions at the destination",
-              {{"mirror", clusters_.config.name}, {"topic", destination}, {"partitions", std::to_string(needed)}});
+              {{"mirror", clusters_.config.name}, {"topic", destination.name}, {"partitions", std::to_string(needed)}});
   co_return needed;
 }
 
@@ -237,19 +361,38 @@ Async<> MergedTopics::end_histories() {
 }
 
 void MergedTopics::refuse(const std::string& topic, const std::string& reason) {
-  if (std::exchange(topics_.at(topic).refusal, reason) != reason && mode_ == AdminMode::apply)
-    log::error(fmt::format("topic {} cannot be merged: {}", topic, reason), {{"mirror", clusters_.config.name}});
+  if (!topics_.at(topic).settings) topics_.at(topic).refusal = reason;
+  found_[topic].push_back({&merge_found::not_merged, Severity::problem, {topic}, reason});
 }
 
-// Each warning is given once.
 void MergedTopics::warn(const std::string& topic, const std::string& text) {
-  auto& warnings = topics_.at(topic).warnings;
-  if (std::ranges::count(warnings, text) > 0) return;
-  warnings.push_back(text);
-  if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}, {"source_topic", topic}});
+  found_[topic].push_back({&merge_found::topics_differ, Severity::warning, {topic}, text});
 }
 
-std::shared_ptr<const TopicSettings> MergedTopics::settings(const TopicPartition& partition) const {
+// Logs each finding when it begins.
+void MergedTopics::publish(std::vector<Finding>& standing, std::vector<Finding> found) const {
+  const auto& name = clusters_.config.name;
+  for (const auto& finding : found) {
+    if (mode_ != AdminMode::apply || std::ranges::count(standing, finding) > 0) continue;
+    const auto topic = list_of(finding.subjects);
+    if (finding.is(merge_found::not_merged))
+      log::error(fmt::format("topic {} cannot be merged: {}", topic, finding.message),
+                 {{"mirror", name}, {"code", finding.type->code}});
+    else if (topic.empty())
+      log::warn(finding.explanation(), {{"mirror", name}, {"code", finding.type->code}});
+    else
+      log::warn(finding.explanation(), {{"mirror", name}, {"source_topic", topic}, {"code", finding.type->code}});
+  }
+  standing = std::move(found);
+}
+
+std::vector<Finding> MergedTopics::findings() const {
+  auto all = findings_;
+  for (const auto& entry : topics_) std::ranges::copy(entry.second.findings, std::back_inserter(all));
+  return all;
+}
+
+std::shared_ptr<const MergeSettings> MergedTopics::settings(const TopicPartition& partition) const {
   const auto found = topics_.find(partition.topic);
   return found == topics_.end() || partition.partition >= found->second.partitions ? nullptr : found->second.settings;
 }

@@ -5,16 +5,16 @@
 
 namespace proxy {
 
-// Follows the source's topics that a merge selects, and makes sure that their destinations can take them.
+// Follows the source's topics that a merge selects, and judges on every pass whether their destinations can take them.
 class MergedTopics {
  public:
   struct Topic {
     std::int32_t partitions = 0;
     // Null until the destination is ready. A recreated topic at either cluster gets a new object.
-    std::shared_ptr<TopicSettings> settings = {};
-    std::string refusal = {};                // why it cannot begin until an operator acts
-    std::string delay = {};                  // why the last pass failed for it
-    std::vector<std::string> warnings = {};  // about its destination
+    std::shared_ptr<MergeSettings> settings = {};
+    std::string refusal = {};            // why it cannot begin until an operator acts
+    std::string delay = {};              // why the last pass failed for it
+    std::vector<Finding> findings = {};  // of the last pass that could judge it
   };
 
   // With `validate_only` nothing is created, altered or logged.
@@ -28,29 +28,43 @@ class MergedTopics {
 
   const std::map<std::string, Topic>& topics() const { return topics_; }
   // Null until the partition's destination is ready.
-  std::shared_ptr<const TopicSettings> settings(const TopicPartition& partition) const;
+  std::shared_ptr<const MergeSettings> settings(const TopicPartition& partition) const;
   // How many partitions a topic that is ready had when the merge began.
   std::int32_t first_listed(const std::string& topic) const;
   std::size_t refused_count() const;
   std::size_t pending_count() const;                                        // neither ready nor refused
   const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
-  const std::string& problem() const { return problem_; }                   // of the last pass
+  // Those of the merge as a whole, and then of its topics.
+  std::vector<Finding> findings() const;
+  const std::string& problem() const { return problem_; }  // of the last pass
 
  private:
   struct Source : SelectedTopic {
     kafka::TopicConfig config;
   };
 
+  struct Destination {
+    std::string name;
+    mapping::TopicId id;  // zero while it is only validated
+    std::int32_t partitions;
+    std::optional<kafka::TopicConfig> config;  // nothing: it may not be described
+  };
+
+  Async<> judge_merge();
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
-  Async<> prepare(const std::string& destination, const std::vector<Source>& sources);
+  Async<> prepare(const std::string& name, const std::vector<Source>& sources);
   Async<Source> describe_source(SelectedTopic topic);
   Async<std::optional<kafka::TopicConfig>> describe_destination(std::string topic);
   Async<kafka::TopicMetadata> create(std::string destination, std::vector<Source> sources);
-  Async<std::int32_t> grow(std::string destination, std::int32_t present, std::int32_t needed);
-  Async<> admit(const Source& source, std::string destination, mapping::TopicId id);
+  Async<std::int32_t> grow(const Destination& destination, std::int32_t needed);
+  Async<> admit(const Source& source, const Destination& destination);
+  Async<bool> is_foreign_table(const Source& source, const Destination& destination);
+  Async<> keep_as_much(const Source& source, Destination& destination);
+  std::string write_obstacle(const Destination& destination) const;
   Async<> follow_history(std::string destination, std::vector<Source> sources);
   void refuse(const std::string& topic, const std::string& reason);
   void warn(const std::string& topic, const std::string& text);
+  void publish(std::vector<Finding>& standing, std::vector<Finding> found) const;
 
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
@@ -58,6 +72,8 @@ class MergedTopics {
   std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;
   std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
+  std::vector<Finding> findings_;                              // of the merge as a whole
+  std::map<std::string, std::vector<Finding>> found_;          // in this pass, by topic
   std::string problem_;
 };
 

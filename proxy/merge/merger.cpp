@@ -167,10 +167,15 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
       problems[name] = {name, TopicProblem::State::waiting, topic.delay};
   }
   status.total = retired_;
+  status.findings = topics_.findings();
+  std::set<std::pair<std::string, const FindingType*>> listed;  // one partition stands for its topic
   for (const auto& [partition, slot] : slots_) {
     auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
     if (slot.merger) one = slot.merger->status();
     status.total += one;
+    for (auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
+      if (listed.emplace(partition.topic, finding.type).second)
+        status.findings.push_back(of_topic(std::move(finding), partition));
     if (one.reason.empty()) continue;
     const auto state =
         one.state == PartitionStatus::State::stopped ? TopicProblem::State::stopped : TopicProblem::State::waiting;

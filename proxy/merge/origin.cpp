@@ -55,17 +55,15 @@ bool OriginTable::has(const mapping::TopicId& topic, std::int32_t partition, map
          std::ranges::any_of(salts->second, [&](const auto& entry) { return is_slot(entry.first, entry.second); });
 }
 
-Origin::Origin(kafka::Client& source, const std::string& destination_id, std::string state_topic)
-    : source_(source),
-      destination_id_(destination_id),
+Origin::Origin(kafka::Client& cluster, const std::string& other_id, std::string state_topic)
+    : cluster_(cluster),
       state_topic_(std::move(state_topic)),
-      table_(destination_id),
-      read_(source.scheduler(), [this] { return update(); }) {}
+      table_(other_id),
+      read_(cluster.scheduler(), [this] { return update(); }) {}
 
 // The proxy stores a salt or registration before the first batch that depends on it, so reading now finds it.
-Async<bool> Origin::is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id,
-                                   Scheduler::Time fetched_at) {
-  if (source_.metadata().cluster_id == destination_id_) co_return false;
+Async<bool> Origin::has(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id,
+                        Scheduler::Time fetched_at) {
   if (read_at_ < fetched_at) co_await read_();
   const bool result = table_.has(topic, partition, id);
   // A third cluster may have the same region, and its records must be copied.
@@ -74,7 +72,7 @@ Async<bool> Origin::is_destination(mapping::TopicId topic, std::int32_t partitio
 }
 
 Async<kafka::Nothing> Origin::update() {
-  const auto began_at = source_.scheduler().now();
+  const auto began_at = cluster_.scheduler().now();
   try {
     co_await read_state();
     denial_.reset();
@@ -87,10 +85,10 @@ Async<kafka::Nothing> Origin::update() {
 }
 
 Async<> Origin::read_state() {
-  const auto name = source_.metadata().topics.contains(state_topic_) ? state_topic_ : config::StateTopic().topic;
+  const auto name = cluster_.metadata().topics.contains(state_topic_) ? state_topic_ : config::StateTopic().topic;
   kafka::TopicMetadata state;
   try {
-    state = co_await source_.topic(name, kafka::Freshness::refreshed);
+    state = co_await cluster_.topic(name, kafka::Freshness::refreshed);
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
   }
@@ -102,14 +100,14 @@ Async<> Origin::read_state() {
 
 Async<> Origin::read_partition(kafka::TopicPartition partition) {
   const auto index = partition.partition;
-  KafkaLog<> log(source_, partition);
+  KafkaLog<> log(cluster_, partition);
   const auto leader = co_await log.leader(kafka::Freshness::cached);
   const auto end = co_await log.list_offset(leader, kafka::OffsetSpec::last_stable);
-  const LogView view{source_.scheduler(), log, leader, true, "source"};
+  const LogView view{cluster_.scheduler(), log, leader, true, cluster_.cluster().role().c_str()};
   for (auto& offset = offsets_[index]; offset < end;) {
     const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 128 << 10};
     auto slice = co_await read_slice(view, request);
-    if (slice.to == slice.from) throw RetriableError("the source's state topic became shorter while it was read");
+    if (slice.to == slice.from) throw RetriableError("the state topic became shorter while it was read");
     auto& rest = slice.fetched.records;
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest))
       if (const auto records = codec::read_batch(batch))

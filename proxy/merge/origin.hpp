@@ -15,6 +15,7 @@ class OriginTable {
 
   // Without a registration of the ID's region, the other cluster's natural region decides.
   bool has(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId mapped) const;
+  bool is_registered() const { return region_.has_value(); }
 
  private:
   using Place = std::pair<mapping::TopicId, std::int32_t>;
@@ -27,24 +28,28 @@ class OriginTable {
   std::map<Place, std::map<mapping::ProducerId, std::int64_t>> salts_;
 };
 
-// Finds the batches at a merge's source that were merged there from its destination. They must not return.
+// Finds the batches in a cluster that were merged there from one other cluster.
 class Origin {
  public:
-  // `state_topic` is the destination's name for it, which the source may use too. Empty: unknown.
-  Origin(kafka::Client& source, const std::string& destination_id, std::string state_topic);
+  // `state_topic` is the name that the merge's own file has for it, which the cluster may use too. Empty: unknown.
+  Origin(kafka::Client& cluster, const std::string& other_id, std::string state_topic);
 
-  // `id` is a mapped one, from a batch that was fetched by `fetched_at`. Throws kafka::Error if only the source's state
-  // topic could tell, and may not be read.
-  Async<bool> is_destination(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id,
-                             Scheduler::Time fetched_at);
+  // `id` is a mapped one, from a batch that was fetched by `fetched_at`. Throws kafka::Error if only the state topic
+  // could tell, and may not be read.
+  Async<bool> has(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id, Scheduler::Time fetched_at);
+
+  Async<> refresh() { co_await read_(); }
+  // As last read. If the other cluster is not registered there, any ID may be one of its own.
+  bool may_have(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId id) const {
+    return !table_.is_registered() || table_.has(topic, partition, id);
+  }
 
  private:
   Async<kafka::Nothing> update();
   Async<> read_state();
   Async<> read_partition(kafka::TopicPartition partition);
 
-  kafka::Client& source_;
-  std::string destination_id_;
+  kafka::Client& cluster_;
   std::string state_topic_;
   mapping::TopicId state_id_;
   std::map<std::int32_t, std::int64_t> offsets_;  // up to which the state topic is read

@@ -1,26 +1,36 @@
 #include "proxy/merge/outgoing_batches.hpp"
 
 #include "codec/frame.hpp"
-#include "proxy/merge/positions.hpp"
+#include "proxy/merge/groups.hpp"
 
 namespace proxy {
 
-void label_batch(const Write& write, const TopicPartition& source, bool is_shifted) {
-  const auto before = codec::load<codec::RecordBatchHeader>(write.batch);
-  auto header = before;
-  const mapping::ProducerId id{header.producer_id};
-  if (id == mapping::no_producer_id) header.producer_id = anonymous_producer_id;
+// `offset` is that of the batch's first record at the source.
+Label label_of(const codec::RecordBatchHeader& header, std::int64_t offset, const TopicPartition& source,
+               bool is_shifted) {
+  Label label{header.producer_id, header.producer_epoch, header.base_sequence};
+  const mapping::ProducerId id{label.producer_id};
+  if (id == mapping::no_producer_id) label.producer_id = anonymous_producer_id;
   // The proxy would take it for one of the destination's own. The next bit keeps it apart from the source's low IDs.
-  if (mapping::mark::is_on(id)) header.producer_id = mapping::mark::cleared(id).value | mapping::mark::bit >> 1;
+  if (mapping::mark::is_on(id)) label.producer_id = mapping::mark::cleared(id).value | mapping::mark::bit >> 1;
 
-  const bool is_sequenced = id != mapping::no_producer_id && header.producer_epoch >= 0 && header.base_sequence >= 0;
+  const bool is_sequenced = id != mapping::no_producer_id && label.epoch >= 0 && label.sequence >= 0;
   if (!is_sequenced || is_shifted) {
     const auto name = to_string(source);
-    const std::int64_t sequence = is_sequenced ? header.base_sequence.value() : write.from;
-    header.base_sequence =
-        static_cast<std::int32_t>((sequence + codec::crc32c(std::as_bytes(std::span(name)))) & INT32_MAX);
-    header.producer_epoch = std::max<std::int16_t>(header.producer_epoch, 0);
+    const std::int64_t sequence = is_sequenced ? label.sequence : offset;
+    label.sequence = static_cast<std::int32_t>((sequence + codec::crc32c(std::as_bytes(std::span(name)))) & INT32_MAX);
+    label.epoch = std::max<std::int16_t>(label.epoch, 0);
   }
+  return label;
+}
+
+void label_batch(const Write& write, const TopicPartition& source, bool is_shifted) {
+  const auto before = codec::load<codec::RecordBatchHeader>(write.batch);
+  const auto label = label_of(before, write.from, source, is_shifted);
+  auto header = before;
+  header.producer_id = label.producer_id;
+  header.producer_epoch = label.epoch;
+  header.base_sequence = label.sequence;
   codec::replace_header(before, header);
   codec::store(write.batch, header);
 }
@@ -28,6 +38,11 @@ void label_batch(const Write& write, const TopicPartition& source, bool is_shift
 MergePlan OutgoingBatches::plan(const LogSlice& slice) {
   planned_at_ = route_.clusters.scheduler.now();
   return {slice, std::min(batch_size_max_, route_.settings.batch_size_max)};
+}
+
+MergePlan OutgoingBatches::plan_whole(const LogSlice& slice) {
+  planned_at_ = route_.clusters.scheduler.now();
+  return {slice, SIZE_MAX};
 }
 
 Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
@@ -53,9 +68,11 @@ Async<bool> OutgoingBatches::is_returning(std::int64_t producer_id) {
   auto& clusters = route_.clusters;
   if (clusters.config.chained != config::Chained::automatic) co_return clusters.config.chained == config::Chained::skip;
   const mapping::ProducerId id{producer_id};
-  const bool is_destinations =
-      co_await clusters.origin.is_destination(route_.settings.source_id, route_.from.partition, id, planned_at_);
-  if (is_destinations || clusters.scheduler.now() < one_way_until_) co_return is_destinations;
+  bool is_destinations = false;
+  if (clusters.source.metadata().cluster_id != clusters.destination.metadata().cluster_id)
+    is_destinations = co_await clusters.origin.has(route_.settings.source_id, route_.from.partition, id, planned_at_);
+  if (is_destinations) co_return co_await may_circulate();
+  if (clusters.scheduler.now() < one_way_until_) co_return false;
   const bool is_two_way = co_await has_opposite_merge(route_);
   if (is_two_way)
     throw BlockedError(fmt::format(
@@ -64,6 +81,20 @@ Async<bool> OutgoingBatches::is_returning(std::int64_t producer_id) {
         route_.to.topic, clusters.setting("chained")));
   one_way_until_ = clusters.scheduler.now() + std::chrono::seconds(5);
   co_return false;
+}
+
+// The destination's own records go back to it only if the source's positions show that they came from other topics, and
+// nothing merges the topic on. A merge stores its position before its first batch, so reading now finds it.
+Async<bool> OutgoingBatches::may_circulate() {
+  auto& clusters = route_.clusters;
+  if (clusters.scheduler.now() < judged_until_) co_return may_circulate_;
+  co_await clusters.source_positions.refresh();
+  bool may = !clusters.source_positions.is_fed_without(route_.from.topic, clusters.destination.metadata().cluster_id,
+                                                       route_.to.topic);
+  if (!may) may = co_await is_merged_on(route_);
+  may_circulate_ = may;
+  judged_until_ = clusters.scheduler.now() + std::chrono::seconds(5);
+  co_return may;
 }
 
 }  // namespace proxy

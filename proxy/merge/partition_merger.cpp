@@ -3,12 +3,15 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
+#include "config/patterns.hpp"
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/checkpoint.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/source_reader.hpp"
-#include "proxy/merge/positions.hpp"
+#include "proxy/merge/groups.hpp"
 #include "proxy/merge/recognition.hpp"
+#include "proxy/merge/takeover.hpp"
 
 namespace proxy {
 namespace {
@@ -38,17 +41,19 @@ const char* remedy_for(const kafka::Error& refusal) {
 }  // namespace
 
 PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                                 std::shared_ptr<const TopicSettings> settings, std::int32_t first_listed)
+                                 std::shared_ptr<const MergeSettings> settings, std::int32_t first_listed)
     : clusters_(clusters),
       scheduler_(clusters.scheduler),
-      link_{clusters.context(), partition, std::move(settings), nullptr, nullptr},
-      route_{clusters, partition, clusters.destination_of(partition), *link_.settings},
+      link_{clusters.context(), partition, settings, nullptr, nullptr},
+      route_{clusters, partition, clusters.destination_of(partition), *settings},
       first_listed_(first_listed),
       source_(std::make_unique<KafkaLog<>>(clusters.source, partition)),
       destination_(std::make_unique<KafkaLog<>>(clusters.destination, route_.to)),
       progress_(link_),
+      findings_(route_),
       writer_(route_),
-      task_(run()) {}
+      task_(run()),
+      care_(look_after()) {}
 
 PartitionStatus PartitionMerger::status() const {
   auto status = progress_.status();
@@ -60,8 +65,7 @@ PartitionStatus PartitionMerger::status() const {
     status.waiting_for = writer_.is_in_flight() ? Bottleneck::destination : Bottleneck::link;
   if (!batches_) return status;
   status.returning = batches_->returning();
-  auto details = details_;
-  details.is_clean = writer_.is_clean();
+  auto details = current_details();
   // Rounded, so that the commit of an idle partition rarely changes.
   const auto step = std::max<std::int64_t>(link_.settings->delete_retention_ms / 16, 1);
   if (link_.settings->is_source_compacted)
@@ -70,21 +74,44 @@ PartitionStatus PartitionMerger::status() const {
   return status;
 }
 
+CommitDetails PartitionMerger::current_details() const {
+  auto details = details_;
+  details.is_clean = writer_.is_clean();
+  for (const auto& late : late_batches_) details.watches.push_back(late->watch());
+  return details;
+}
+
+std::vector<Finding> PartitionMerger::findings() const {
+  std::vector<Finding> findings;
+  for (auto& dated : findings_.all(progress_.status())) findings.push_back(std::move(dated.finding));
+  return findings;
+}
+
 Async<bool> PartitionMerger::close() {
   const Finally cancel([this] { task_ = {}; });
   co_await writer_.close();
-  if (!writer_.is_clean())
+  task_ = {};
+  care_ = {};
+  try {
+    co_await finishes_within(scheduler_, 2s, look_for_late_batches());
+    co_await finishes_within(scheduler_, 3s, store_position());
+  } catch (const std::runtime_error& error) {  // the group has the position, and the last copy is only older
+    log::debug("the last position is not stored at the destination", {{"reason", error.what()}});
+  }
+  // An owner that has sent nothing only passes on the uncertainty that it has found.
+  const bool is_acknowledged = writer_.is_clean() || !writer_.has_sent();
+  if (!is_acknowledged)
     log::warn(
         to_string(link_.name) + ": a batch was not acknowledged, so the partition's next owner has to look for it",
         {{"mirror", link_.context.mirror}});
-  co_return writer_.is_clean();
+  co_return is_acknowledged;
 }
 
 Async<> PartitionMerger::run() {
   while (progress_.status().state != PartitionStatus::State::stopped) {
     try {
       const auto logs = co_await find_leaders();
-      const auto tail = co_await find_position(logs);
+      const auto tail = co_await check_source(logs);
       if (writer_.is_uncertain())
         co_await recognize(logs, tail.source_stable_offset);
       else
@@ -102,6 +129,7 @@ Async<> PartitionMerger::run() {
 }
 
 void PartitionMerger::handle(const std::exception_ptr& error) {
+  findings_.set_obstacle(merge_found::blocked);
   if (progress_.source_end_age() > 2 * kafka::idle_fetch_interval) progress_.lost_source_end();
   try {
     std::rethrow_exception(error);
@@ -112,8 +140,11 @@ void PartitionMerger::handle(const std::exception_ptr& error) {
       progress_.stuck(failed.what());
   } catch (const RetriableError& retriable) {
     progress_.retrying(retriable.what());
-  } catch (const DivergedError&) {  // find_position() goes back to where the source was truncated
+  } catch (const DivergedError&) {  // check_source() goes back to where the source was truncated
     progress_.retrying("the source's log was truncated");
+  } catch (const FindingError& finding) {
+    findings_.set_obstacle(finding.type());
+    progress_.stuck(finding.what());
   } catch (const BlockedError& blocked) {
     progress_.stuck(blocked.what());
   } catch (const std::exception& fatal) {  // one partition must not end the others
@@ -122,12 +153,13 @@ void PartitionMerger::handle(const std::exception_ptr& error) {
 }
 
 Async<LogPair> PartitionMerger::find_leaders() {
+  require_permission_to_write();
   const auto freshness = std::exchange(freshness_, Freshness::refreshed);
   const auto source = co_await source_->leader(freshness);
   if (source.topic_id != link_.settings->source_id) throw RetriableError("the source topic was recreated");
   const auto topic = co_await clusters_.destination.topic(route_.to.topic, freshness);
-  if (topic.partitions() <= route_.to.partition && !link_.settings->write_block.empty())
-    throw BlockedError(link_.settings->write_block);
+  if (topic.partitions() <= route_.to.partition && !route_.settings.shortage.empty())
+    throw BlockedError(route_.settings.shortage);
   const auto destination = co_await destination_->leader(Freshness::cached);
   if (destination.topic_id != link_.settings->destination_id)
     throw RetriableError("the destination topic was recreated");
@@ -135,42 +167,36 @@ Async<LogPair> PartitionMerger::find_leaders() {
                     {scheduler_, *destination_, destination, false, "destination"}};
 }
 
-// Takes over from the group's commit. Nothing changes unless all requests succeed.
+// Nothing changes unless all requests succeed.
 Async<> PartitionMerger::resume(LogPair logs, const Tail& tail) {
-  auto commit = co_await read_commit(route_);
-  const bool is_recreated = commit && !commit->is_for(*link_.settings);
-  const auto first_partitions = co_await first_partition_count(route_, first_listed_);
-  if (!commit || is_recreated) {
-    auto start = clusters_.config.start;
-    if (is_recreated || (start.kind == config::Start::Kind::latest && link_.name.partition >= first_partitions))
-      start = {};
-    const auto position = co_await start_offset(route_, logs.source, start);
-    commit = MergeCommit{position};
+  auto takeover = co_await take_over(route_, logs, first_listed_);
+  std::vector<std::shared_ptr<LateBatches>> late_batches;
+  const auto watches = std::exchange(takeover.details.watches, {});
+  for (const auto& watch : watches) {
+    const OffsetRange offsets{std::max(watch.position, tail.source_start), tail.source_stable_offset};
+    auto keys = co_await keys_of_run(route_, logs, takeover.details.is_shifted, offsets);
+    late_batches.push_back(std::make_shared<LateBatches>(route_, watch, std::move(keys)));
   }
-  const auto& stored = commit->details;
-  const bool has_moved = stored && stored->partition != route_.to.partition;
-  auto details = stored.value_or(CommitDetails());
-  if (!stored || has_moved) {
-    const auto offset = co_await logs.destination.log.list_offset(logs.destination.leader, OffsetSpec::high_watermark);
-    const bool is_shifted = co_await needs_shift(route_);
-    details = {route_.to.partition, offset, is_shifted};
-  }
-  details_ = {details.partition, details.offset, details.is_shifted, false, 0, first_partitions};
-  batches_.emplace(route_, details.is_shifted);
-  epoch_ = commit->leader_epoch;
-  progress_.recovered(commit->position, tail);
-  progress_.had_all_tombstones_at(stored && stored->complete_at > 0 ? stored->complete_at : scheduler_.timestamp());
-  if (is_recreated)
+  late_batches_ = std::move(late_batches);
+  details_ = std::move(takeover.details);
+  batches_.emplace(route_, details_.is_shifted);
+  epoch_ = takeover.leader_epoch;
+  progress_.recovered(takeover.position, tail);
+  const auto complete_at = std::exchange(details_.complete_at, 0);
+  progress_.had_all_tombstones_at(complete_at > 0 ? complete_at : scheduler_.timestamp());
+  if (takeover.is_recreated)
     progress_.warn("the group's commit is for another or a recreated topic, so the partition is copied from its start",
                    0);
-  if (!stored || stored->is_clean) co_return;
-  if (has_moved)
-    note_doubt("the partition went to another one of the destination when its last owner failed");
-  else
-    writer_.set_uncertain(true);
+  if (const auto stored = clusters_.positions.find(route_.key()); stored && !takeover.is_recreated)
+    for (const auto& dated : stored->findings)
+      if (dated.until > 0) findings_.restore(dated);
+  for (auto& finding : takeover.findings) findings_.add(std::move(finding));
+  note_recognized(takeover.recognized);
+  if (!takeover.doubt.empty()) note_doubt(takeover.doubt);
+  writer_.set_uncertain(takeover.is_uncertain);
 }
 
-Async<Tail> PartitionMerger::find_position(LogPair logs) {
+Async<Tail> PartitionMerger::check_source(LogPair logs) {
   const auto& source = logs.source;
   auto starting = source.log.list_offset(source.leader, OffsetSpec::log_start);
   Tail tail;
@@ -187,8 +213,12 @@ Async<Tail> PartitionMerger::find_position(LogPair logs) {
   if (epoch_ >= 0 && epoch_ < source.leader.epoch) {
     const auto kept = co_await source.log.epoch_end(source.leader, epoch_);
     if (kept.offset >= 0 && kept.offset < progress_.status().position) {
+      findings_.add(source_truncation(progress_.status().position - kept.offset));
       progress_.rewound(kept.offset);
       epoch_ = kept.epoch;
+      ++details_.serial;
+      late_batches_.clear();
+      for (auto& mark : details_.marks) mark.position = std::min(mark.position, kept.offset);
     }
   }
   if (progress_.status().position > end) {
@@ -196,35 +226,86 @@ Async<Tail> PartitionMerger::find_position(LogPair logs) {
     if (progress_.status().position > log_end)
       throw beyond_log_end(clusters_.group, progress_.status().position, log_end);
   }
+  co_await check_destination(logs.destination);
   if (epoch_ < 0 || progress_.status().position < tail.source_start) epoch_ = source.leader.epoch;
   if (progress_.status().position < tail.source_start) {
+    findings_.add_logged({&merge_found::records_deleted,
+                          Severity::warning,
+                          {},
+                          fmt::format("the source deleted the offsets {} to {} before they were merged",
+                                      progress_.status().position, tail.source_start - 1),
+                          "Raise its retention"});
     progress_.source_deleted_up_to(tail.source_start);
     progress_.advanced(tail.source_start);
   }
   co_return tail;
 }
 
+// After an unclean election the partition goes back to a mark that the log still has, and searches on from there.
+Async<> PartitionMerger::check_destination(LogView destination) {
+  auto& marks = details_.marks;
+  const auto kept = co_await last_kept_mark(destination, marks);
+  if (kept == marks.size() - 1) co_return;
+  const auto end = co_await log_end_offset(destination);
+  const auto permissions = co_await clusters_.destination.topic_permissions(route_.to.topic);
+  const bool can_search = !permissions.lacks(kafka::Permission::read);
+  if (!kept || !can_search) findings_.add(unrepaired_truncation(route_));
+  ++details_.serial;
+  late_batches_.clear();
+  const auto position = progress_.status().position;
+  auto mark = can_search ? marks[kept.value_or(0)] : Mark{position, end};
+  if (!kept) mark = {mark.position, std::min(mark.offset, end)};
+  marks.resize(can_search ? kept.value_or(0) : 0);
+  marks.push_back(mark);
+  details_.offset = mark.offset;
+  if (!can_search) co_return;
+  rewound_from_ = rewound_from_.value_or(position);
+  progress_.rewound(mark.position);
+  writer_.set_uncertain(true);
+}
+
 Async<> PartitionMerger::recognize(LogPair logs, std::int64_t source_end) {
-  Recognition recognition(route_, logs, *batches_, {progress_.status().position, source_end}, details_.offset);
-  const auto before = recognized_;
-  const Recognition::Found found = [this](const Write& write, std::int64_t offset) {
-    recognized_ += static_cast<std::uint64_t>(codec::load<codec::RecordBatchHeader>(write.batch).record_count);
-    note_stored(write);
-    details_.offset = offset;
+  Recognition recognition(route_, logs, *batches_, {progress_.status().position, source_end}, details_.offset,
+                          Evidence::ids);
+  std::uint64_t records = 0;
+  const Finally count([&] { note_recognized(records); });
+  const Recognition::Found found = [&](std::int32_t count_found, std::int32_t source_epoch, const Mark& mark) {
+    records += static_cast<std::uint64_t>(count_found);
+    progress_.advanced(mark.position);
+    epoch_ = source_epoch;
+    details_.offset = mark.offset;
+    add_mark(details_.marks, mark);
   };
-  const auto result = co_await recognition.run(details_.is_shifted, writer_.last_duration(), found);
-  if (recognized_ > before)
-    log::info("found records at the destination, which are not sent again",
-              {{"mirror", link_.context.mirror},
-               {"partition", to_string(link_.name)},
-               {"records", std::to_string(recognized_ - before)}});
+  auto result = co_await recognition.run(details_.is_shifted, writer_.last_duration(), found);
+  if (const auto position = progress_.status().position;
+      position < std::exchange(rewound_from_, std::nullopt).value_or(0))
+    findings_.add({&merge_found::destination_truncated,
+                   Severity::warning,
+                   {},
+                   fmt::format("the destination's log was truncated. What it has lost is copied again from offset {}",
+                               position)});
   if (!result.doubt.empty()) note_doubt(result.doubt);
-  move_destination_offset(result.end);
+  if (!result.unseen.empty()) {
+    if (late_batches_.size() == watches_max) late_batches_.erase(late_batches_.begin());
+    const Watch watch{progress_.status().position, result.end, scheduler_.timestamp() + LateBatches::duration.count()};
+    late_batches_.push_back(std::make_shared<LateBatches>(route_, watch, std::move(result.unseen)));
+    is_announced_ = false;
+  }
+  details_.offset = result.end;
   writer_.set_uncertain(false);
+}
+
+void PartitionMerger::note_recognized(std::uint64_t records) {
+  recognized_ += records;
+  if (records > 0)
+    log::info(
+        "found records at the destination, which are not sent again",
+        {{"mirror", link_.context.mirror}, {"partition", to_string(link_.name)}, {"records", std::to_string(records)}});
 }
 
 void PartitionMerger::note_doubt(const std::string& reason) {
   ++doubts_;
+  ++details_.doubts;
   log::warn("records may be stored twice: " + reason, {{"mirror", link_.context.mirror},
                                                        {"partition", to_string(link_.name)},
                                                        {"from_offset", std::to_string(progress_.status().position)}});
@@ -233,15 +314,7 @@ void PartitionMerger::note_doubt(const std::string& reason) {
 // Keeps other writers' records out of the next search. It also shows that the leader is in its epoch, as a run needs.
 Async<> PartitionMerger::note_destination_end(LogView destination) {
   const auto end = co_await destination.log.list_offset(destination.leader, OffsetSpec::high_watermark);
-  move_destination_offset(end);
-}
-
-void PartitionMerger::move_destination_offset(std::int64_t end) {
-  if (end < details_.offset)
-    progress_.warn(
-        "the destination's log was truncated, and may have lost merged records that it had acknowledged. To copy "
-        "them again, reset the group's offsets",
-        details_.offset - end);
+  if (end < details_.marks.back().offset) throw RetriableError("the destination's log has become shorter");
   details_.offset = end;
 }
 
@@ -255,6 +328,7 @@ Async<> PartitionMerger::copy(LogPair logs, Tail tail) {
     const auto destination = co_await destination_->leader(Freshness::cached);
     if (source != logs.source.leader || destination != logs.destination.leader)
       throw RetriableError("a leader changed");
+    require_permission_to_write();
     if (auto slice = reader.next()) {
       co_await copy_slice(std::move(*slice), logs);
     } else if (scheduler_.now() >= next_look) {
@@ -270,9 +344,13 @@ Async<> PartitionMerger::copy_slice(LogSlice slice, LogPair logs) {
   const auto epoch = slice.last_batch.empty()
                          ? logs.source.leader.epoch
                          : codec::load<codec::RecordBatchHeader>(slice.last_batch).partition_leader_epoch.value();
-  if (has_compaction_gaps(slice))
-    progress_.met_compaction_gap(
-        "Compare the keys of both topics, and write tombstones for those that the source lacks");
+  const auto* remedy = "Compare the keys of both topics, and write tombstones for those that the source lacks";
+  if (has_compaction_gaps(slice) && progress_.met_compaction_gap(remedy))
+    findings_.add_logged({&merge_found::records_deleted,
+                          Severity::warning,
+                          {},
+                          "the source may have removed tombstones before they were merged",
+                          remedy});
   auto plan = batches_->plan(slice);
   std::vector<Write> waiting;
   for (;;) {
@@ -286,35 +364,48 @@ Async<> PartitionMerger::copy_slice(LogSlice slice, LogPair logs) {
       size += waiting.emplace_back(std::move(*write)).batch.size();
     }
     if (waiting.empty()) break;
+    // Before Kafka 4, a Produce request would reach a recreated topic.
+    if (writer_.has_paused()) co_await note_destination_end(logs.destination);
     const auto candidates = std::span(waiting).first(std::min(waiting.size(), length_max));
     const auto length = co_await writer_.prepare(candidates, logs.destination.leader);
-    co_await send(candidates.first(length), logs.destination.leader);
+    co_await send(candidates.first(length), logs.destination);
     waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(length));
   }
   progress_.advanced(slice.to);
   epoch_ = epoch;
 }
 
+void PartitionMerger::require_permission_to_write() const {
+  if (!route_.settings.write_block.empty()) throw BlockedError(route_.settings.write_block);
+  if (!batches_) return;
+  if (const auto departure = departure_of(route_, details_.serial)) throw source_has_moved(route_, *departure);
+}
+
 // Nothing is sent before the next owner would know where to look for it, or while there may be a next owner.
 Async<> PartitionMerger::await_commits() {
-  for (;;) {
-    if (!is_open_at_group_ && writer_.may_send()) is_open_at_group_ = co_await is_open_at_group(route_, details_);
-    if (is_open_at_group_ && writer_.may_send()) co_return;
-    progress_.retrying("commits to the group at the source do not succeed");
-    const auto pause = progress_.failing_for() < 2s ? 50ms : 500ms;
+  for (const auto usual_until = scheduler_.now() + 2s;;) {
+    require_permission_to_write();
+    if (!is_announced_ && writer_.may_send()) {
+      co_await store_position();
+      is_announced_ = co_await is_open_at_group(route_, current_details());
+    }
+    if (is_announced_ && writer_.may_send()) co_return;
+    const bool is_late = scheduler_.now() > usual_until;
+    if (is_late) progress_.retrying("commits to the group at the source do not succeed");
+    const auto pause = is_late ? 500ms : 50ms;
     co_await scheduler_.sleep_until(scheduler_.next_tick(pause));
   }
 }
 
 // Retries with the batch at hand, because a listener refuses a producer's first batch until it has stored its salt.
 // After a second it gives up the fetched records, whose memory other partitions need.
-Async<> PartitionMerger::send(std::span<const Write> run, kafka::Leader leader) {
+Async<> PartitionMerger::send(std::span<const Write> run, LogView destination) {
   progress_.sending(run.front());
   const auto& last = run.back();
   for (Scheduler::Duration backoff = 10ms;; backoff *= 2) {
     try {
-      details_.offset = co_await writer_.write(run, leader);
-      for (const auto& write : run) note_stored(write);
+      const auto stored = co_await writer_.write(run, destination, details_.offset);
+      note_stored(run, stored);
       co_return;
     } catch (const kafka::Error& error) {
       if (writer_.is_uncertain()) throw RetriableError(error.what());
@@ -335,9 +426,89 @@ Async<> PartitionMerger::send(std::span<const Write> run, kafka::Leader leader) 
   }
 }
 
-void PartitionMerger::note_stored(const Write& write) {
-  progress_.written(write);
-  epoch_ = write.source_epoch;
+// Throws unless the whole run is stored. The partition then goes on behind the part that is.
+void PartitionMerger::note_stored(std::span<const Write> run, const RunWriter::Stored& stored) {
+  if (stored.end <= details_.marks.back().offset) {
+    note_doubt("the destination's topic was recreated or truncated during a write");
+    throw RetriableError("the destination's log has become shorter");
+  }
+  for (const auto& write : run.first(stored.length)) {
+    progress_.written(write);
+    epoch_ = write.source_epoch;
+  }
+  if (stored.length > 0) add_mark(details_.marks, stored.mark);
+  details_.offset = stored.end;
+  if (!writer_.read_refusal().empty())
+    findings_.add(
+        {&merge_found::runs_unchecked,
+         Severity::warning,
+         {},
+         "batches with acks=0 cannot be read back, so one that is lost or reordered on the way can go unnoticed",
+         fmt::format("Set {} to off, or remove the cause: {}", clusters_.setting("pipelining"),
+                     writer_.read_refusal())});
+  if (stored.length == run.size()) return;
+  clusters_.may_pipeline = false;
+  findings_.add({&merge_found::run_damaged,
+                 Severity::warning,
+                 {},
+                 "a request with acks=0 was lost or reordered on its way to the broker. The batches from there on are "
+                 "sent again, and this instance sends no more such requests",
+                 fmt::format("Set {} to off while a gateway does that", clusters_.setting("pipelining"))});
+  note_doubt("a run of batches did not arrive as it was sent");
+  throw RetriableError("a run was damaged");
+}
+
+// Beside the copying, which must not wait for these. What fails is tried again in the next round.
+Async<> PartitionMerger::look_after() {
+  for (;;) {
+    co_await scheduler_.sleep_until(scheduler_.next_tick(5s));
+    if (!batches_) continue;
+    try {
+      co_await clusters_.positions.refresh();
+      notice_other_group();
+      if (clusters_.context().lease()) co_await store_position();
+      co_await look_for_late_batches();
+    } catch (const std::runtime_error& error) {
+      log::debug("the position is not stored at the destination", {{"reason", error.what()}});
+    }
+  }
+}
+
+// Merges that begin together do not see each other's positions at their takeover.
+void PartitionMerger::notice_other_group() {
+  const auto stored = clusters_.positions.find(route_.key());
+  if (!stored || stored->group == clusters_.group || stored_position_.empty() || !clusters_.positions.refusal().empty())
+    return;
+  stored_position_.clear();
+  if (std::exchange(other_group_, stored->group) != stored->group)
+    note_doubt(fmt::format("another merge copies the partition in the group {}: stop one of the two", stored->group));
+}
+
+// The list can change during a request.
+Async<> PartitionMerger::look_for_late_batches() {
+  const auto watches = late_batches_;
+  for (const auto& watch : watches) {
+    const bool is_doubled = co_await watch->look();
+    if (is_doubled) note_doubt("a request has arrived after its batches were sent again");
+    if (watch->is_over()) std::erase(late_batches_, watch);
+  }
+}
+
+Async<> PartitionMerger::store_position() {
+  const auto checkpoint = batches_ ? checkpoint_of(status()) : std::nullopt;
+  if (!checkpoint) co_return;
+  StoredPosition position{{checkpoint->offset, metadata_of(*checkpoint), epoch_},
+                          link_.settings->destination_id,
+                          clusters_.group,
+                          {},
+                          findings_.all(progress_.status())};
+  std::ranges::copy_if(clusters_.config.topics, std::back_inserter(position.patterns),
+                       [](const std::string& pattern) { return !config::as_topic_name(pattern); });
+  auto text = serialize(position);
+  if (text == stored_position_ && clusters_.positions.refusal().empty()) co_return;
+  const auto key = route_.key();
+  co_await clusters_.positions.put(key, text);
+  stored_position_ = std::move(text);
 }
 
 }  // namespace proxy

@@ -1,7 +1,8 @@
 #pragma once
 #include "proxy/copy/reading/progress.hpp"
-#include "proxy/merge/commit.hpp"
+#include "proxy/merge/late_batches.hpp"
 #include "proxy/merge/outgoing_batches.hpp"
+#include "proxy/merge/partition_findings.hpp"
 #include "proxy/merge/run_writer.hpp"
 
 namespace proxy {
@@ -10,12 +11,13 @@ namespace proxy {
 // for it there, and has not found it.
 class PartitionMerger {
  public:
-  // Starts at the group's commit, or else at the merge's start. `first_listed`: see MergedTopics.
+  // `first_listed`: see MergedTopics.
   PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                  std::shared_ptr<const TopicSettings> settings, std::int32_t first_listed);
+                  std::shared_ptr<const MergeSettings> settings, std::int32_t first_listed);
 
   const std::shared_ptr<const TopicSettings>& settings() const { return link_.settings; }
   PartitionStatus status() const;
+  std::vector<Finding> findings() const;
 
   // Sends nothing more, and waits a few seconds for the run in flight. False: the destination may have stored batches
   // beyond the position.
@@ -26,16 +28,23 @@ class PartitionMerger {
   void handle(const std::exception_ptr& error);
   Async<LogPair> find_leaders();
   Async<> resume(LogPair logs, const Tail& tail);
-  Async<Tail> find_position(LogPair logs);
+  Async<Tail> check_source(LogPair logs);
+  Async<> check_destination(LogView destination);
   Async<> recognize(LogPair logs, std::int64_t source_end);
+  void note_recognized(std::uint64_t records);
   void note_doubt(const std::string& reason);
   Async<> note_destination_end(LogView destination);
-  void move_destination_offset(std::int64_t end);
   Async<> copy(LogPair logs, Tail tail);
   Async<> copy_slice(LogSlice slice, LogPair logs);
+  void require_permission_to_write() const;
   Async<> await_commits();
-  Async<> send(std::span<const Write> run, kafka::Leader leader);
-  void note_stored(const Write& write);
+  Async<> send(std::span<const Write> run, LogView destination);
+  void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
+  Async<> look_after();
+  void notice_other_group();
+  Async<> look_for_late_batches();
+  CommitDetails current_details() const;
+  Async<> store_position();
 
   MergeClusters& clusters_;
   Scheduler& scheduler_;
@@ -44,15 +53,21 @@ class PartitionMerger {
   std::int32_t first_listed_;
   std::unique_ptr<PartitionLog> source_, destination_;
   PartitionProgress progress_;
+  PartitionFindings findings_;
   RunWriter writer_;
   std::optional<OutgoingBatches> batches_;  // once the position is known
-  CommitDetails details_;                   // likewise
-  bool is_open_at_group_ = false;
+  CommitDetails details_;                   // likewise; it has a mark from then on
+  std::optional<std::int64_t>
+      rewound_from_;  // the position before the destination was truncated, until the search ends
+  std::vector<std::shared_ptr<LateBatches>> late_batches_;
+  std::string stored_position_;  // as the destination has it, or has refused it
+  std::string other_group_;      // that was last seen to store it too
+  bool is_announced_ = false;    // the group and the destination know that this owner may send
   kafka::Freshness freshness_ = kafka::Freshness::cached;
   std::int32_t epoch_ = -1;  // in which the source had the records before the position
   std::uint64_t recognized_ = 0, doubts_ = 0;
   Signal changed_;
-  Async<> task_;
+  Async<> task_, care_;
 };
 
 }  // namespace proxy

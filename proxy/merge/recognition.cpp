@@ -5,7 +5,7 @@
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
-#include "proxy/merge/positions.hpp"
+#include "proxy/merge/groups.hpp"
 
 namespace proxy {
 
@@ -23,7 +23,7 @@ Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration
     bool has_found = false;
     if (rest_.from < rest_.to && !scan_.is_at_end()) {
       std::optional<TopicPartition> peer;
-      if (!is_shifted) peer = co_await find_unshifted_peer(route_);
+      if (!is_shifted && evidence_ == Evidence::ids) peer = co_await find_unshifted_peer(route_);
       if (peer)
         co_return Result{end,
                          fmt::format("another merge writes {} there, whose batches can be equal. Name all topics of "
@@ -31,8 +31,8 @@ Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration
                                      to_string(*peer))};
       has_found = co_await match(found);
     }
-    if (rest_.from >= rest_.to) co_return Result{end, ""};
-    if (has_waited && !has_found) co_return Result{end, scan_.doubt()};
+    if (rest_.from >= rest_.to) co_return Result{end};
+    if (has_waited && !has_found) co_return co_await look_ahead(end, is_shifted);
     if (has_waited) pause = std::min(4 * pause, slow_pause);
     co_await route_.clusters.scheduler.sleep(pause);
   }
@@ -69,35 +69,61 @@ Async<> Recognition::require_min_in_sync() {
     throw RetriableError("the destination has fewer replicas in sync than min.insync.replicas");
 }
 
-// Goes on up to the first batch that is not there. Returns whether it has found any.
+Async<LogSlice> Recognition::read_source(std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size};
+  auto slice = co_await read_slice(logs_.source, request);
+  if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
+  stored_ids_.clear();
+  co_return slice;
+}
+
+Async<std::optional<std::int64_t>> Recognition::stored_id_of(const Write& write) {
+  const std::int64_t id = codec::load<codec::RecordBatchHeader>(write.batch).producer_id;
+  if (evidence_ == Evidence::ids && !stored_ids_.contains(id)) {
+    const auto stored_id = co_await route_.stored_id(logs_.destination.leader, id);
+    stored_ids_[id] = stored_id;
+  }
+  co_return stored_ids_[id];
+}
+
+// Goes on up to the first record that is not there. Returns whether it has found any.
 Async<bool> Recognition::match(const Found& found) {
   const auto memory =
-      co_await route_.clusters.context().comparisons.acquire(std::size_t{2} * DestinationScan::fetch_size);
+      co_await route_.clusters.context().comparisons.acquire(std::size_t{2} * DestinationScan::usual_fetch_size);
   const Finally release([this] { scan_.pause(); });
   bool has_found = false;
   while (rest_.from < rest_.to) {
-    const kafka::FetchRequest request{rest_.from, kafka::FetchMode::lookup, DestinationScan::fetch_size};
-    const auto slice = co_await read_slice(logs_.source, request);
-    if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
-    auto plan = batches_.plan(slice);
-    std::map<std::int64_t, std::optional<std::int64_t>> stored_ids;
+    const auto slice = co_await read_source(rest_.from);
+    auto plan = batches_.plan_whole(slice);
+    auto next = slice.to;
     for (;;) {
       const auto write = co_await batches_.next(plan);
       if (!write) break;
-      const std::int64_t id = codec::load<codec::RecordBatchHeader>(write->batch).producer_id;
-      if (!stored_ids.contains(id)) {
-        const auto stored_id = co_await route_.stored_id(logs_.destination.leader, id);
-        stored_ids[id] = stored_id;
-      }
-      const bool is_there = co_await scan_.find(write->batch, stored_ids[id]);
-      if (!is_there) co_return has_found;
+      if (write->from >= rest_.to) co_return has_found;
+      const auto stored_id = co_await stored_id_of(*write);
+      const auto count = co_await scan_.find(write->batch, stored_id);
+      if (count == 0) co_return has_found;
       has_found = true;
-      rest_.from = write->to;
-      found(*write, scan_.offset());
+      const bool is_whole = count == codec::load<codec::RecordBatchHeader>(write->batch).record_count;
+      rest_.from = is_whole ? write->to : plan.offset_of(*write, count);
+      found(count, write->source_epoch, {rest_.from, scan_.found_to(), scan_.found_epoch()});
+      if (is_whole) continue;
+      next = rest_.from;  // the rest of the batch has its own sequence, so it is read again
+      break;
     }
-    rest_.from = slice.to;
+    rest_.from = next;
   }
   co_return has_found;
+}
+
+// The batches behind the missing one are sent again too. They may have overtaken it, or may still arrive.
+Async<Recognition::Result> Recognition::look_ahead(std::int64_t end, bool is_shifted) {
+  Result result{end, scan_.doubt()};
+  if (!result.doubt.empty() || evidence_ != Evidence::ids) co_return result;
+  result.unseen = co_await keys_of_run(route_, logs_, is_shifted, rest_);
+  if (std::ranges::any_of(result.unseen, [this](std::uint64_t key) { return scan_.has_passed(key); }))
+    co_return Result{end, "a batch is missing at the destination, and later ones are stored"};
+  co_return result;
 }
 
 }  // namespace proxy

@@ -1,26 +1,33 @@
 #pragma once
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/merge/destination_scan.hpp"
+#include "proxy/merge/late_batches.hpp"
 #include "proxy/merge/outgoing_batches.hpp"
 
 namespace proxy {
 
-// Finds out which batches have arrived after a takeover, or after a write whose outcome is not known. Brokers do not
-// deduplicate mapped IDs, but they keep each batch's ID, epoch, sequence and bytes.
+// Finds out which records have arrived after a takeover, or after a write whose outcome is not known. Brokers do not
+// deduplicate mapped IDs, but they keep each batch's ID, epoch, sequence and records.
 class Recognition {
  public:
-  // Takes a batch that need not be sent again, and the offset behind it at the destination.
-  using Found = std::function<void(const Write&, std::int64_t)>;
+  // Takes records that need not be sent again: their number, the source's leader epoch, and the mark behind them.
+  using Found = std::function<void(std::int32_t records, std::int32_t source_epoch, const Mark& mark)>;
 
   struct Result {
-    std::int64_t end;   // the destination's. What is sent from now on is stored behind it
-    std::string doubt;  // why the next batch may be there although it was not found; empty: it is not
+    std::int64_t end;        // the destination's. What is sent from now on is stored behind it
+    std::string doubt = {};  // why the next batch may be there although it was not found; empty: it is not
+    BatchKeys unseen = {};   // the batches that may still be on their way
   };
 
   // `source` has the offsets whose batches may have been sent. They were stored from `destination_offset` on.
   Recognition(const MergeRoute& route, LogPair logs, OutgoingBatches& batches, OffsetRange source,
-              std::int64_t destination_offset)
-      : route_(route), logs_(logs), batches_(batches), rest_(source), scan_(logs.destination, destination_offset) {}
+              std::int64_t destination_offset, Evidence evidence)
+      : route_(route),
+        logs_(logs),
+        batches_(batches),
+        evidence_(evidence),
+        rest_(source),
+        scan_(logs.destination, destination_offset, evidence) {}
 
   // `duration`: how long the failed run was in flight.
   Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
@@ -29,12 +36,17 @@ class Recognition {
   Async<std::int64_t> await_replication();
   Async<> require_min_in_sync();
   Async<bool> match(const Found& found);
+  Async<Result> look_ahead(std::int64_t end, bool is_shifted);
+  Async<LogSlice> read_source(std::int64_t offset);
+  Async<std::optional<std::int64_t>> stored_id_of(const Write& write);
 
   const MergeRoute& route_;
   LogPair logs_;
   OutgoingBatches& batches_;
+  Evidence evidence_;
   OffsetRange rest_;
   DestinationScan scan_;
+  std::map<std::int64_t, std::optional<std::int64_t>> stored_ids_;  // of the slice at hand
 };
 
 }  // namespace proxy

@@ -3,6 +3,7 @@
 #include "codec/frame.hpp"
 #include "codec/record_batch.hpp"
 #include "proxy/base/finally.hpp"
+#include "proxy/merge/destination_scan.hpp"
 
 namespace proxy {
 namespace {
@@ -18,22 +19,34 @@ bool precedes_append(const kafka::Error& error) {
 // A slow run would still be appended long after its connection has failed.
 std::size_t next_length_max(std::size_t length_max, std::size_t length, Scheduler::Duration duration,
                             bool is_throttled) {
-  constexpr std::size_t ceiling = 2000, growth = 8;
+  constexpr std::size_t growth = 8;
   if (is_throttled || duration > 1s) return std::max<std::size_t>(length / 2, 1);
-  return std::clamp(length * (duration < 100ms ? growth : duration < 500ms ? 2 : 1), length_max, ceiling);
+  return std::clamp(length * (duration < 100ms   ? growth
+                              : duration < 500ms ? 2
+                                                 : 1),
+                    length_max, RunWriter::run_length_ceiling);
 }
 
 std::int64_t producer_of(const Write& write) {
   return codec::load<codec::RecordBatchHeader>(write.batch).producer_id;
 }
 
+std::int64_t records_of(const Write& write) {
+  return codec::load<codec::RecordBatchHeader>(write.batch).record_count;
+}
+
 }  // namespace
 
 std::size_t RunWriter::run_length_max() const {
-  return scheduler_.now() > written_at_ + 2s ? 1 : run_length_max_;
+  return !route_.clusters.may_pipeline || scheduler_.now() > written_at_ + 2s ? 1 : run_length_max_;
+}
+
+bool RunWriter::has_paused() const {
+  return scheduler_.now() > written_at_ + 100ms;
 }
 
 Async<std::size_t> RunWriter::prepare(std::span<const Write> batches, kafka::Leader leader) {
+  stored_ids_.clear();
   const bool maps_ids = route_.clusters.mapper != nullptr;
   // Without epochs nothing would confirm a run.
   if (leader.epoch < 0) batches = batches.first(1);
@@ -49,6 +62,7 @@ Async<std::size_t> RunWriter::prepare(std::span<const Write> batches, kafka::Lea
   for (std::size_t index = 0; index < batches.size(); ++index) {
     const auto stored_id = stored_ids.at(producer_of(batches[index]));
     if (!stored_id) co_return std::max<std::size_t>(index, 1);
+    stored_ids_.push_back(*stored_id);
     if (!maps_ids) continue;
     auto header = codec::load<codec::RecordBatchHeader>(batches[index].batch);
     codec::rewrite_producer_id(header, *stored_id);
@@ -57,11 +71,11 @@ Async<std::size_t> RunWriter::prepare(std::span<const Write> batches, kafka::Lea
   co_return batches.size();
 }
 
-Async<std::int64_t> RunWriter::write(std::span<const Write> run, kafka::Leader leader) {
-  auto& destination = route_.clusters.destination;
+Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView destination, std::int64_t from) {
   const kafka::SendGuard guard = [this] {
     const bool sends = may_send();
     is_uncertain_ = is_uncertain_ || sends;
+    has_sent_ = has_sent_ || sends;
     return sends;
   };
   kafka::BatchRun batches;
@@ -77,17 +91,51 @@ Async<std::int64_t> RunWriter::write(std::span<const Write> run, kafka::Leader l
   });
   kafka::Produced produced;
   try {
-    produced = co_await destination.produce_run(route_.to, leader, batches, guard);
+    produced = co_await route_.clusters.destination.produce_run(route_.to, destination.leader, batches, guard);
   } catch (const kafka::Error& error) {
     if (run.size() == 1 && precedes_append(error)) is_uncertain_ = false;
     throw;
   }
-  // A broker that lost and regained the leadership during the run may have truncated its first batches.
-  if (run.size() > 1) co_await destination.list_offset(route_.to, leader, kafka::OffsetSpec::high_watermark);
+  const OffsetRange span{from, produced.base_offset + records_of(run.back())};
+  Stored stored{1, {run.back().to, span.to, destination.leader.epoch}, span.to};
+  if (run.size() > 1) stored = co_await check(run, destination, span);
   is_uncertain_ = false;
   written_at_ = scheduler_.now();
   run_length_max_ = next_length_max(length_max, run.size(), written_at_ - began_at, produced.is_throttled);
-  co_return produced.base_offset + codec::load<codec::RecordBatchHeader>(run.back().batch).record_count;
+  co_return stored;
+}
+
+// Nobody acknowledges the batches before the last. The offsets show a lost one unless other writers fill its place, and
+// never show swapped ones, so the run is read back. Each request carries the leader epoch, because a broker that lost
+// and regained the leadership during the run may have truncated its first batches.
+Async<RunWriter::Stored> RunWriter::check(std::span<const Write> run, LogView destination, OffsetRange span) {
+  std::size_t size = 0;
+  auto alone_from = span.to;  // where the run begins if nobody else has written into it
+  for (const auto& write : run) {
+    size += write.batch.size();
+    alone_from -= records_of(write);
+  }
+  if (scheduler_.now() >= next_read_at_) {
+    const auto fetch_size = static_cast<std::int32_t>(std::clamp<std::size_t>(size, 16 << 10, 2 * run_size_max));
+    const auto memory = co_await route_.clusters.context().comparisons.acquire(static_cast<std::size_t>(fetch_size));
+    for (auto from = std::max(alone_from, span.from);; from = span.from) {
+      DestinationScan scan(destination, from, Evidence::ids, fetch_size);
+      scan.extend_to(span.to);
+      std::size_t length = 0;
+      for (; length < run.size(); ++length) {
+        const auto found = co_await scan.find(run[length].batch, stored_ids_[length]);
+        if (found != records_of(run[length])) break;
+      }
+      read_refusal_ = length < run.size() ? scan.obstacle() : "";
+      if (scan.is_denied()) next_read_at_ = scheduler_.now() + 1min;
+      if (!read_refusal_.empty()) break;
+      if (length == run.size() || from == span.from)
+        co_return Stored{length, {length > 0 ? run[length - 1].to : 0, scan.found_to(), scan.found_epoch()}, span.to};
+    }
+  }
+  co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
+  co_return Stored{
+      alone_from >= span.from ? run.size() : 0, {run.back().to, span.to, destination.leader.epoch}, span.to};
 }
 
 // The partition notes an acknowledgement in the same turn in which the run ends.

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/reading/write.hpp"
 #include "proxy/merge/context.hpp"
 
@@ -10,6 +11,14 @@ namespace proxy {
 class RunWriter {
  public:
   static constexpr std::size_t run_size_max = 1 << 20;  // bytes, unless one batch is larger
+  static constexpr std::size_t run_length_ceiling = 2000;
+
+  // What the destination has of a run that it has acknowledged.
+  struct Stored {
+    std::size_t length;  // how many of the first batches are there, in their order
+    Mark mark;           // behind those, if there are any
+    std::int64_t end;    // behind the last batch
+  };
 
   explicit RunWriter(const MergeRoute& route) : route_(route), scheduler_(route.clusters.scheduler) {}
 
@@ -21,10 +30,15 @@ class RunWriter {
   // batch whose salt the listener may have to store goes alone.
   Async<std::size_t> prepare(std::span<const Write> batches, kafka::Leader leader);
 
-  // Returns the destination's offset behind the last batch. That leader must have accepted `leader`'s epoch before.
-  Async<std::int64_t> write(std::span<const Write> run, kafka::Leader leader);
+  // The destination's log must have reached `from` before, in the epoch of the view's leader.
+  Async<Stored> write(std::span<const Write> run, LogView destination, std::int64_t from);
+  // Whether the topic can have been recreated since the last run without an error.
+  bool has_paused() const;
+  // Why runs are checked only by their number of records. Empty: they are read back.
+  const std::string& read_refusal() const { return read_refusal_; }
 
   bool may_send() const { return !is_closing_ && route_.clusters.context().lease().has_value(); }
+  bool has_sent() const { return has_sent_; }
   bool is_in_flight() const { return is_in_flight_; }
   Scheduler::Duration last_duration() const { return last_duration_; }  // of a run, also one that failed
   // Whether the destination may have batches that are not confirmed, of this owner or of the one before.
@@ -36,14 +50,20 @@ class RunWriter {
   bool is_clean() const { return is_closing_ && !is_uncertain_; }
 
  private:
+  Async<Stored> check(std::span<const Write> run, LogView destination, OffsetRange span);
+
   const MergeRoute& route_;
   Scheduler& scheduler_;
   std::size_t run_length_max_ = 1;
   Scheduler::Time written_at_;
   Scheduler::Duration last_duration_{};
   bool is_closing_ = false;
+  bool has_sent_ = false;
   bool is_in_flight_ = false;
   bool is_uncertain_ = false;
+  std::vector<std::int64_t> stored_ids_;  // of the prepared batches
+  std::string read_refusal_;
+  Scheduler::Time next_read_at_ = Scheduler::Time::min();  // after that refusal
   Signal landed_;
 };
 

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <ranges>
 
+#include "proxy/copy/model/finding_json.hpp"
 #include "proxy/mirror/instance/instance_view.hpp"
 
 namespace proxy {
@@ -142,6 +143,12 @@ void add_merge_series(CopySeries& series, const MirrorStatus& status) {
   for (const auto& problem : status.topic_problems | std::views::take(series_max))
     series.gauge("topic_problem", "1 for a topic that is refused, or has a partition that waits or has stopped.", 1,
                  {{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", reason_label(problem.reason)}});
+  std::map<std::array<std::string, 3>, int> counts;
+  for (const auto& finding : status.findings)
+    ++counts[{name_of(finding.severity), finding.type->code, list_of(finding.subjects)}];
+  for (const auto& [labels, count] : counts | std::views::take(series_max))
+    series.gauge("findings", "Findings that apply now, by code and topic.", count,
+                 {{"severity", labels[0]}, {"code", labels[1]}, {"topic", labels[2]}});
 }
 
 void add_merge_fields(boost::json::object& object, const config::Merge& merge, const MirrorStatus& status) {
@@ -149,6 +156,7 @@ void add_merge_fields(boost::json::object& object, const config::Merge& merge, c
   auto& problems = object["topic_problems"].emplace_array();
   for (const auto& problem : status.topic_problems)
     problems.push_back({{"topic", problem.topic}, {"state", problem.state_name()}, {"reason", problem.reason}});
+  object["findings"] = findings_json(status.findings);
   if (merge.listener) object["listener"] = to_string(merge.listener->bootstrap_servers.front());
   if (!status.mapping) return;
   const auto& others = status.mapping->region_shared_with;

@@ -1,7 +1,7 @@
 #pragma once
+#include "proxy/copy/records/topic_record.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/cutover/report.hpp"
-#include "proxy/mirror/lifecycle/topic_record.hpp"
 #include "tests/memory/cluster.hpp"
 
 // Mirrors and commands, as the program has them, between clusters in memory.

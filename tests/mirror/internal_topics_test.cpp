@@ -1,5 +1,5 @@
 // How many replicas the mirror's own topics get.
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/copy/records/internal_topic.hpp"
 #include "tests/copy/pair.hpp"
 
 namespace standby {

@@ -1,7 +1,7 @@
 // The settings that a promoted topic keeps as its own.
 #include "proxy/mirror/cutover/own_settings.hpp"
 
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/copy/records/internal_topic.hpp"
 #include "tests/copy/pair.hpp"
 
 namespace standby {

@@ -1,4 +1,4 @@
-#include "proxy/mirror/model/record_digest.hpp"
+#include "proxy/copy/reading/record_digest.hpp"
 
 #include "codec/records.hpp"
 #include "tests/support/catch.hpp"

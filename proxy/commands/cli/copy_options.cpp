@@ -3,6 +3,7 @@
 #include "config/merges.hpp"
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
+#include "proxy/commands/configuration.hpp"
 
 namespace proxy::cli {
 namespace {
@@ -56,6 +57,17 @@ void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, 
   read_exclusions(arguments, copy);
 }
 
+std::optional<config::Config> read_configuration(const Arguments& arguments) {
+  if (!arguments.has("--config")) return std::nullopt;
+  for (const std::string name :
+       {"--from", "--to", "--source-config", "--destination-config", "--prefix", "--instance-group"})
+    if (arguments.has(name)) throw UsageError(name + " cannot be combined with --config, which sets it");
+  log::configure(arguments.log_level(), arguments.format() == Format::json);
+  auto file = load_configuration(arguments.value("--config"));
+  if (!file) throw UsageError("--config: " + arguments.value("--config") + " is not a valid configuration");
+  return file;
+}
+
 std::vector<Option> copy_options() {
   return {{"--once", "", "Exit when the records that exist now are copied"},
           {"--rate", "SIZE", "Maximum bytes per second, such as 200MiB"},
@@ -68,6 +80,7 @@ std::vector<Option> copy_options() {
 void read_copy_options(const Arguments& arguments, CopyCommand& command, config::Copy& copy) {
   command.is_once = arguments.has("--once");
   arguments.read("--start", copy.start, config::parse_start);
+  arguments.read("--pipelining", copy.pipelining, config::parse_pipelining);
   arguments.read("--rate", copy.rate_max, config::parse_rate);
   arguments.read("--memory", copy.memory_max, config::parse_memory);
   arguments.read("--session-timeout", copy.session_timeout, config::parse_session_timeout);

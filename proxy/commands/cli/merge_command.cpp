@@ -1,5 +1,4 @@
-#include "config/merges.hpp"
-#include "proxy/commands/cli/copy_options.hpp"
+#include "proxy/commands/cli/merge_options.hpp"
 
 namespace proxy::cli {
 namespace {
@@ -15,6 +14,7 @@ std::vector<Option> merge_options() {
       {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
       {"--chained", "auto|copy|skip",
        "Records that were merged into the source (default: auto, which skips the destination's)"},
+      {"--pipelining", "on|off", "Send small batches in runs, all but the last with acks=0 (default: on)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--group,--instance-group", "NAME",
        "The instances' consumer group at the source, for one --into only (default: named after the destination and "
@@ -30,9 +30,7 @@ int run_merge(const Arguments& arguments) {
   read_output_options(arguments, command);
   read_clusters_and_topics(arguments, command, command.merge);
   read_copy_options(arguments, command, command.merge);
-  arguments.read("--into", command.merge.into, config::parse_merged_topic);
-  arguments.read("--partitions", command.merge.partitions, config::parse_partition_count);
-  arguments.read("--chained", command.merge.chained, config::parse_chained);
+  read_merge_options(arguments, command.merge);
   return merge(std::move(command));
 }
 

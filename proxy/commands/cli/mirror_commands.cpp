@@ -1,4 +1,5 @@
 #include "config/mirrors.hpp"
+#include "proxy/commands/cli/merge_options.hpp"
 #include "proxy/commands/cli/mirror_options.hpp"
 #include "proxy/commands/switch.hpp"
 
@@ -66,21 +67,32 @@ Options cutover_options(const Options& own) {
 }
 
 int run_mirror(const Arguments& arguments) {
-  auto command = read_mirror_options(arguments);
+  auto command = read_mirror_options(arguments, std::nullopt);
   read_copy_options(arguments, command, command.mirror);
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
   arguments.read("--backfill", command.mirror.backfill, config::parse_backfill);
-  arguments.read("--pipelining", command.mirror.pipelining, config::parse_pipelining);
   command.has_trial = arguments.has("--trial");
   if (command.has_trial && !command.is_dry_run) throw UsageError("--trial needs --dry-run");
   return mirror(std::move(command));
 }
 
+int run_verify(const Arguments& arguments) {
+  const auto file = read_configuration(arguments);
+  if (auto merges = read_merges(arguments, file); !merges.empty()) return verify(std::move(merges));
+  return verify(from_active_cluster(read_mirror_options(arguments, file)));
+}
+
+int run_status(const Arguments& arguments) {
+  const auto file = read_configuration(arguments);
+  if (auto merges = read_merges(arguments, file); !merges.empty()) return status(std::move(merges));
+  return status(from_active_cluster(read_mirror_options(arguments, file)));
+}
+
 CutoverCommand read_cutover(const Arguments& arguments, SourceServers source = SourceServers::required) {
   CutoverCommand command;
-  static_cast<MirrorCommand&>(command) = read_mirror_options(arguments, source);
+  static_cast<MirrorCommand&>(command) = read_mirror_options(arguments, read_configuration(arguments), source);
   command.is_confirmed = arguments.has("--yes");
   arguments.read("--timeout", command.timeout, [](std::string_view text) {
     return config::parse_duration(text, std::chrono::seconds(1), std::chrono::days(7));
@@ -146,18 +158,20 @@ std::vector<Command> mirror_commands() {
        .summary = "Compare topics record by record, and group offsets with --groups",
        .task = Task::mirror,
        .usages = {direct, from_file},
-       .options = options_with({file_options()}),
+       .options = options_with({file_options(), merge_selection_options()}),
        .operands = Operands::topics,
-       .examples = {"verify --from a:9092 --to b:9092 --groups billing orders"},
-       .run = [](const Arguments& arguments) { return verify(from_active_cluster(read_mirror_options(arguments))); }},
+       .examples = {"verify --from a:9092 --to b:9092 --groups billing orders",
+                    "verify --from eu:9092 --to destination:9092 orders --into all-orders"},
+       .run = run_verify},
       {.name = "status",
-       .summary = "Show whether the copies are ready for a move, and what would be lost",
+       .summary = "Show lag and problems, and whether copies are ready for a move",
        .task = Task::mirror,
        .usages = {direct, from_file},
-       .options = options_with({sync_options(), file_options()}),
+       .options = options_with({sync_options(), file_options(), merge_selection_options()}),
        .operands = Operands::topics,
-       .examples = {"status --from a:9092 --to b:9092 --groups '.*' orders", "status --config mirrorpid.yaml"},
-       .run = [](const Arguments& arguments) { return status(from_active_cluster(read_mirror_options(arguments))); }},
+       .examples = {"status --from a:9092 --to b:9092 --groups '.*' orders", "status --config mirrorpid.yaml",
+                    "status --from eu:9092 --to destination:9092 --merged orders"},
+       .run = run_status},
       {.name = "promote",
        .summary = "Planned: make the copies writable without loss; applications restart",
        .task = Task::move,

@@ -5,7 +5,6 @@
 
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
-#include "proxy/commands/configuration.hpp"
 #include "proxy/copy/model/selection.hpp"
 
 namespace proxy::cli {
@@ -25,11 +24,7 @@ const config::Mirror& choose_mirror(const Arguments& arguments, const std::vecto
                                fmt::join(names, ", ")));
 }
 
-void read_file(const Arguments& arguments, MirrorCommand& command) {
-  for (const auto* name : {"--from", "--to", "--source-config", "--destination-config", "--prefix", "--instance-group"})
-    if (arguments.has(name)) throw UsageError(fmt::format("{} cannot be combined with --config, which sets it", name));
-  const auto file = load_configuration(arguments.value("--config"));
-  if (!file) throw UsageError("--config: " + arguments.value("--config") + " is not a valid configuration");
+void read_file(const Arguments& arguments, const std::optional<config::Config>& file, MirrorCommand& command) {
   if (file->switching) {
     if (!file->switching->peer) throw UsageError(arguments.value("--config") + " has no `switch.peer`");
     if (arguments.has("--mirror"))
@@ -57,14 +52,15 @@ void narrow(config::Mirror& mirror, std::vector<std::string> topics) {
 
 }  // namespace
 
-MirrorCommand read_mirror_options(const Arguments& arguments, SourceServers source) {
+MirrorCommand read_mirror_options(const Arguments& arguments, const std::optional<config::Config>& file,
+                                  SourceServers source) {
   MirrorCommand command;
   auto& mirror = command.mirror;
   read_output_options(arguments, command);
   command.is_dry_run = arguments.has("--dry-run");
-  if (arguments.has("--config")) {
+  if (file) {
     auto topics = read_patterns("TOPIC", arguments.operands);
-    read_file(arguments, command);
+    read_file(arguments, file, command);
     if (!topics.empty()) narrow(mirror, std::move(topics));
     read_exclusions(arguments, mirror);
   } else {

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "proxy/clusters/client/types.hpp"
+#include "proxy/copy/model/finding.hpp"
 #include "proxy/copy/model/hole_rates.hpp"
 
 namespace proxy {
@@ -141,7 +142,8 @@ struct MirrorStatus {
   std::vector<GroupStatus> groups;
   std::set<std::string> older_instances;  // members of the group that run an older release
   std::optional<MappingStatus> mapping;
-  bool is_retired = false;  // every topic has been promoted
+  std::vector<Finding> findings;  // of a merge; their subject is a topic, or they have none
+  bool is_retired = false;        // every topic has been promoted
 
   const std::string& trouble() const { return problem.empty() ? idle : problem; }
   std::string topic_summary() const {

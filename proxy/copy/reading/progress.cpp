@@ -101,8 +101,6 @@ void PartitionProgress::advanced(std::int64_t position) {
 }
 
 void PartitionProgress::rewound(std::int64_t position) {
-  warn("the source's log was truncated, so the destination keeps records that the source has lost",
-       status_.position - position);
   status_.position = position;
 }
 
@@ -115,15 +113,17 @@ void PartitionProgress::source_deleted_up_to(std::int64_t source_start) {
   warn("the source deleted records before they were copied", source_start - from);
 }
 
-void PartitionProgress::met_compaction_gap(std::string_view remedy) {
-  if (!link_.settings->is_source_compacted || !tombstones_complete_at_) return;
-  if (link_.context.scheduler.timestamp() - *tombstones_complete_at_ <= link_.settings->delete_retention_ms) return;
+bool PartitionProgress::met_compaction_gap(std::string_view remedy) {
+  if (!link_.settings->is_source_compacted || !tombstones_complete_at_) return false;
+  if (link_.context.scheduler.timestamp() - *tombstones_complete_at_ <= link_.settings->delete_retention_ms)
+    return false;
   tombstones_complete_at_.reset();
   warn(
       "the copy was behind for longer than delete.retention.ms, so the source may have removed tombstones and deleted "
       "keys may live on in the copy. " +
           std::string(remedy),
       status_.lag().value_or(0));
+  return true;
 }
 
 void PartitionProgress::succeeded() {

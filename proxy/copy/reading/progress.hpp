@@ -22,7 +22,7 @@ class PartitionProgress {
   void written(const Write& write);
   void measured(const std::optional<HoleRates>& rates);
   void advanced(std::int64_t position);
-  // The source has lost its records from `position` on, and a merge continues there.
+  // A merge goes back, because one of its logs was truncated.
   void rewound(std::int64_t position);
 
   // The source begins at `source_start`, after the position.
@@ -30,7 +30,8 @@ class PartitionProgress {
   // The next deletion at the source removes padding and loses no records.
   void expect_padding_deletion() { is_padding_next_ = true; }
   // `remedy` ends the warning that tombstones may have been missed.
-  void met_compaction_gap(std::string_view remedy);
+  // Returns whether it has warned.
+  bool met_compaction_gap(std::string_view remedy);
   // When the copy last had every tombstone, unless it has warned since. A merge keeps that in its commit.
   std::optional<std::int64_t> tombstones_complete_at() const { return tombstones_complete_at_; }
   void had_all_tombstones_at(std::int64_t timestamp) { tombstones_complete_at_ = timestamp; }

@@ -8,7 +8,7 @@
 #include <charconv>
 
 #include "proxy/copy/model/errors.hpp"
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/copy/records/internal_topic.hpp"
 
 namespace proxy {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
+#include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/mirror/access/ledger.hpp"
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
 
 namespace proxy {
 

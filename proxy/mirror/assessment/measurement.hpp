@@ -1,6 +1,6 @@
 #pragma once
+#include "proxy/copy/reading/concurrency.hpp"
 #include "proxy/mirror/assessment/facts.hpp"
-#include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy::assessment {
 

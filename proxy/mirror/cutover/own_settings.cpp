@@ -1,8 +1,8 @@
 #include "proxy/mirror/cutover/own_settings.hpp"
 
+#include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/mirror/cutover/run.hpp"
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
 
 namespace proxy::cutover {
 namespace {

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 #include "proxy/mirror/model/mirror_selection.hpp"
 
 // Where the records of a copy have been. These functions do no I/O.

@@ -1,6 +1,6 @@
 #pragma once
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/copy/records/internal_topic.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 
 namespace proxy {
 

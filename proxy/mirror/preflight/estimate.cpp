@@ -2,12 +2,12 @@
 
 #include <list>
 
+#include "proxy/copy/reading/concurrency.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/preflight/sampling.hpp"
 #include "proxy/mirror/sync/backfill.hpp"
 #include "proxy/mirror/sync/first_copy.hpp"
 #include "proxy/mirror/sync/late_start.hpp"
-#include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy::verification {
 namespace {

@@ -8,10 +8,10 @@
 #include "proxy/clusters/client/security_types.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/preflight/permissions.hpp"
+#include "proxy/copy/reading/concurrency.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/survey.hpp"
-#include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy::preflight {
 namespace {

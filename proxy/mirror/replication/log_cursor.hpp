@@ -3,7 +3,7 @@
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/committed_filter.hpp"
 #include "proxy/copy/reading/read.hpp"
-#include "proxy/mirror/model/record_digest.hpp"
+#include "proxy/copy/reading/record_digest.hpp"
 
 namespace proxy {
 

@@ -1,8 +1,8 @@
 #include "proxy/mirror/sync/late_start.hpp"
 
+#include "proxy/copy/reading/log_scanner.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
-#include "proxy/mirror/verify/log_scanner.hpp"
 
 namespace proxy {
 namespace {

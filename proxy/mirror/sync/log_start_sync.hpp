@@ -1,8 +1,8 @@
 #pragma once
+#include "proxy/copy/reading/concurrency.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/sync/delayed_deletions.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
-#include "proxy/mirror/verify/concurrency.hpp"
 
 namespace proxy {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 #include "proxy/mirror/trial/scratch_log.hpp"
 
 namespace proxy::trial {

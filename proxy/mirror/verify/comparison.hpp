@@ -1,7 +1,7 @@
 #pragma once
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/copy/reading/concurrency.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 #include "proxy/mirror/model/mirror_selection.hpp"
-#include "proxy/mirror/verify/concurrency.hpp"
 #include "proxy/mirror/verify/judge.hpp"
 
 namespace proxy::verification {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "proxy/copy/reading/context.hpp"
-#include "proxy/mirror/model/record_digest.hpp"
+#include "proxy/copy/reading/record_digest.hpp"
 
 namespace proxy::verification {
 

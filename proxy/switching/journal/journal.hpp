@@ -6,7 +6,7 @@
 
 #include "config/config.hpp"
 #include "proxy/base/coalesced.hpp"
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/switching/journal/ownership.hpp"
 
 namespace proxy::switching {

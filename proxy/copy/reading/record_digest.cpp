@@ -1,4 +1,4 @@
-#include "proxy/mirror/model/record_digest.hpp"
+#include "proxy/copy/reading/record_digest.hpp"
 
 #include <openssl/evp.h>
 
@@ -110,6 +110,14 @@ std::optional<RecordDigest> next_digest(codec::RecordReader& reader) {
   digest.content = content.finish();
   if (reader.failed()) return std::nullopt;
   return digest;
+}
+
+std::vector<RecordDigest> digests_of(std::span<const std::byte> batch) {
+  std::vector<RecordDigest> digests;
+  codec::RecordReader reader(batch);
+  for (auto digest = next_digest(reader); digest; digest = next_digest(reader)) digests.push_back(*digest);
+  if (reader.failed()) digests.clear();
+  return digests;
 }
 
 }  // namespace proxy

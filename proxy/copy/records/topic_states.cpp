@@ -1,10 +1,9 @@
 // The states of a topic record, and the changes between them.
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 
 namespace proxy {
 namespace {
 
-using State = TopicRecord::State;
 using Phase = TopicRecord::Phase;
 using enum TopicRecord::State;
 
@@ -16,7 +15,7 @@ constexpr unsigned any_of(States... states) {
 }
 
 struct Row {
-  State state;
+  TopicRecord::State state;
   std::string_view name;
   Phase phase;
   unsigned predecessors;  // besides the state itself
@@ -50,7 +49,7 @@ constexpr std::array table{
 static_assert(std::ranges::is_sorted(table, {}, &Row::state) &&
               table.size() == static_cast<std::size_t>(recopying) + 1);
 
-const Row& row_of(State state) {
+const Row& row_of(TopicRecord::State state) {
   return table.at(static_cast<std::size_t>(state));
 }
 
@@ -68,7 +67,7 @@ bool is_valid_change(const std::optional<TopicRecord>& before, const std::option
   return (row_of(after->state).predecessors & (is_continued ? any_of(before->state) : new_topic)) != 0;
 }
 
-TopicRecord in_state(TopicRecord record, State state) {
+TopicRecord in_state(TopicRecord record, TopicRecord::State state) {
   record.state = state;
   if (!row_of(state).has_owner) record.owner.clear();
   if (state == mirroring) {
@@ -83,11 +82,11 @@ TopicRecord in_state(TopicRecord record, State state) {
   return record;
 }
 
-std::string_view to_string(State state) {
+std::string_view to_string(TopicRecord::State state) {
   return row_of(state).name;
 }
 
-std::optional<State> parse_state(std::string_view name) {
+std::optional<TopicRecord::State> parse_state(std::string_view name) {
   const auto* row = std::ranges::find(table, name, &Row::name);
   return row == table.end() ? std::nullopt : std::optional(row->state);
 }

@@ -10,8 +10,15 @@ namespace proxy {
 // depending on the other topics in the command, and the position counts in both.
 Async<std::optional<MergeCommit>> read_commit(const MergeRoute& route);
 
-// How many partitions the topic had when it was first merged. `listed`: when this merge began.
-Async<std::int32_t> first_partition_count(const MergeRoute& route, std::int32_t listed);
+// Throws RetriableError while the partition is merged in another group. The commits that are read afterwards
+// are the last ones of that merge.
+Async<> require_no_other_merge(const MergeRoute& route);
+
+// Whether an instance has subscribed to the topic, in either group.
+Async<bool> is_being_merged(const MergeRoute& route);
+
+// The commits that the default groups had while they wrote to the topic of this name at another cluster.
+Async<std::vector<MergeCommit>> read_former_commits(const MergeRoute& route, std::string cluster_id, std::string topic);
 
 // Where a partition begins that has no position.
 Async<std::int64_t> start_offset(const MergeRoute& route, LogView source, config::Start start);
@@ -25,6 +32,12 @@ Async<bool> needs_shift(const MergeRoute& route);
 
 // Whether a default group at the destination has merged the partition there into this topic.
 Async<bool> has_opposite_merge(const MergeRoute& route);
+
+// Whether any default group at the destination reads the partition there.
+Async<bool> is_merged_on(const MergeRoute& route);
+
+// A finding if `group` names an application's group: a problem while it has members, and otherwise a warning.
+Async<std::optional<Finding>> judge_group(MergeClusters& clusters);
 
 // Whether the group's commit would make the next owner look for the batches that are sent from now on.
 Async<bool> is_open_at_group(const MergeRoute& route, CommitDetails details);

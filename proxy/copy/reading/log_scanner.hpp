@@ -1,8 +1,8 @@
 #pragma once
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/reading/committed_filter.hpp"
-#include "proxy/mirror/model/record_digest.hpp"
-#include "proxy/mirror/verify/concurrency.hpp"
+#include "proxy/copy/reading/concurrency.hpp"
+#include "proxy/copy/reading/record_digest.hpp"
 
 namespace proxy::verification {
 
@@ -34,8 +34,11 @@ class LogScanner {
   // The current batch if it lies within the range and none of its records was read, else empty.
   std::span<const std::byte> whole_batch() const { return is_whole_ ? batch_ : std::span<const std::byte>(); }
   void skip_batch();
+  // The current batch, which can have records outside the range. Empty at the end.
+  std::span<const std::byte> batch() const { return batch_; }
   // Of the current batch.
   std::int64_t producer_id() const;
+  codec::RecordBatchHeader header() const;
   // The current record. Null after the last one of the batch: advance() again.
   const RecordDigest* record();
   void skip_record() { record_.reset(); }

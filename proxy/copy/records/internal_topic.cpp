@@ -1,14 +1,14 @@
-#include "proxy/mirror/lifecycle/internal_topic.hpp"
+#include "proxy/copy/records/internal_topic.hpp"
 
 #include <fmt/format.h>
 
 #include "codec/record_batch.hpp"
 #include "codec/varint.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/own_id.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/topics/topic_admin.hpp"
-#include "proxy/mirror/lifecycle/clusters.hpp"
 
 namespace proxy {
 

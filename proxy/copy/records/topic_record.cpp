@@ -1,4 +1,4 @@
-#include "proxy/mirror/lifecycle/topic_record.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

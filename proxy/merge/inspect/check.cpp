@@ -1,7 +1,11 @@
-#include "proxy/merge/check.hpp"
+#include "proxy/merge/inspect/check.hpp"
+
+#include <fmt/format.h>
 
 #include "proxy/copy/preflight/permissions.hpp"
+#include "proxy/merge/inspect/survey.hpp"
 #include "proxy/merge/merged_topics.hpp"
+#include "proxy/merge/partition_findings.hpp"
 
 namespace proxy::preflight {
 namespace {
@@ -16,7 +20,8 @@ Async<> require_topic_acls(MergeClusters& clusters, std::string topic, MissingAc
   const auto writing = co_await permissions_to_own(clusters.destination, at_destination, target);
   const auto resource = topic_resource(target);
   at_destination.require({Severity::problem, "to write the records", {create, write}}, resource, writing);
-  at_destination.require({Severity::warning, "to avoid duplicates after a failure", {read}}, resource, writing);
+  at_destination.require({Severity::warning, "to check runs, and to avoid duplicates after a failure", {read}},
+                         resource, writing);
 }
 
 Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
@@ -25,6 +30,18 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
   for (const auto& topic : report.selection.topics)
     checks.push_back(require_topic_acls(clusters, topic.name, at_source, at_destination));
   for (auto& check : checks) co_await check;
+  const auto keeping = co_await permissions_to_own(clusters.destination, at_destination, positions_topic_name);
+  using kafka::Permission;
+  at_destination.require({Severity::warning,
+                          "to keep positions at the destination",
+                          {Permission::create, Permission::read, Permission::write}},
+                         topic_resource(positions_topic_name), keeping);
+  const std::array sides{std::pair(&clusters.source, &at_source), std::pair(&clusters.destination, &at_destination)};
+  for (const auto& [cluster, missing] : sides) {
+    const auto following = co_await cluster->topic_permissions(records_topic_name);
+    missing->require({Severity::warning, "to keep positions when a topic moves", {Permission::read}},
+                     topic_resource(records_topic_name), following);
+  }
   const bool is_denied =
       co_await at_source.is_denied(clusters.source.probe_group(clusters.group, kafka::Permission::read));
   if (is_denied)
@@ -34,6 +51,20 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
   at_destination.report(clusters.destination, report);
 }
 
+Async<> check_positions(MergeClusters& clusters, CopyReport& report) {
+  try {
+    const auto partitions = co_await inspect::survey(clusters, report.selection);
+    std::vector<Async<std::optional<Finding>>> pending;
+    pending.reserve(partitions.size());
+    for (const auto& partition : partitions) pending.push_back(inspect::find_obstacle(clusters, partition));
+    const auto obstacles = co_await gather(std::move(pending));
+    for (std::size_t index = 0; index < partitions.size(); ++index)
+      if (const auto& obstacle = obstacles[index]) report.findings.add(of_topic(*obstacle, partitions[index].from));
+  } catch (const std::runtime_error& error) {
+    report.add(found::unchecked, Severity::warning, {}, fmt::format("the positions are not checked: {}", error.what()));
+  }
+}
+
 Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
   MergedTopics topics(clusters, kafka::AdminMode::validate_only);
   co_await topics.pass();
@@ -41,11 +72,9 @@ Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
   // A service waits for topics to be created.
   if (!report.selection.unmatched.empty())
     report.add(found::unmatched, Severity::warning, {}, report.selection.unmatched_message());
-  for (const auto& [name, topic] : topics.topics()) {
-    if (!topic.refusal.empty()) report.add(found::not_merged, Severity::problem, {name}, topic.refusal);
+  for (auto& finding : topics.findings()) report.findings.add(std::move(finding));
+  for (const auto& [name, topic] : topics.topics())
     if (!topic.delay.empty()) report.add(found::unchecked, Severity::failure, {name}, topic.delay);
-    for (const auto& warning : topic.warnings) report.add(found::topics_differ, Severity::warning, {name}, warning);
-  }
 }
 
 }  // namespace
@@ -57,11 +86,11 @@ Async<CopyReport> check_merge(const config::Merge& config, kafka::Client& source
     co_await source.refresh_metadata();
     co_await source.connect(kafka::Use::read);
     report.has_source = true;
-    co_await destination.refresh_metadata();
-    MergeClusters clusters(config, source, destination, nullptr, [] { return std::optional<std::uint64_t>(); });
+    const auto clusters = co_await inspect::open_clusters(config, source, destination);
     co_await check_brokers(source, source.metadata().brokers, report);
-    co_await check_merged_topics(clusters, report);
-    co_await check_merge_acls(clusters, report);
+    co_await check_merged_topics(*clusters, report);
+    co_await check_merge_acls(*clusters, report);
+    if (!report.has(Severity::problem) && !report.has(Severity::failure)) co_await check_positions(*clusters, report);
   } catch (const std::runtime_error& error) {
     report.add_error(error, Severity::failure, error.what());
   }

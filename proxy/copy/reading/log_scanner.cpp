@@ -1,4 +1,4 @@
-#include "proxy/mirror/verify/log_scanner.hpp"
+#include "proxy/copy/reading/log_scanner.hpp"
 
 #include <fmt/format.h>
 
@@ -69,7 +69,11 @@ void LogScanner::accept(std::span<const std::byte> batch) {
 }
 
 std::int64_t LogScanner::producer_id() const {
-  return codec::load<codec::RecordBatchHeader>(batch_).producer_id;
+  return header().producer_id;
+}
+
+RecordBatchHeader LogScanner::header() const {
+  return codec::load<RecordBatchHeader>(batch_);
 }
 
 void LogScanner::skip_batch() {

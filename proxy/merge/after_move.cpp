@@ -1,0 +1,129 @@
+#include "proxy/merge/after_move.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/merge/recognition.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Returns false if the source has lost what the last owner may have sent.
+Async<bool> follow_source(LogView source, FormerTopic former, Takeover& takeover) {
+  takeover.leader_epoch = -1;
+  if (!former.cutover) {
+    const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::high_watermark);
+    if (end < takeover.position) throw RetriableError("the source is a copy that has not reached the merge's position");
+    co_return true;
+  }
+  if (takeover.position <= *former.cutover) co_return true;
+  takeover.findings.push_back(source_truncation(takeover.position - *former.cutover));
+  takeover.position = *former.cutover;
+  std::erase_if(takeover.details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
+  co_return false;
+}
+
+// Goes back to what the copy has got. Returns whether that is less than was stored.
+bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover& takeover) {
+  auto& details = takeover.details;
+  auto& marks = details.marks;
+  for (auto& mark : marks) mark.epoch = -1;
+  details.offset = std::min(details.offset, cutover);
+  if (marks.back().offset <= cutover) return false;
+  while (marks.size() > 1 && marks.back().offset > cutover) marks.pop_back();
+  if (marks.back().offset > cutover) takeover.findings.push_back(unrepaired_truncation(route));
+  marks.back().offset = details.offset = std::min(marks.back().offset, cutover);
+  takeover.position = std::min(takeover.position, marks.back().position);
+  return true;
+}
+
+// After a move the search must end before the first commit, because only the former position says that it goes by
+// content.
+Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
+               Takeover& takeover) {
+  auto& details = takeover.details;
+  const auto stable = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::last_stable);
+  const auto start = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::log_start);
+  const OffsetRange rest{std::max(takeover.position, start), std::min(stable, source_end.value_or(stable))};
+  OutgoingBatches batches(route, details.is_shifted);
+  Recognition recognition(route, logs, batches, rest, details.offset, evidence);
+  const Recognition::Found found = [&](std::int32_t records, std::int32_t source_epoch, const Mark& mark) {
+    takeover.recognized += static_cast<std::uint64_t>(records);
+    takeover.position = mark.position;
+    takeover.leader_epoch = source_epoch;
+    add_mark(details.marks, mark);
+  };
+  const auto result = co_await recognition.run(details.is_shifted, 0s, found);
+  details.offset = result.end;
+  takeover.doubt = result.doubt;
+}
+
+}  // namespace
+
+// An instance at the former source must stop before its last position counts. It looks for a departure every few
+// seconds.
+Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former) {
+  auto& clusters = route.clusters;
+  const PositionKey key{route.to.topic, former.cluster_id, {former.name, route.from.partition}};
+  const Departure departure{clusters.source.metadata().cluster_id, former.id, choice.serial};
+  const bool is_announced = co_await clusters.positions.put(key, departure);
+  const auto& details = position.commit.details;
+  if (!is_announced || (details && details->is_clean) ||
+      (former.cutover && position.commit.position >= *former.cutover))
+    co_return position;
+  co_await clusters.scheduler.sleep(12s);
+  choice = co_await find_position(route);
+  if (!choice.position || !choice.position->source) throw RetriableError("the position has changed meanwhile");
+  co_return *choice.position;
+}
+
+Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Takeover& takeover) {
+  const auto before = takeover.position;
+  takeover.details.watches.clear();
+  const bool was_clean = takeover.details.is_clean;
+  bool has_lost = false, may_have_sent = true;
+  if (position.source) may_have_sent = co_await follow_source(logs.source, *position.source, takeover);
+  if (takeover.details.marks.empty()) takeover.details.marks = {{takeover.position, takeover.details.offset}};
+  if (position.destination) {
+    if (!position.destination->cutover) throw RetriableError("the destination is not promoted yet");
+    has_lost = follow_destination(route, *position.destination->cutover, takeover);
+  }
+  // The copy at the destination says `clean` also if an instance of release 0.4 has continued since.
+  const bool is_final = was_clean && position.place == Position::Place::group;
+  if (has_lost || (may_have_sent && !is_final)) {
+    const auto source_end = position.source ? position.source->cutover : std::nullopt;
+    const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
+    co_await search(route, logs, evidence, source_end, takeover);
+  }
+  if (was_clean && !has_lost && takeover.recognized == 0) takeover.doubt.clear();
+  // A position lags behind what was sent, so it does not show all that a failover has cut off.
+  if (position.source && position.source->cutover && !position.source->is_drained && !was_clean) {
+    takeover.doubt = "the source has failed over while it was merged";
+    takeover.findings.push_back({&merge_found::source_truncated,
+                                 Severity::warning,
+                                 {},
+                                 fmt::format("the source has failed over at offset {} while it was merged, so the "
+                                             "destination may keep later records that the source has lost",
+                                             *position.source->cutover),
+                                 "If their producers write them again, the merged topic has them twice"});
+  }
+  if (has_lost && takeover.position < before)
+    takeover.findings.push_back(
+        {&merge_found::destination_truncated,
+         Severity::warning,
+         {},
+         fmt::format("the destination has lost merged records in its failover. They are copied again from offset {}",
+                     takeover.position)});
+  if (takeover.recognized > 0)
+    takeover.findings.push_back(
+        {&merge_found::position_inferred,
+         Severity::warning,
+         {},
+         fmt::format("after the move, {} records before offset {} were found at the destination by their content "
+                     "alone. If another writer has stored equal records, some are missing or doubled",
+                     takeover.recognized, takeover.position),
+         "`mirrorpid verify` shows that"});
+}
+
+}  // namespace proxy

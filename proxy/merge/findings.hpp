@@ -1,0 +1,53 @@
+#pragma once
+#include <array>
+
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/model/finding.hpp"
+
+// What a merge finds. The subject is the source's topic, unless the finding concerns the whole merge.
+namespace proxy::merge_found {
+
+// Of the merge, and of its topics.
+inline constexpr FindingType foreign_group{"foreign_group"};
+inline constexpr FindingType position_not_kept{"position_not_kept"};
+inline constexpr FindingType not_merged{"not_merged"};
+inline constexpr FindingType topics_differ{"topics_differ"};
+
+// Of a partition.
+inline constexpr FindingType position_missing{"position_missing"};
+inline constexpr FindingType source_moved{"source_moved"};
+inline constexpr FindingType blocked{"blocked"};
+inline constexpr FindingType position_inferred{"position_inferred"};
+inline constexpr FindingType source_truncated{"source_truncated"};
+inline constexpr FindingType destination_truncated{"destination_truncated"};
+inline constexpr FindingType position_reset{"position_reset"};
+inline constexpr FindingType records_deleted{"records_deleted"};
+inline constexpr FindingType run_damaged{"run_damaged"};
+inline constexpr FindingType runs_unchecked{"unchecked"};
+// These are stored with the partition's position, for `status`.
+inline constexpr std::array of_partitions{&position_missing, &source_moved,          &blocked,     &position_inferred,
+                                          &source_truncated, &destination_truncated, &run_damaged, &runs_unchecked,
+                                          &position_reset,   &records_deleted};
+
+// Only of `status`.
+inline constexpr FindingType unmatched{"unmatched"};
+inline constexpr FindingType not_running{"not_running"};
+inline constexpr FindingType doubts{"doubts"};
+
+}  // namespace proxy::merge_found
+
+namespace proxy {
+
+// A partition waits until an operator has acted on the finding.
+class FindingError : public BlockedError {
+ public:
+  FindingError(const FindingType& type, const std::string& message, const std::string& remedy)
+      : BlockedError(message + type.link + remedy), type_(&type) {}
+
+  const FindingType& type() const { return *type_; }
+
+ private:
+  const FindingType* type_;
+};
+
+}  // namespace proxy

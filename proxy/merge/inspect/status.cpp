@@ -1,0 +1,117 @@
+#include "proxy/merge/inspect/status.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/copy/reading/log_scanner.hpp"
+#include "proxy/merge/inspect/survey.hpp"
+#include "proxy/merge/merged_topics.hpp"
+#include "proxy/merge/partition_findings.hpp"
+
+namespace proxy::inspect {
+namespace {
+
+struct PartitionState {
+  PartitionLag lag;
+  std::vector<Finding> findings;
+};
+
+Async<PartitionState> state_of(MergeClusters& clusters, const SurveyedPartition& partition,
+                               verification::ReadBudget& budget) {
+  PartitionState state;
+  auto& lag = state.lag;
+  const auto next = std::max(partition.position().value_or(partition.first_offset), partition.log_start);
+  lag = {partition.position(), partition.end, std::max<std::int64_t>(partition.end - next, 0), std::nullopt,
+         partition.details() ? partition.details()->doubts : 0};
+
+  const verification::Log log{clusters.source, partition.from, "source", partition.settings->is_source_compacted};
+  verification::ReadShare share{budget};
+  verification::LogScanner scanner(log, share, next, partition.stable_end);
+  const auto waiting = co_await scanner.find_record();
+  if (waiting)
+    lag.behind_ms = std::max<std::int64_t>(clusters.scheduler.timestamp() - waiting->timestamp, 0);
+  else if (std::max(next, partition.stable_end) >= partition.end)
+    lag.behind_ms = 0;
+
+  if (const auto position = partition.position();
+      position && *position < partition.log_start && !partition.is_being_merged)
+    state.findings.push_back({&merge_found::records_deleted,
+                              Severity::warning,
+                              {},
+                              fmt::format("the source deleted the offsets {} to {} before they were merged", *position,
+                                          partition.log_start - 1),
+                              "Raise its retention"});
+  const auto obstacle = co_await find_obstacle(clusters, partition);
+  if (obstacle) state.findings.push_back(*obstacle);
+  // Only the instance that reported an obstacle can vouch for it.
+  if (const auto stored = clusters.positions.find(partition.route(clusters).key()))
+    for (const auto& [finding, until] : stored->findings)
+      if (until > 0 ? until > clusters.scheduler.timestamp() : partition.is_being_merged && !obstacle)
+        state.findings.push_back(finding);
+  co_return state;
+}
+
+void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
+  const auto explains = [&](const Finding& one) {
+    return one.severity == Severity::problem && one.subjects.contains(topic.name);
+  };
+  if (!topic.is_being_merged && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains))
+    findings.add(merge_found::not_running, Severity::problem, {topic.name},
+                 fmt::format("records wait, and no instance merges the topic into {}", topic.destination),
+                 "Start the merge, or give this command the options that it runs with");
+  if (const auto doubts = topic.doubts(); doubts > 0)
+    findings.add(
+        merge_found::doubts, Severity::warning, {topic.name},
+        fmt::format("records may be stored twice: the merge was in doubt {} time{}", doubts, doubts == 1 ? "" : "s"),
+        "`mirrorpid verify` shows whether they are");
+}
+
+}  // namespace
+
+std::int64_t MergedTopicStatus::lag() const {
+  std::int64_t sum = 0;
+  for (const auto& partition : partitions) sum += partition.offsets;
+  return sum;
+}
+
+std::optional<std::int64_t> MergedTopicStatus::behind_ms() const {
+  std::int64_t longest = 0;
+  for (const auto& partition : partitions) longest = std::max(longest, partition.behind_ms.value_or(0));
+  const bool is_hidden = std::ranges::any_of(partitions, [](const PartitionLag& one) { return !one.behind_ms; });
+  return longest == 0 && is_hidden ? std::nullopt : std::optional(longest);
+}
+
+std::uint64_t MergedTopicStatus::doubts() const {
+  std::uint64_t sum = 0;
+  for (const auto& partition : partitions) sum += partition.doubts;
+  return sum;
+}
+
+Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& source, kafka::Client& destination) {
+  const auto clusters = co_await open_clusters(config, source, destination);
+  MergedTopics topics(*clusters, kafka::AdminMode::validate_only);
+  co_await topics.pass();
+  for (const auto& entry : topics.topics())
+    if (!entry.second.delay.empty()) throw RetriableError(entry.second.delay);
+  MergeStatus status{{}, Findings(topics.findings())};
+  const auto& selection = *topics.selection();
+  if (!selection.unmatched.empty())
+    status.findings.add(merge_found::unmatched, Severity::problem, {}, selection.unmatched_message());
+
+  const auto partitions = co_await survey(*clusters, selection);
+  verification::ReadBudget budget(clusters->scheduler);
+  const verification::JobPool<PartitionState> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
+    return source.retry([&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget); });
+  });
+  for (std::size_t index = 0; index < partitions.size(); ++index) {
+    const auto& partition = partitions[index];
+    const auto state = co_await states.result(index);
+    if (partition.from.partition == 0)
+      status.topics.push_back({partition.from.topic, partition.to.topic, partition.is_being_merged});
+    status.topics.back().partitions.push_back(state.lag);
+    for (const auto& finding : state.findings) status.findings.add(of_topic(finding, partition.from));
+  }
+  for (const auto& topic : status.topics) judge_topic(topic, status.findings);
+  co_return status;
+}
+
+}  // namespace proxy::inspect

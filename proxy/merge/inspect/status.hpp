@@ -1,0 +1,34 @@
+#pragma once
+#include "config/config.hpp"
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/finding.hpp"
+
+namespace proxy::inspect {
+
+struct PartitionLag {
+  std::optional<std::int64_t> position;  // nothing: it has not begun
+  std::int64_t source_end = 0;
+  std::int64_t offsets = 0;
+  std::optional<std::int64_t> behind_ms;  // the age of the first record that waits. Nothing: a transaction hides it
+  std::uint64_t doubts = 0;
+};
+
+struct MergedTopicStatus {
+  std::string name, destination;
+  bool is_being_merged = false;
+  std::vector<PartitionLag> partitions = {};
+
+  std::int64_t lag() const;
+  std::optional<std::int64_t> behind_ms() const;  // of the partition that is furthest behind
+  std::uint64_t doubts() const;
+};
+
+struct MergeStatus {
+  std::vector<MergedTopicStatus> topics;
+  Findings findings;
+};
+
+// Asks only the clusters, so it works whether or not the merge runs. Throws std::runtime_error if one cannot be used.
+Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& source, kafka::Client& destination);
+
+}  // namespace proxy::inspect

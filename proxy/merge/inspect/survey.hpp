@@ -1,0 +1,42 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/position.hpp"
+
+// What `status` and `verify` first ask the two clusters of a merge.
+namespace proxy::inspect {
+
+struct SurveyedPartition {
+  std::shared_ptr<const MergeSettings> settings;
+  TopicPartition from, to;
+  bool has_destination = false;
+  bool is_being_merged = false;
+  std::int64_t log_start = 0, stable_end = 0, end = 0;  // at the source
+  std::int64_t first_offset = 0;                        // where `start` would begin it now
+  PositionChoice choice = {};
+  std::int64_t kept_to = INT64_MAX;  // from there on, an unclean election has lost its records at the destination
+
+  MergeRoute route(MergeClusters& clusters) const { return {clusters, from, to, *settings}; }
+  // Where its next owner would go on.
+  std::optional<std::int64_t> position() const {
+    return choice.position ? std::optional(std::min(surviving_position(*choice.position), kept_to)) : std::nullopt;
+  }
+  // Null without a position, and for that of an operator or of release 0.3.
+  const CommitDetails* details() const {
+    return choice.position && choice.position->commit.details ? &*choice.position->commit.details : nullptr;
+  }
+};
+
+// Clusters that no merge runs on, for reading only.
+Async<std::unique_ptr<MergeClusters>> open_clusters(const config::Merge& config, kafka::Client& source,
+                                                    kafka::Client& destination);
+
+// In the order of topics and partitions.
+Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection);
+
+// What would keep a new owner from beginning.
+Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition);
+
+// Nothing: it may not be described.
+Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic);
+
+}  // namespace proxy::inspect

@@ -1,0 +1,26 @@
+#pragma once
+#include "config/config.hpp"
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/merge/inspect/tally.hpp"
+
+namespace proxy::inspect {
+
+struct PartitionVerdict {
+  kafka::TopicPartition source, destination;
+  std::int64_t from = 0, to = 0;  // the source's offsets that were read
+  Counts counts = {};
+  std::uint64_t left_out = 0;  // as `chained` says
+  bool is_by_content = false;  // so an equal record of another producer could pass for one of these
+  std::vector<std::string> remedies = {};
+};
+
+// How many records are sought at once in one partition of the destination. Twice as many are in all.
+inline constexpr std::size_t sought_records_max = 1 << 20;
+
+// Reads both clusters, and returns a verdict for each partition of the source. Throws std::invalid_argument if a
+// pattern selects nothing, and std::runtime_error if a log cannot be read.
+Async<std::vector<PartitionVerdict>> verify_merge(const config::Merge& config, kafka::Client& source,
+                                                  kafka::Client& destination,
+                                                  std::size_t sought_max = sought_records_max);
+
+}  // namespace proxy::inspect

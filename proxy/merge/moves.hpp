@@ -1,0 +1,38 @@
+#pragma once
+#include "proxy/copy/records/internal_topic.hpp"
+#include "proxy/copy/records/topic_record.hpp"
+
+namespace proxy {
+
+// What the mirror's topic records say about a cluster's topics: whether one is a copy, or has moved here.
+class Moves {
+ public:
+  Moves(kafka::Client& client, std::string merge)
+      : client_(client),
+        topic_(records_topic(client, std::move(merge))),
+        refresh_(client.scheduler(), [this] { return read(); }) {}
+
+  Async<> refresh() { co_await refresh_(); }
+
+  // As last read. Nothing if the topic never was a copy, or the records may not be read.
+  std::optional<TopicRecord> record_of(const std::string& topic, const mapping::TopicId& id) const {
+    const auto found = table_.values.find(topic);
+    if (found == table_.values.end()) return std::nullopt;
+    return record_about({{topic, parse_topic_record(found->second)}}, topic, id);
+  }
+
+ private:
+  Async<kafka::Nothing> read() {
+    const auto& topics = client_.metadata().topics;
+    const auto listed = topics.find(records_topic_name);
+    if (listed != topics.end() && listed->second.partitions() > 0) co_await topic_.update(table_);
+    co_return kafka::Nothing();
+  }
+
+  kafka::Client& client_;
+  InternalTopic topic_;
+  InternalTopic::Table table_;
+  Coalesced<kafka::Nothing> refresh_;
+};
+
+}  // namespace proxy

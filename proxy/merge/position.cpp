@@ -1,0 +1,134 @@
+#include "proxy/merge/position.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/merge/groups.hpp"
+
+namespace proxy {
+namespace {
+
+std::optional<FormerTopic> former_topic(const std::optional<TopicRecord>& record, std::int32_t partition) {
+  if (!record) return std::nullopt;
+  FormerTopic former{record->source_cluster_id, record->source_topic, record->source_topic_id, std::nullopt};
+  if (record->is_promoted() && record->is_sealed()) former.cutover = offset_of(record->cutover.offsets, partition);
+  former.is_drained = record->unfenced.has_value();
+  return former;
+}
+
+// Nothing: the commit is for other topics.
+std::optional<Position> place(const MergeCommit& commit, Position::Place where, const PositionFacts& facts) {
+  for (const auto& source : {std::optional<FormerTopic>(), facts.former_source})
+    for (const auto& destination : {std::optional<FormerTopic>(), facts.former_destination})
+      if (commit.pair ==
+          topic_pair_id(source ? source->id : facts.source_id, destination ? destination->id : facts.destination_id))
+        return Position{commit, where, source, destination};
+  return std::nullopt;
+}
+
+// Release 0.4 drops the newer keys from a commit. The copy at the destination still has them.
+void complete(MergeCommit& commit, const std::vector<MergeCommit>& stored) {
+  if (!commit.details || !commit.details->marks.empty()) return;
+  for (const auto& copy : stored) {
+    if (copy.pair != commit.pair || !copy.details) continue;
+    auto& details = *commit.details;
+    details.serial = copy.details->serial;
+    details.doubts = copy.details->doubts;
+    for (const auto& mark : copy.details->marks)
+      if (mark.position <= commit.position && mark.offset <= details.offset) details.marks.push_back(mark);
+    add_mark(details.marks, {commit.position, details.offset});
+  }
+}
+
+}  // namespace
+
+PositionChoice choose_position(const PositionFacts& facts) {
+  std::vector<Position> known;
+  auto commits = facts.former_groups;
+  if (facts.own) commits.insert(commits.begin(), *facts.own);
+  for (auto& commit : commits) {
+    complete(commit, facts.stored);
+    if (auto position = place(commit, Position::Place::group, facts)) known.push_back(std::move(*position));
+  }
+  for (const auto& commit : facts.stored)
+    if (auto position = place(commit, Position::Place::destination, facts)) known.push_back(std::move(*position));
+
+  const auto departed_at = facts.departure ? facts.departure->serial : 0;
+  auto highest = departed_at;
+  for (const auto& position : known) highest = std::max(highest, position.serial());
+  // The first of equals: the copy at the destination leads only after the group has missed commits.
+  const auto rank = [](const Position& one) {
+    return std::tuple(one.serial(), !one.source && !one.destination, one.commit.position);
+  };
+  if (facts.own && !facts.own->pair) {
+    PositionChoice choice{Position{*facts.own}, false, highest + 1};
+    if (!known.empty()) choice.replaced = *std::ranges::max_element(known, {}, rank);
+    return choice;
+  }
+  if (known.empty() && facts.departure) return {.departure = facts.departure};
+  if (known.empty()) return {.is_recreated = facts.own || !facts.stored.empty()};
+
+  // An older release may have gone back without a new serial, so its commit is not compared with the copy.
+  if (facts.own && (!facts.own->details || facts.own->details->marks.empty()))
+    std::erase_if(known, [&](const Position& one) {
+      return one.place == Position::Place::destination && one.commit.pair == facts.own->pair;
+    });
+  const auto& chosen = *std::ranges::max_element(known, {}, rank);
+  // Only a promotion brings the partition back from where it has gone.
+  if (chosen.source ? !chosen.source->cutover && facts.departure : chosen.serial() < departed_at)
+    return {.departure = facts.departure};
+  return {chosen, false, chosen.source || chosen.destination ? highest + 1 : highest};
+}
+
+Async<PositionChoice> find_position(const MergeRoute& route) {
+  auto& clusters = route.clusters;
+  auto reading = clusters.positions.refresh(), source = clusters.source_moves.refresh(),
+       destination = clusters.destination_moves.refresh();
+  PositionFacts facts{route.settings.source_id, route.settings.destination_id};
+  facts.own = co_await read_commit(route);
+  co_await reading;
+  co_await source;
+  co_await destination;
+  facts.former_source =
+      former_topic(clusters.source_moves.record_of(route.from.topic, facts.source_id), route.from.partition);
+  facts.former_destination =
+      former_topic(clusters.destination_moves.record_of(route.to.topic, facts.destination_id), route.to.partition);
+  if (const auto former = facts.former_destination)
+    facts.former_groups = co_await read_former_commits(route, former->cluster_id, former->name);
+  std::vector keys{route.key()};
+  if (const auto& former = facts.former_source)
+    keys.push_back({route.to.topic, former->cluster_id, {former->name, route.from.partition}});
+  for (const auto& key : keys)
+    if (const auto stored = clusters.positions.find(key)) facts.stored.push_back(parse_commit(stored->commit));
+  facts.departure = departure_of(route, -1);
+  co_return choose_position(facts);
+}
+
+std::int64_t surviving_position(const Position& position) {
+  auto offset = position.commit.position;
+  if (position.source) offset = std::min(offset, position.source->cutover.value_or(offset));
+  if (!position.destination || !position.destination->cutover || !position.commit.details) return offset;
+  const auto& marks = position.commit.details->marks;
+  const auto lost =
+      std::ranges::find_if(marks, [&](const Mark& mark) { return mark.offset > *position.destination->cutover; });
+  return lost == marks.end() ? offset : std::min(offset, (lost == marks.begin() ? lost : lost - 1)->position);
+}
+
+// A topic that `reverse --recopy` has recreated has another id, and its record names the cluster instead.
+std::optional<Departure> departure_of(const MergeRoute& route, std::int64_t serial) {
+  auto departure = route.clusters.positions.departure(route.key());
+  if (!departure || departure->serial <= serial) return std::nullopt;
+  if (departure->topic_id == route.settings.source_id) return departure;
+  const auto record = route.clusters.source_moves.record_of(route.from.topic, route.settings.source_id);
+  return record && record->source_cluster_id == departure->cluster_id ? departure : std::nullopt;
+}
+
+FindingError source_has_moved(const MergeRoute& route, const Departure& departure) {
+  return {merge_found::source_moved,
+          fmt::format("topic {} is merged from cluster {} now, so merging it from here would store its records twice",
+                      route.from.topic, departure.cluster_id),
+          "Stop this instance, or give it that cluster's address. To merge from here again, stop the other merge and "
+          "set the position: " +
+              route.reset_command("--to-offset OFFSET")};
+}
+
+}  // namespace proxy

@@ -1,0 +1,58 @@
+#pragma once
+#include "proxy/merge/context.hpp"
+#include "proxy/merge/findings.hpp"
+
+// Where a partition continues. Its position can be in the source's groups and at the destination, and under the ids of
+// the topics that either side has moved from.
+namespace proxy {
+
+// The topic that one side of a merge is, or was, a copy of.
+struct FormerTopic {
+  std::string cluster_id, name;
+  mapping::TopicId id;
+  std::optional<std::int64_t> cutover;  // up to where the partitions are equal. Nothing: it is still a copy
+  bool is_drained = false;              // a promotion has fenced it, so it has nothing beyond the cutover
+};
+
+struct Position {
+  enum class Place { group, destination };
+
+  MergeCommit commit;
+  Place place = Place::group;
+  // Set if the position was taken before that side moved.
+  std::optional<FormerTopic> source = {}, destination = {};
+
+  std::int64_t serial() const { return commit.details ? commit.details->serial : 0; }
+};
+
+// All that is known of a partition's position.
+struct PositionFacts {
+  mapping::TopicId source_id, destination_id;
+  std::optional<FormerTopic> former_source = {}, former_destination = {};
+  std::optional<MergeCommit> own = {};  // the group's
+  std::vector<MergeCommit> former_groups = {};
+  std::vector<MergeCommit> stored = {};     // at the destination
+  std::optional<Departure> departure = {};  // from this source topic
+};
+
+struct PositionChoice {
+  std::optional<Position> position = {};
+  bool is_recreated = false;                // there is none, because a topic is not the one that it was taken for
+  std::int64_t serial = 0;                  // that the partition continues with
+  std::optional<Position> replaced = {};    // by an operator's commit
+  std::optional<Departure> departure = {};  // the partition must not continue here
+};
+
+// An operator's commit counts above all. Otherwise the highest serial does, and then the group.
+PositionChoice choose_position(const PositionFacts& facts);
+
+Async<PositionChoice> find_position(const MergeRoute& route);
+
+// How much of a position is left if a side has failed over since.
+std::int64_t surviving_position(const Position& position);
+
+// As last read: whether the partition has continued at another cluster since it had this serial here.
+std::optional<Departure> departure_of(const MergeRoute& route, std::int64_t serial);
+FindingError source_has_moved(const MergeRoute& route, const Departure& departure);
+
+}  // namespace proxy
