@@ -64,9 +64,13 @@ STANDBY_BUGS = [
     Bug("Ready without a look at the ISR", "proxy/mirror/lifecycle/copy_settings.cpp", " || !has_quorum", ""),
 ]
 MERGE_BUGS = [
-    Bug("a match without the ID", "proxy/merge/destination_scan.cpp", "there.producer_id != *stored_id || ", ""),
+    Bug("a match without the ID", "proxy/merge/destination_scan.cpp", "there.producer_id != *stored_id", "false"),
     Bug("equal sequences of two partitions", "proxy/merge/outgoing_batches.cpp", " || is_shifted", ""),
     Bug("no wait for late batches", "proxy/merge/recognition.cpp", "has_waited && !has_found", "true"),
+    Bug("a position only in the group", "proxy/merge/position.cpp", "commit : facts.stored)", "commit : commits)"),
+    Bug("offsets without their epoch", "proxy/merge/takeover.cpp", "if (mark.epoch < 0 || ", "if (true || "),
+    Bug("a run that is not checked", "proxy/merge/run_writer.cpp", "if (run.size() > 1) stored =",
+        "stored.length = run.size(); if (false) stored ="),
 ]
 
 SWITCH_BUGS = [

@@ -229,6 +229,9 @@ class Mirror(unittest.TestCase):
 class Switch(SwitchCase):
     def test_java_clients_and_a_streams_application_move_with_nothing_lost_or_doubled(self):
         programs = {"java": (applications.java(VERSION), (*CLASSIC_ROLES, "consumer", "streams"))}
+        US.create_topic("audit")
+        self.assertEqual(produce(US, "audit", ["before"]), 0)
+        merging.once(US, EU.address(), "audit")
         deployment = self.deploy(US, HUB, switch={"exclude": ["clicks", "payments", "visits"]})
         running = self.start_clients(deployment, US, programs)
 
@@ -237,6 +240,10 @@ class Switch(SwitchCase):
         deployment.switch(HUB, "--replicas", "2", *SETTLE, victims="idempotent")
         running.wait_for_progress()
         running.finish_and_check(self, HUB)
+
+        self.assertEqual(produce(HUB, "audit", ["after"]), 0)
+        merging.once(HUB, EU.address(), "audit")  # a merge follows its source
+        self.assertEqual(values(EU, "audit"), [b"before", b"after"])
 
 
 if __name__ == "__main__":

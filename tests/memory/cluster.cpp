@@ -382,8 +382,12 @@ void Cluster::advertise(std::int32_t node, config::HostPort address) {
 }
 
 void Cluster::lose_tail(const Partition& partition) {
+  elect_unclean(partition, high_watermark(partition));
+}
+
+void Cluster::elect_unclean(const Partition& partition, std::int64_t end) {
   auto& log = state_->locate(partition).partition->log;
-  log.truncate_to_high_watermark();
+  log.truncate_to(end);
   log.begin_epoch();
 }
 

@@ -130,6 +130,8 @@ class Cluster : public Policies {
   void advertise(std::int32_t node, config::HostPort address);
   // The leader loses what is above the high watermark, and leads in a new epoch.
   void lose_tail(const Partition& partition);
+  // The same with the batches that reach beyond `end`, although they were acknowledged.
+  void elect_unclean(const Partition& partition, std::int64_t end);
   // Ends `are_followers_stalled`.
   void resume_followers();
   // OffsetForLeaderEpoch answers -1 for the current epoch until the next append (KAFKA-15608).

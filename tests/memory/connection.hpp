@@ -37,6 +37,7 @@ class Connection {
       : process_(std::move(process)), address_(std::move(address)), api_(api) {}
 
   Network& network() const { return process_->network; }
+  const std::shared_ptr<Faults>& faults() const { return process_->faults; }
   // From now on, connecting to another cluster fails.
   void expect(const std::string& cluster_id);
 

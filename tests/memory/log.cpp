@@ -251,12 +251,14 @@ std::vector<kafka::ProducerState> Log::producers() const {
 }
 
 // An epoch without records leaves no trace.
-void Log::truncate_to_high_watermark() {
-  while (segments_.size() > 1 && segments_.back().base_offset > high_watermark_) segments_.pop_back();
+void Log::truncate_to(std::int64_t offset) {
+  while (segments_.size() > 1 && segments_.back().base_offset > offset) segments_.pop_back();
   auto& active = segments_.back();
-  for (; !active.batches.empty() && active.batches.back().last_offset >= high_watermark_; active.batches.pop_back())
+  for (; !active.batches.empty() && active.batches.back().last_offset >= offset; active.batches.pop_back()) {
+    end_ = codec::load<Header>(active.batch(active.batches.back())).base_offset;
     active.bytes.resize(active.batches.back().position);
-  end_ = high_watermark_;
+  }
+  end_ = high_watermark_ = std::min(end_, offset);
 }
 
 std::int64_t Log::offset_at(std::int64_t timestamp) const {

@@ -32,7 +32,7 @@ class Log {
   void replicate() { high_watermark_ = end_; }
 
   // What a new leader does. It leaves the producers' state, so the tail must have no ID that a broker checks.
-  void truncate_to_high_watermark();
+  void truncate_to(std::int64_t offset);
   // The first committed offset with this timestamp or a later one; -1: none.
   std::int64_t offset_at(std::int64_t timestamp) const;
 

@@ -26,6 +26,10 @@ enum class Fault {
 struct Faults {
   // Called when a request is sent, with Kafka's name of its API, such as "Produce" or "IncrementalAlterConfigs".
   std::function<Fault(const config::HostPort&, std::string_view api)> decide;
+  // What a gateway does to the requests of a run that have acks=0, while it keeps the connection.
+  std::function<void(std::vector<std::vector<std::byte>>& batches)> alter_run;
+  // How long the broker pauses after each of those, as a quota makes it.
+  Duration run_pause = {};
 };
 
 // What a listener of the proxy does to the producer IDs in a merge's runs.

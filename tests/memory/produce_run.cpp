@@ -23,10 +23,11 @@ bool map_id(const Run& run, Bytes& batch) {
 Async<kafka::Produced> append_run(std::shared_ptr<Connection> link, Run run, std::size_t count) {
   auto& clock = link->network().clock();
   const auto peer = link->connect();
+  const auto pause = link->faults() ? link->faults()->run_pause : Duration();
   for (std::size_t index = 0; index < std::min(count, run.batches.size() - 1); ++index) {
     if (!map_id(run, run.batches[index])) throw link->failure(Fault::lose_response);
     link->handler(peer).produce_unacknowledged(run.partition, run.leader, run.batches[index]);
-    co_await clock.sleep(clock.between(100us, 2ms));
+    co_await clock.sleep(clock.between(100us, 2ms) + pause);
   }
   if (count < run.batches.size()) co_return kafka::Produced();
   auto& last = run.batches.back();
@@ -60,7 +61,20 @@ Async<kafka::Produced> produce_run(std::shared_ptr<Connection> link, Run run) {
   auto& clock = network.clock();
   const auto trip = link->send();
   co_await clock.sleep_until(trip.arrival);
+  const auto& faults = link->faults();
+  if (faults && faults->alter_run && run.batches.size() > 1) {
+    auto last = std::move(run.batches.back());
+    run.batches.pop_back();
+    faults->alter_run(run.batches);
+    run.batches.push_back(std::move(last));
+  }
   const auto length = run.batches.size();
+  constexpr auto request_timeout = 30s;
+  if (faults && trip.fault == Fault::none && faults->run_pause * (length - 1) > request_timeout) {
+    network.adopt(ignore_failure(append_run(link, std::move(run), length)));
+    co_await clock.sleep(request_timeout);
+    throw link->failure(Fault::lose_response);
+  }
   if (trip.fault == Fault::none) {
     const auto produced = co_await append_run(link, std::move(run), length);
     co_await clock.sleep_until(link->respond());

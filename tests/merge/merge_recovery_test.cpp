@@ -24,7 +24,6 @@ struct KilledMerge : Merging {
     REQUIRE(run_until([&] { return a.committed(group(), orders) == a.log_end(orders); }, 2min));
     return mirror->status().total;
   }
-  std::string group() const { return "mirrorpid-merge-" + b.id(); }
 };
 
 }  // namespace
@@ -40,6 +39,17 @@ TEST_CASE("the next owner recognises a killed merge's batches, between those of 
   CHECK(total.recognized == 20);
   CHECK(total.doubts == 0);
   CHECK(pair.b.log_end(orders) == 38);
+}
+
+TEST_CASE("the next owner recognises batches that the destination has recompressed or stamped") {
+  KilledMerge pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1,
+                      GENERATE(kafka::Configs{{"compression.type", "gzip"}},
+                               kafka::Configs{{"message.timestamp.type", "LogAppendTime"}}));
+  pair.kill();
+  CHECK(pair.take_over().doubts == 0);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
 }
 
 TEST_CASE("the next owner recognises the parts of batches that were too large") {
@@ -63,11 +73,6 @@ TEST_CASE("a merge sends again what it cannot prove to be there, and says why") 
     pair.kill();
     pair.b.add_acl(deny(mirror_user, Operation::read, "orders"));
     reason = "--operation Read";
-  }
-  SECTION("recompressed batches") {
-    pair.b.create_topic("orders", 1, 1, {{"compression.type", "gzip"}});
-    pair.kill();
-    reason = "one was recompressed";
   }
   SECTION("deleted batches") {
     pair.kill();
@@ -147,6 +152,10 @@ TEST_CASE("a commit's metadata keeps its format") {
   CHECK(read(pair_id).pair == mapping::TopicId::parse(pair_id));
   CHECK_FALSE(read(pair_id).details);
   CHECK_FALSE(read("").pair);
+  const auto newer = text + " serial=2 doubts=1 marks=0:0:-1,7:1200:2 watches=7:1200:1798000600000";
+  const auto parsed = read(pair_id + newer).details.value_or(details);
+  CHECK(parsed.marks == proxy::Marks{{0, 0, -1}, {7, 1200, 2}});
+  CHECK(text_of(parsed) == newer);
 }
 
 }  // namespace standby

@@ -78,6 +78,7 @@ TEST_CASE("a merge reports the records that the source has deleted meanwhile") {
   REQUIRE(pair.merge_once() == 0);
   CHECK(pair.has_logged("the source deleted records before they were copied"));
   CHECK(pair.b.log_end(orders) == 15);
+  CHECK(codes_of(pair.merge_status().findings.all()) == Codes{"records_deleted"});
 }
 
 TEST_CASE("a commit beyond the source's end stops a merge until the group is reset") {

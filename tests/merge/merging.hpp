@@ -1,4 +1,7 @@
 #pragma once
+#include "proxy/merge/inspect/check.hpp"
+#include "proxy/merge/inspect/status.hpp"
+#include "proxy/merge/inspect/verify.hpp"
 #include "tests/copy/pair.hpp"
 
 namespace standby {
@@ -12,6 +15,12 @@ inline Keys merged_keys(const Cluster& cluster, const TopicPartition& partition)
   return keys;
 }
 
+inline Codes codes_of(const std::vector<proxy::Finding>& findings) {
+  Codes codes;
+  for (const auto& finding : findings) codes.insert(finding.type->code);
+  return codes;
+}
+
 // `forth` and `back` are merges.
 struct Merging : Pair {
   explicit Merging(const memory::Options& at_a = {}, const memory::Options& at_b = {}) : Pair(at_a, at_b) {
@@ -23,7 +32,25 @@ struct Merging : Pair {
   void start_merge() { mirror = start_mirror(*this, forth); }
   int merge_once() { return copy_once(forth); }
   bool has_merged() {
-    return run_until([&] { return merged_keys(b, orders) == merged_keys(a, orders); }, 3min);
+    return run_until([&] { return merged_keys(*forth.to, orders) == merged_keys(*forth.from, orders); }, 3min);
+  }
+  std::string group() const { return "mirrorpid-merge-" + forth.to->id(); }
+  Codes findings() const { return codes_of(mirror->status().findings); }
+
+  // The commands.
+  Codes check_merge() {
+    Clients clients(*this, forth);
+    return codes_of(
+        clock.run(proxy::preflight::check_merge(options(), clients.source, clients.destination)).findings.all());
+  }
+  proxy::inspect::MergeStatus merge_status() {
+    Clients clients(*this, forth);
+    return clock.run(proxy::inspect::merge_status(options(), clients.source, clients.destination));
+  }
+  std::vector<proxy::inspect::PartitionVerdict> verify_merge(
+      std::size_t sought_max = proxy::inspect::sought_records_max) {
+    Clients clients(*this, forth);
+    return clock.run(proxy::inspect::verify_merge(options(), clients.source, clients.destination, sought_max));
   }
 
   // Batches of one record, of an idempotent producer.

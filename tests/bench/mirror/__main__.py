@@ -48,7 +48,7 @@ LOADS = {
 
 
 def _parse_arguments() -> argparse.Namespace:
-    epilog = "The merge loads also measure the program of 0.3 if MIRRORPID_RELEASED_0_3 names it."
+    epilog = "The merge loads also measure the program of 0.4 if MIRRORPID_RELEASED_0_4 names it."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")

@@ -2,6 +2,8 @@
 
 import json
 import random
+import subprocess
+import time
 from collections.abc import Iterator
 
 from tests.bench.mirror import mergers
@@ -9,7 +11,7 @@ from tests.bench.mirror.cluster import Topics
 from tests.bench.mirror.harness import Harness, megabytes
 from tests.bench.mirror.mirrors import MirrorMaker
 from tests.end_to_end import admin
-from tests.support import kafka_batch
+from tests.support import kafka_batch, mirrorpid
 
 _PARTITIONS, _BATCH_RECORDS = 12, 200
 
@@ -47,7 +49,19 @@ def _measure_merge(bench: Harness, load: str, merger: mergers.Merger, topics: To
         copy = bench.watch(merger, topics, ends)
         result = f"{copy.rate(records):,.0f} records/s, peak RSS {merger.describe_memory()}"
     bench.check_ends(merger, topics, ends)
-    bench.row(load, merger.name, result, "the rate of 0.3, on 1/5 of MirrorMaker 2's CPU, in 100 MB", copy)
+    bench.row(load, merger.name, result, "the rate of 0.4, on 1/5 of MirrorMaker 2's CPU, in 100 MB", copy)
+    if merger.name.startswith("mirrorpid"):
+        _measure_verify(bench, load, merger.prefix, topics, records)
+
+
+def _measure_verify(bench: Harness, load: str, prefix: str, topics: Topics, records: int) -> None:
+    (topic,) = topics
+    clusters = ["--from", bench.direct.source, "--to", bench.direct.destination]
+    began = time.monotonic()
+    command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=600)
+    rate = records / (time.monotonic() - began)
+    bench.row(load, "mirrorpid verify", f"{rate:,.0f} records/s", "half the rate of the merge")
 
 
 def merge(bench: Harness, load: str) -> None:
@@ -56,7 +70,7 @@ def merge(bench: Harness, load: str) -> None:
     warm_up, zstd, plain = _fill(bench, [f"{load}-warm-up", f"{load}-zstd", f"{load}-none"], batches)
     size = bench.source.disk_bytes(zstd, "")
     bench.row(load, "the source", f"{records:,} records, {megabytes(size)}, {size // batches // _PARTITIONS} B a batch")
-    programs = mergers.released_command(bench.source.cluster_id) + mergers.current(bench.source.cluster_id)
+    programs = mergers.released_programs(bench.source.cluster_id) + mergers.current(bench.source.cluster_id)
     for name, topics in ((f"{load}, warm-up", warm_up), (load, zstd)):
         for merger in programs:
             with bench.attempt(name, merger.name):

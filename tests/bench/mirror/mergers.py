@@ -83,11 +83,15 @@ class OneFile(Merger):
         self._serve(route, merges=[merge | {"into": self.prefix + topic}])
 
 
-def released_command(source_cluster_id: str) -> list[Merger]:
-    """Empty unless MIRRORPID_RELEASED_0_3 names the program."""
-    if not os.environ.get(released.V0_3.variable):
+def released_programs(source_cluster_id: str) -> list[Merger]:
+    """Empty unless MIRRORPID_RELEASED_0_4 names the program."""
+    if not os.environ.get(released.V0_4.variable):
         return []
-    return [CommandWithProxy("0.3: merge + proxy", "released.", released.program(released.V0_3), source_cluster_id)]
+    program = released.program(released.V0_4)
+    return [
+        CommandWithProxy("0.4: merge + proxy", "released-command.", program, source_cluster_id),
+        OneFile("0.4: serve with merges", "released-served.", program),
+    ]
 
 
 def current(source_cluster_id: str) -> list[Merger]:

@@ -71,7 +71,7 @@ def interleaved(bench: Harness, load: str, round_trip: float) -> None:
     topics = {warm_up: 1, load: 1}
     bench.source.create_topics(topics)
     bench.source.append(topics, _batches(count))
-    released = mergers.released_command(bench.source.cluster_id)
+    released = mergers.released_programs(bench.source.cluster_id)
     programs: list[Mirror] = [*released, *mergers.current(bench.source.cluster_id)]
     programs += [mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)]
     destination = DistantCluster(round_trip, nodes=3)
@@ -87,7 +87,7 @@ def interleaved(bench: Harness, load: str, round_trip: float) -> None:
                     copied, copy = runs.measure(program, topic)
                     rate = copy.rate(copied)
                     result = f"{rate:,.0f} records/s over {copied:,} records"
-                    result += f", {rate / baseline:,.1f} times 0.3" if baseline else ""
-                    bench.row(name, program.name, result, "10 times the rate of 0.3", copy)
+                    result += f", {rate / baseline:,.1f} times 0.4" if baseline else ""
+                    bench.row(name, program.name, result, "the rate of 0.4", copy)
                     if program in released:
                         baseline = rate

@@ -267,6 +267,9 @@ class KilledService(_KilledMerge):
 
     def _check(self):
         super()._check()
+        verify = self.start("verify", "--config", self.config_file)
+        self.test.assertEqual(verify.wait(TIMEOUT), 0, verify.log_tail())
+        self.test.assertNotIn("not judged", verify.log())
         print("recognized {recognized_records}, doubts {doubts}".format_map(self.counts))
         self.test.assertGreater(self.counts["recognized_records"], 0, "no kill came between a write and its commit")
         self.test.assertEqual(self.counts["doubts"], 0)

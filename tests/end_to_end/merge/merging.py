@@ -1,7 +1,6 @@
 """`mirrorpid merge` as tests run it, and the records in a log as Kafka's own tool decodes them."""
 
 import collections
-import pathlib
 import re
 
 from tests.end_to_end import admin
@@ -45,12 +44,6 @@ def committed_sum(source, group, *topics):
 
 def end_sum(cluster, *topics):
     return sum(cluster.end_offset(topic, partition) for topic in topics for partition in cluster.leaders(topic))
-
-
-def unread_bytes(listener):
-    """What waits in the sockets of a loopback listener's connections."""
-    rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
-    return sum(int(row[4].split(":")[1], 16) for row in rows if row[1] == f"0100007F:{listener[1]:04X}")
 
 
 def _decode(lines):

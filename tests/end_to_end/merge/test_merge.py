@@ -12,7 +12,6 @@ import unittest
 from tests.end_to_end import admin, kafka, programs, shared_clusters, source_topics
 from tests.end_to_end.merge import merging
 from tests.end_to_end.merge.direct_copy import copy_directly
-from tests.end_to_end.mirror_runs import paused
 from tests.end_to_end.versions import long_only
 from tests.support.kafka_batch import TRANSACTIONAL
 from tests.support.mapping import mapped, region_of
@@ -252,21 +251,6 @@ class Running(unittest.TestCase):
 
         self.assertEqual(names(destination), names(source))
         self.assertEqual(set(admin.committed(source, group, topic, "committed_leader_epoch").values()), {0})
-
-    def test_a_stop_with_an_unacknowledged_batch_is_a_failure(self):
-        source, destination, topic = SOURCES["eu"], DESTINATIONS["3.9.2"], "unacknowledged"
-        source.create_topic(topic)
-        source_topics.produce(source, topic, source_topics.records(1))
-        proxy = self.enterContext(Mirrorpid([Source("eu", source.cluster_id)], bootstrap=destination.bootstrap))
-        process = merging.start(*merging.arguments(source, proxy.address("eu"), topic, "--group", topic))
-        self.addCleanup(process.kill)
-        wait_until(lambda: merging.committed_sum(source, topic, topic) == 1, merging.TIMEOUT, "the first record")
-        listener = proxy.node_address("eu", destination.leaders(topic)[0])
-        with paused(proxy.process):
-            source_topics.produce(source, topic, [(None, bytes(20_000))])
-            wait_until(lambda: merging.unread_bytes(listener) > 20_000, merging.TIMEOUT, "the batch to be sent")
-            self.assertEqual(process.terminate(), 1, process.log_tail())
-        self.assertIn("a batch was not acknowledged", process.log())
 
     @long_only
     def test_partitions_that_are_refused_leave_the_memory_to_the_others(self):

@@ -81,6 +81,22 @@ class UncleanElection(MirrorRunTest):
         self.assertIn("truncated", merging.once(self.lossy, proxy.address("lossy"), topic))
         self.assertEqual(self.stable.end_offset(topic, 0), 160)
 
+    def test_a_merge_copies_again_what_its_destination_has_lost_and_another_producer_has_refilled(self):
+        topic = "refilled"
+        self.stable.create_topic(topic)
+        self.lossy.create_topic(topic, leaders=[LEADER], replication_factor=2)
+        produce(self.stable, topic, records(50, "replicated"))
+        proxy = self.enterContext(Mirrorpid([Source("stable", self.stable.cluster_id)], self.lossy.bootstrap))
+        self.lossy.create_topic("__mirrorpid_merges", 1, {"cleanup.policy": "compact"}, leaders=[SURVIVOR])
+        merging.once(self.stable, proxy.address("stable"), topic)
+        self.enterContext(self.lossy.without_followers(LEADER))
+        produce(self.stable, topic, records(100, "unreplicated"))
+        merging.once(self.stable, proxy.address("stable"), topic)
+        self.lose_tail(topic)
+        produce(self.lossy, topic, records(120, "refilled"))
+        self.assertIn("copied again from offset 50", merging.once(self.stable, proxy.address("stable"), topic))
+        self.assertEqual(self.lossy.end_offset(topic, 0), 270)
+
     def test_an_idle_copy_gets_its_lost_records_again(self):
         topic = "idle"
         self.source, self.destination = self.stable, self.lossy

@@ -14,7 +14,7 @@ import urllib.request
 import time
 import unittest
 
-from tests.end_to_end import kafka
+from tests.end_to_end import admin, kafka
 from tests.end_to_end.topic_reader import RegistrationKey, StateTopic, text_of
 from tests.end_to_end.versions import long_only
 from tests.support import kafka_batch, kafka_wire, mirrorpid, ports, state_records
@@ -407,12 +407,13 @@ class Loading(StateTopicCase):
     def test_registrations_that_cannot_be_written_are_tried_until_they_can(self):
         with self.proxy():  # makes the topic
             pass
-        cluster.kill(2)
+        # A broker's failure could also keep the topic from being read, which comes before any registration.
+        admin.alter_configs(cluster, self.topic, {"max.message.bytes": 20})
         proxy = self.proxy(Source("a", FIRST), write_timeout="2s")
         proxy.launch(fresh_ports=True)
         wait_until(lambda: "cannot write" in proxy.log(), START_SECONDS, "a write to fail")
         self.assert_closed_and_not_ready(proxy)
-        cluster.start(2)
+        admin.alter_configs(cluster, self.topic, {"max.message.bytes": 1 << 20})
         self.assert_becomes_ready(proxy)
         log = proxy.stop()
         self.assertIn("writing to the state topic works again", log)

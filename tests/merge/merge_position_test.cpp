@@ -1,0 +1,285 @@
+// A merge's position through expired groups, moves of either cluster and unclean elections.
+#include "proxy/merge/position_store.hpp"
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+namespace {
+
+// A merge of a into b, and a third cluster that either can move to.
+struct Moving : Merging {
+  Moving() : c(add(named("c"))) {
+    create_orders();
+    write_batches(a, orders, 10);
+  }
+
+  Route copy_to_c(Cluster& from) {
+    auto copy = route(from, c);
+    copy.config.groups.clear();
+    REQUIRE(copy_once(copy) == 0);
+    return copy;
+  }
+  // As when the file gets the new address.
+  void aim(Cluster& from, Cluster& to) {
+    const auto start = options().start;
+    forth = merge_route(*this, from, to);
+    options().start = start;
+  }
+
+  Cluster& c;
+};
+
+}  // namespace
+
+TEST_CASE("a merge goes on where it was after its group has expired") {
+  Merging pair;
+  pair.a.create_topic("orders", 1, 1);
+  pair.options().start.kind = GENERATE(config::Start::Kind::earliest, config::Start::Kind::latest);
+  pair.start_merge();
+  pair.run_for(10s);
+  pair.write_batches(pair.a, orders, 10);
+  REQUIRE(pair.has_merged());
+  const bool restarts = GENERATE(true, false);
+  if (restarts) pair.mirror.reset();  // before the copy at the destination has the last position
+  pair.a.stop();
+  pair.run_for(10min);
+  pair.a.delete_group(pair.group());
+  pair.a.start();
+  pair.write_batches(pair.a, orders, 10);
+  if (restarts) pair.start_merge();
+  CHECK(pair.has_merged());
+  CHECK(pair.mirror->status().total.doubts == 0);
+}
+
+TEST_CASE("a partition that was merged and has no position stops, until the group is set") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1, {{"message.timestamp.type", GENERATE("CreateTime", "LogAppendTime")}});
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.delete_group(pair.group());
+  pair.b.delete_topic(proxy::positions_topic_name);
+  pair.fill(pair.a, orders, 10);
+  pair.options().start.kind = GENERATE(config::Start::Kind::earliest, config::Start::Kind::latest);
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("--reset-offsets --group=" + pair.group() + " --topic=orders:0"));
+  CHECK(codes_of(pair.merge_status().findings.all()).contains("position_missing"));
+  CHECK(pair.check_merge().contains("position_missing"));
+  REQUIRE(pair.b.log_end(orders) == 10);
+  pair.a.commit(pair.group(), orders, pair.verify_merge().at(0).counts.examples.at(0).from);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
+}
+
+TEST_CASE("resetting the group moves a position that the destination keeps") {
+  Merging pair;
+  pair.create_orders();
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.commit(pair.group(), orders, 6);
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.delete_group(pair.group());
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == 14);
+  CHECK(codes_of(pair.merge_status().findings.all()) == Codes{"position_reset", "doubts"});
+}
+
+TEST_CASE("a merge without the permissions to keep positions works, and says what it cannot promise") {
+  Merging pair(secured, secured);
+  pair.create_orders();
+  pair.b.add_acl(
+      deny(mirror_user, GENERATE(Operation::all, Operation::write, Operation::create), proxy::positions_topic_name));
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(30s);
+  CHECK(pair.findings() == Codes{"position_not_kept"});
+  CHECK(pair.check_merge().contains("not_permitted"));
+}
+
+TEST_CASE("a merge goes on after its source is promoted, and after the way back") {
+  Moving pair;
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  const auto forgotten = GENERATE(true, false) ? std::move(pair.mirror) : nullptr;
+  pair.mirror.reset();
+  pair.write_batches(pair.a, orders, 5);
+  for (const auto& [from, to] : {std::pair(&pair.a, &pair.c), std::pair(&pair.c, &pair.a)}) {
+    auto move = route(*from, *to);
+    move.config.groups.clear();
+    if (to == &pair.a) pair.expect(0, Verb::reverse, move);
+    REQUIRE(pair.copy_once(move) == 0);
+    pair.expect(0, Verb::promote, move);
+    CHECK(codes_of(pair.merge_status().findings.all()).contains("source_moved"));
+    pair.fill(*to, orders, 10);
+    pair.aim(*to, pair.b);
+    if (forgotten && to == &pair.a) break;  // it is at that address
+    REQUIRE(pair.merge_once() == 0);
+    CHECK(merged_keys(pair.b, orders) == merged_keys(*to, orders));
+    CHECK(pair.verify_merge().at(0).counts.differences() == 0);
+    CHECK(pair.merge_status().topics.at(0).doubts() == 0);
+  }
+  pair.run_for(1min);
+  if (!forgotten) return;
+  CHECK(codes_of(forgotten->status().findings).contains("source_moved"));
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
+}
+
+TEST_CASE("a merge goes on after the merged topic is promoted") {
+  Moving pair;
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  if (GENERATE(true, false)) pair.mirror.reset();
+  const auto move = pair.copy_to_c(pair.b);
+  auto early = merge_route(pair, pair.a, pair.c);
+  CHECK(pair.copy_once(early) == 1);
+  CHECK(pair.has_logged("is a mirror's copy"));
+  pair.expect(0, Verb::promote, move);
+  pair.write_batches(pair.a, orders, 5);
+  pair.run_for(20s);
+  pair.mirror.reset();
+  pair.aim(pair.a, pair.c);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(merged_keys(pair.c, orders) == merged_keys(pair.a, orders));
+  CHECK(pair.verify_merge().at(0).counts.records == 25);
+}
+
+TEST_CASE("after a failover a merge goes on from what has survived, and says what has not") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  const bool is_source = GENERATE(true, false);
+  auto& lost = is_source ? pair.a : pair.b;
+  const auto move = pair.copy_to_c(lost);
+  pair.write_batches(pair.a, orders, 5);
+  REQUIRE(pair.merge_once() == 0);
+  lost.stop();
+  REQUIRE(pair.run(Verb::failover, move).exit_code == 0);
+  pair.run_for(2s);
+  pair.aim(is_source ? pair.c : pair.a, is_source ? pair.b : pair.c);
+  pair.fill(*pair.forth.from, orders, 10);
+  CHECK(pair.merge_status().topics.at(0).lag() == (is_source ? 11 : 15));  // a failover appends a marker
+  REQUIRE(pair.merge_once() == 0);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(merged_keys(*pair.forth.to, orders).size() == 35);
+  CHECK(pair.verify_merge().at(0).counts.differences() == 0);
+  CHECK(
+      codes_of(pair.merge_status().findings.all()).contains(is_source ? "source_truncated" : "destination_truncated"));
+}
+
+TEST_CASE("a merge that is killed with its source is in doubt after the failover") {
+  Moving pair;
+  pair.start_merge();
+  pair.run_for(11s);
+  const auto move = pair.copy_to_c(pair.a);
+  pair.fill(pair.a, orders, 10);
+  while (pair.b.log_end(orders) < 30) pair.run_for(1ms);
+  pair.mirror.reset();
+  pair.a.stop();
+  REQUIRE(pair.run(Verb::failover, move).exit_code == 0);
+  pair.aim(pair.c, pair.b);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(codes_of(pair.merge_status().findings.all()) == Codes{"source_truncated", "doubts"});
+}
+
+TEST_CASE("a late start asks before it skips records for a merged topic that has moved") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.b));
+  pair.a.delete_group(pair.group());
+  pair.fill(pair.a, orders, 10);
+  pair.a.delete_records(orders, 20);
+  pair.options().start.kind = config::Start::Kind::latest;
+  pair.aim(pair.a, pair.c);
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("the partition has no position"));
+}
+
+TEST_CASE("a merge in another group waits for the one that runs, and goes on at its position") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  auto renamed = pair.forth;
+  renamed.merge->group = "renamed";
+  const auto successor = start_mirror(pair, renamed);
+  for (int round = 0; round < 2; ++round) {
+    pair.run_for(30s);
+    pair.fill(pair.a, orders, 10);
+    pair.run_for(2s);
+    pair.mirror.reset();
+  }
+  CHECK(pair.has_merged());
+  CHECK(pair.has_logged("another merge copies it in the group"));
+}
+
+TEST_CASE("merges that begin together in two groups are in doubt") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1);
+  auto renamed = pair.forth;
+  renamed.merge->group = "renamed";
+  pair.start_merge();
+  const auto other = start_mirror(pair, renamed);
+  pair.run_for(1min);
+  REQUIRE(pair.b.log_end(orders) == 20);
+  CHECK(pair.merge_status().topics.at(0).doubts() > 0);
+}
+
+TEST_CASE("what an unclean election has lost is copied again, although another producer has refilled the log") {
+  Merging pair;
+  pair.create_orders();
+  pair.write_batches(pair.a, orders, 200);
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(10s);
+  const bool restarts = GENERATE(true, false);
+  if (restarts) pair.mirror.reset();
+  pair.b.elect_unclean(orders, 110);
+  pair.fill(pair.b, orders, 150);
+  if (restarts) CHECK(pair.merge_status().topics.at(0).lag() >= 100);
+  if (restarts) pair.start_merge();
+  pair.run_for(2min);
+  CHECK(pair.b.log_end(orders) == 360);
+  CHECK(pair.verify_merge().at(0).counts.records == 210);
+  CHECK(pair.findings() == Codes{"destination_truncated"});
+}
+
+TEST_CASE("a merge refuses a running application's group, and warns before it takes over a stopped one's") {
+  Merging pair;
+  pair.create_orders();
+  pair.options().group = "billing";
+  pair.a.commit("billing", orders, 4);
+  pair.a.set_members("billing", {{"billing-1", "/10.0.0.1", {{"orders"}}}});
+  CHECK(pair.check_merge() == Codes{"foreign_group", "not_merged"});
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.a.committed("billing", orders) == 4);
+  pair.a.set_members("billing", {});
+  CHECK(pair.check_merge() == Codes{"foreign_group"});
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_logged("The merge begins at them, and overwrites them"));
+  CHECK(pair.b.log_end(orders) == 6);
+  CHECK(pair.check_merge().empty());
+}
+
+TEST_CASE("a commit of release 0.4 counts, whether it is ahead of the destination's copy or behind it") {
+  Merging pair;
+  pair.create_orders();
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.merge_once() == 0);
+  pair.fill(pair.a, orders, 20);
+  const std::int64_t position = GENERATE(10, 30);
+  pair.a.commit(pair.group(), orders, position,
+                proxy::topic_pair_id(pair.a.topic_id("orders"), pair.b.topic_id("orders")).text() +
+                    " partition=0 offset=20 shifted=0 clean=1 complete=0 first=1");
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == 20 + 40 - position);
+}
+
+TEST_CASE("a stored position keeps its format") {
+  const proxy::StoredPosition position{
+      {7, "metadata", 2}, *mapping::TopicId::parse("dgBbuQQyQMieIszxSu7PrQ"), "group", {"orders-.*"}};
+  const std::string text = R"({"version":1,"position":7,"leader_epoch":2,"metadata":"metadata",)"
+                           R"("destination_topic_id":"dgBbuQQyQMieIszxSu7PrQ","group":"group",)"
+                           R"("patterns":["orders-.*"],"findings":[]})";
+  CHECK(serialize(position) == text);
+  CHECK(serialize(proxy::parse_position("key", text)) == text);
+  CHECK_THROWS_AS(proxy::parse_position("key", R"({"version":2})"), proxy::BlockedError);
+}
+
+}  // namespace standby

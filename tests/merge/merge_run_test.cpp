@@ -1,0 +1,90 @@
+// What can happen to a run between a merge and the broker.
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+namespace {
+
+using Batches = std::vector<std::vector<std::byte>>;
+
+}  // namespace
+
+TEST_CASE("a run that a gateway has damaged is noticed, and no record is lost") {
+  Merging pair;
+  pair.forth.maps_ids = GENERATE(true, false);
+  pair.create_orders();
+  pair.write_batches(pair.a, orders, 300);
+  const bool swaps = GENERATE(true, false), is_refilled = GENERATE(true, false);
+  pair.start_merge();
+  int damaged = 0;
+  pair.mirror->faults->alter_run = [&](Batches& batches) {
+    if (batches.size() < 20) return;
+    ++damaged;
+    if (swaps) std::swap(batches[5], batches[6]);
+    if (!swaps) batches.erase(batches.begin() + 5);
+    if (is_refilled) pair.fill(pair.b, orders, 1);
+  };
+  pair.run_for(1min);
+  CHECK(damaged == 1);
+  CHECK(pair.findings() == Codes{"run_damaged"});
+  CHECK(pair.mirror->status().total.doubts == 1);
+  const auto counts = pair.verify_merge().at(0).counts;
+  CHECK(counts.missing == 0);
+  CHECK(counts.doubled > 0);
+  CHECK(pair.merge_status().topics.at(0).doubts() == 1);
+}
+
+TEST_CASE("without pipelining every batch is acknowledged") {
+  Merging pair;
+  pair.create_orders();
+  pair.write_batches(pair.a, orders, 300);
+  pair.options().pipelining = false;
+  pair.start_merge();
+  pair.mirror->faults->alter_run = [](Batches& batches) { batches.clear(); };
+  CHECK(pair.has_merged());
+  CHECK(pair.findings().empty());
+}
+
+TEST_CASE("a merge that may not read checks a run by its offsets, and says so") {
+  Merging pair(secured, secured);
+  pair.create_orders();
+  pair.write_batches(pair.a, orders, 300);
+  pair.b.add_acl(deny(mirror_user, Operation::read, "orders"));
+  pair.start_merge();
+  pair.mirror->faults->alter_run = [](Batches& batches) {
+    if (batches.size() > 20) batches.pop_back();
+  };
+  pair.run_for(1min);
+  const auto stored = merged_keys(pair.b, orders);
+  CHECK(std::set(stored.begin(), stored.end()).size() == 310);
+  CHECK(pair.findings() == Codes{"run_damaged", "unchecked"});
+}
+
+TEST_CASE("records that a lowered quota makes arrive twice are counted") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.write_batches(pair.a, orders, 200);
+  while (pair.b.log_end(orders) < 15) pair.run_for(1ms);
+  pair.mirror->faults->run_pause = GENERATE(1s, 40s);
+  pair.run_for(20s);
+  pair.mirror->faults->run_pause = {};
+  pair.run_for(5min);
+  const auto counts = pair.verify_merge().at(0).counts;
+  CHECK(counts.missing == 0);
+  CHECK((counts.doubled > 0) == (pair.mirror->status().total.doubts > 0));
+}
+
+TEST_CASE("a topic that is recreated under a merge gets each record once, in order") {
+  Merging pair({}, memory::as_kafka_3_9({}));
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(3s);
+  pair.b.delete_topic("orders");
+  pair.b.create_topic("orders", 1, 1);
+  pair.write_batches(pair.a, orders, 1);
+  CHECK(pair.has_merged());
+}
+
+}  // namespace standby

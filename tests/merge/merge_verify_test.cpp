@@ -1,0 +1,144 @@
+// `verify` for merges.
+#include "proxy/merge/id_mapper.hpp"
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+namespace {
+
+using proxy::inspect::Difference;
+using Differences = std::vector<Difference>;
+
+// Writes both logs by hand, so that no merge has any bookkeeping.
+struct Planted : Merging {
+  Planted() {
+    for (auto* cluster : {&a, &b}) cluster->create_topic("orders", 1, 1);
+  }
+
+  // The record at offset n has the sequence n.
+  void write(Cluster& cluster, std::int32_t from, std::int32_t to) {
+    const auto id = &cluster == &a ? 5 : mapping::layout::pack(proxy::natural_source(a.id()).region, {5}).value;
+    for (; from < to; from += 1000) {
+      std::vector<codec::Record> records;
+      for (auto index = from; index < std::min(to, from + 1000); ++index)
+        records.push_back({began_at + index / 100, "k", "v"});
+      REQUIRE(cluster.produce("User:admin", orders, records, memory::Acks::all, {id, 0, from}));
+    }
+  }
+
+  std::int64_t began_at = clock.timestamp();
+};
+
+}  // namespace
+
+TEST_CASE("verify finds a missing, a doubled and a swapped record in a million") {
+  Planted pair;
+  pair.write(pair.a, 0, 1'000'000);
+  for (const auto& [from, to] : std::vector<std::pair<int, int>>{
+           {0, 123'456}, {123'457, 700'000}, {700'001, 700'002}, {700'000, 700'001}, {700'002, 1'000'000}, {42, 43}}) {
+    pair.write(pair.b, from, to);
+    pair.fill(pair.b, orders, 1);
+  }
+  const auto verdict = pair.verify_merge(300'000).at(0);
+  using enum Difference::Kind;
+  CHECK(verdict.counts.examples == Differences{{doubled, 42, 42, 1, 1'000'004},
+                                               {missing, 123'456, 123'456, 1},
+                                               {out_of_order, 700'001, 700'001, 1, 700'001}});
+  CHECK(verdict.counts.records == 999'997);
+  CHECK(verdict.remedies.back().ends_with("--topic=orders:0 --to-offset 123456 --execute"));
+}
+
+TEST_CASE("verify passes for folded partitions with equal records, among other writers' records") {
+  Merging pair;
+  pair.a.create_topic("orders", 3, 1);
+  pair.b.create_topic("orders", 1, 1,
+                      GENERATE(kafka::Configs{}, kafka::Configs{{"compression.type", "gzip"}},
+                               kafka::Configs{{"message.timestamp.type", "LogAppendTime"}}));
+  pair.options().partitions = 1;
+  pair.start_merge();
+  for (int round = 0; round < 20; ++round) {
+    const std::vector<codec::Record> records(3, {pair.clock.timestamp(), "same", "v"});
+    for (TopicPartition partition{"orders"}; partition.partition < 3; ++partition.partition) {
+      REQUIRE(pair.a.produce("User:admin", partition, records));
+      pair.a.append_aborted(partition, 2);
+    }
+    REQUIRE(pair.b.produce("User:admin", orders, records));
+    pair.run_for(300ms);
+  }
+  const auto verdicts = pair.verify_merge(GENERATE(7U, 1000U));
+  REQUIRE(verdicts.size() == 3);
+  for (const auto& verdict : verdicts) {
+    CHECK(verdict.counts.records == 60);
+    CHECK(verdict.counts.examples.empty());
+  }
+}
+
+TEST_CASE("verify does not believe the merge's position") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1, {{"cleanup.policy", GENERATE("delete", "compact")}});
+  CHECK(pair.verify_merge().at(0).counts.missing == 10);
+  pair.a.commit(pair.group(), orders, 4);
+  REQUIRE(pair.merge_once() == 0);
+  pair.fill(pair.a, orders, 5);
+  using enum Difference::Kind;
+  CHECK(pair.verify_merge().at(0).counts.examples == Differences{{missing, 0, 3, 4}, {missing, 10, 14, 5}});
+}
+
+TEST_CASE("retention excuses no more records than it has deleted") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1);
+  pair.fill(pair.b, orders, 5);
+  pair.b.delete_records(orders, 3);
+  pair.a.commit(pair.group(), orders, 10);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verify_merge().at(0).counts.missing == 7);
+}
+
+TEST_CASE("verify says what the start, retention or compaction keep it from judging") {
+  Merging pair;
+  pair.create_orders();
+  SECTION("a late start") {
+    pair.options().start.kind = config::Start::Kind::latest;
+    CHECK(pair.verify_merge().at(0).counts.missing == 10);
+    REQUIRE(pair.merge_once() == 0);
+    pair.fill(pair.a, orders, 10);
+    CHECK(pair.verify_merge().at(0).counts.missing == 10);
+    REQUIRE(pair.merge_once() == 0);
+    CHECK(pair.verify_merge().at(0).counts.skipped == 10);
+  }
+  SECTION("retention at both clusters") {
+    REQUIRE(pair.merge_once() == 0);
+    pair.a.delete_records(orders, 2);
+    pair.b.delete_records(orders, 5);
+    const auto verdict = pair.verify_merge().at(0);
+    CHECK(verdict.from == 2);
+    CHECK(verdict.counts.expired == 3);
+  }
+  SECTION("compaction at the destination") {
+    pair.b.create_topic("orders", 1, 1,
+                        {{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}});
+    REQUIRE(pair.merge_once() == 0);
+    for (const auto* key : {"3", "4", "last"}) {
+      pair.run_for(2s);
+      REQUIRE(pair.b.produce("User:admin", orders, {{pair.clock.timestamp(), key, "other"}}));
+    }
+    pair.run_for(10s);
+    CHECK(pair.verify_merge().at(0).counts.compacted == 2);
+  }
+  CHECK(pair.verify_merge().at(0).counts.differences() == 0);
+}
+
+TEST_CASE("verify leaves out what the merge leaves out") {
+  Merging pair;
+  pair.create_orders();
+  pair.write_batches(pair.a, orders, 3, mapping::layout::pack({99}, {5}).value);
+  const bool skips = GENERATE(true, false);
+  if (skips) pair.options().chained = config::Chained::skip;
+  REQUIRE(pair.merge_once() == 0);
+  const auto verdict = pair.verify_merge(5).at(0);
+  CHECK(verdict.left_out == (skips ? 3 : 0));
+  CHECK(verdict.counts.records + verdict.left_out == 13);
+}
+
+}  // namespace standby
