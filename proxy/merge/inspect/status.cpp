@@ -62,7 +62,7 @@ void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
     findings.add(
         merge_found::doubts, Severity::warning, {topic.name},
         fmt::format("records may be stored twice: the merge was in doubt {} time{}", doubts, doubts == 1 ? "" : "s"),
-        "`mirrorpid verify` shows whether they are");
+        "`mirrorpid verify` finds the duplicates of records that the source still has");
 }
 
 }  // namespace
