@@ -49,7 +49,10 @@ Route route(Cluster& from, Cluster& to) {
 
 Route merge_route(World& world, Cluster& from, Cluster& to) {
   auto result = route(from, to);
-  static_cast<config::Copy&>(result.merge.emplace()) = result.config;
+  auto& merge = result.merge.emplace();
+  merge.name = result.config.name;
+  merge.source = result.config.source;
+  merge.topics = result.config.topics;
   result.ids = std::make_shared<ProxyModel>(world.clock, proxy::natural_source(from.id()), true);
   return result;
 }
