@@ -80,6 +80,15 @@ std::string MergeRoute::reset_command(const std::string& where) const {
                      shell_word(from.topic), from.partition, where);
 }
 
+Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic) {
+  try {
+    co_return co_await cluster.describe_config(topic);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    co_return std::nullopt;
+  }
+}
+
 FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end) {
   return FatalError(
       fmt::format("the source's log ends at offset {}, before the position {}, so it has lost records. Stop all "

@@ -78,6 +78,9 @@ struct MergeRoute {
   Async<bool> is_stored_as(kafka::Leader leader, std::int64_t id, std::int64_t stored) const;
 };
 
+// Nothing: the topic may not be described.
+Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic);
+
 FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);
 
 std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,

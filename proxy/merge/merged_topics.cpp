@@ -130,7 +130,7 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<Source>
   const bool is_planned = target.partitions() == 0 && mode_ == AdminMode::validate_only;
   if (target.partitions() == 0) target = co_await create(name, sources);
   Destination destination{name, target.id, target.partitions(), sources.front().config};
-  if (!is_planned) destination.config = co_await describe_destination(name);
+  if (!is_planned) destination.config = co_await config_of(clusters_.destination, name);
   const auto obstacle = write_obstacle(destination);
   for (const auto& source : sources) {
     auto& topic = topics_.at(source.name);
@@ -277,15 +277,6 @@ Async<MergedTopics::Source> MergedTopics::describe_source(SelectedTopic topic) {
   if (const auto record = clusters_.source_moves.record_of(topic.name, topic.id); is_a_copy(record))
     for (const auto& [key, value] : record->real_configs()) source.config.values[key] = value;
   co_return source;
-}
-
-Async<std::optional<kafka::TopicConfig>> MergedTopics::describe_destination(std::string topic) {
-  try {
-    co_return co_await clusters_.destination.describe_config(topic);
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    co_return std::nullopt;
-  }
 }
 
 // Brokers list no topic that may not be described, so the topic may exist, and another merge may create it meanwhile.

@@ -54,7 +54,6 @@ class MergedTopics {
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
   Async<> prepare(const std::string& name, const std::vector<Source>& sources);
   Async<Source> describe_source(SelectedTopic topic);
-  Async<std::optional<kafka::TopicConfig>> describe_destination(std::string topic);
   Async<kafka::TopicMetadata> create(std::string destination, std::vector<Source> sources);
   Async<std::int32_t> grow(const Destination& destination, std::int32_t needed);
   Async<> admit(const Source& source, const Destination& destination);

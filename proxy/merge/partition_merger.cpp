@@ -229,12 +229,7 @@ Async<Tail> PartitionMerger::check_source(LogPair logs) {
   co_await check_destination(logs.destination);
   if (epoch_ < 0 || progress_.status().position < tail.source_start) epoch_ = source.leader.epoch;
   if (progress_.status().position < tail.source_start) {
-    findings_.add_logged({&merge_found::records_deleted,
-                          Severity::warning,
-                          {},
-                          fmt::format("the source deleted the offsets {} to {} before they were merged",
-                                      progress_.status().position, tail.source_start - 1),
-                          "Raise its retention"});
+    findings_.add_logged(source_deletion(progress_.status().position, tail.source_start));
     progress_.source_deleted_up_to(tail.source_start);
     progress_.advanced(tail.source_start);
   }

@@ -56,6 +56,14 @@ Finding source_truncation(std::int64_t offsets) {
           "If their producers write them again, the merged topic has them twice"};
 }
 
+Finding source_deletion(std::int64_t position, std::int64_t log_start) {
+  return {&merge_found::records_deleted,
+          Severity::warning,
+          {},
+          fmt::format("the source deleted the offsets {} to {} before they were merged", position, log_start - 1),
+          "Raise its retention"};
+}
+
 Finding unrepaired_truncation(const MergeRoute& route) {
   return {&merge_found::destination_truncated,
           Severity::warning,

@@ -27,6 +27,7 @@ Async<> require_first_start(const MergeRoute& route, LogPair logs, config::Start
 Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks marks);
 
 Finding source_truncation(std::int64_t offsets);
+Finding source_deletion(std::int64_t position, std::int64_t log_start);
 // For records that are lost at the destination, and cannot be found again at the source.
 Finding unrepaired_truncation(const MergeRoute& route);
 

@@ -6,6 +6,7 @@
 #include "proxy/merge/inspect/survey.hpp"
 #include "proxy/merge/merged_topics.hpp"
 #include "proxy/merge/partition_findings.hpp"
+#include "proxy/merge/takeover.hpp"
 
 namespace proxy::inspect {
 namespace {
@@ -34,12 +35,7 @@ Async<PartitionState> state_of(MergeClusters& clusters, const SurveyedPartition&
 
   if (const auto position = partition.position();
       position && *position < partition.log_start && !partition.is_being_merged)
-    state.findings.push_back({&merge_found::records_deleted,
-                              Severity::warning,
-                              {},
-                              fmt::format("the source deleted the offsets {} to {} before they were merged", *position,
-                                          partition.log_start - 1),
-                              "Raise its retention"});
+    state.findings.push_back(source_deletion(*position, partition.log_start));
   const auto obstacle = co_await find_obstacle(clusters, partition);
   if (obstacle) state.findings.push_back(*obstacle);
   // Only the instance that reported an obstacle can vouch for it.

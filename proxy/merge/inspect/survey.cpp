@@ -100,13 +100,4 @@ Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const Surve
   co_return std::nullopt;
 }
 
-Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic) {
-  try {
-    co_return co_await cluster.describe_config(topic);
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
-    co_return std::nullopt;
-  }
-}
-
 }  // namespace proxy::inspect

@@ -36,7 +36,4 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
 // What would keep a new owner from beginning.
 Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition);
 
-// Nothing: it may not be described.
-Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic);
-
 }  // namespace proxy::inspect
