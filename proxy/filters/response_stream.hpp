@@ -45,6 +45,8 @@ class ResponseStream {
   // Bytes for a response that is being buffered.
   std::size_t held() const { return charge_.bytes(); }
   bool is_at_frame_boundary() const { return part_ == Part::head; }
+  // Of the response that is being read, the bytes that no turn has consumed.
+  std::uint64_t frame_left() const { return is_at_frame_boundary() ? 0 : frame_left_; }
   const Fault& fault() const { return fault_; }
 
  private:

@@ -68,7 +68,9 @@ Stream::Stream(tcp::socket socket) : socket_(std::move(socket)) {
 
 asio::awaitable<ErrorCode> Stream::handshake(SSL_CTX& context, bool is_server, std::string server_name) {
   ssl_.reset(SSL_new(&context));
-  SSL_set_fd(ssl_.get(), static_cast<int>(socket_.native_handle()));
+  wire_ = std::make_unique<TlsWire>(socket_.native_handle());
+  auto* bio = wire_->make_bio();
+  SSL_set_bio(ssl_.get(), bio, bio);
   // A partly written buffer may be given again from another place: what would block is moved aside.
   SSL_set_mode(ssl_.get(),
                SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
@@ -119,14 +121,16 @@ Stream::Transfer Stream::read(std::span<std::byte> bytes) {
     return done;
   }
   done.error = tls_end_;
+  ERR_clear_error();
+  wire_->begin_reading(bytes.size());
   // A TLS record has 16 KiB at most; several in one go make one write to the other side.
   for (int records = 0; records < records_max && done.size < bytes.size() && !done.error; ++records) {
     std::size_t count = 0;
-    ERR_clear_error();
     const int result = SSL_read_ex(ssl_.get(), bytes.data() + done.size, bytes.size() - done.size, &count);
     if (result != 1) done.error = tls_failure(result);
     done.size += count;
   }
+  wire_->end_reading();
   tls_read_needs_ = SSL_want_write(ssl_.get()) ? tcp::socket::wait_write : tcp::socket::wait_read;
   if (done.error != asio::error::would_block) tls_end_ = done.error;
   if (done.size > 0) done.error = {};
@@ -150,16 +154,32 @@ Stream::Transfer Stream::write(std::span<const std::byte> bytes) {
     done.size = socket_.write_some(asio::buffer(bytes.data(), bytes.size()), done.error);
     return done;
   }
-  while (done.size < bytes.size()) {
+  wire_->flush();
+  if (wire_->unsent() == 0) {
+    const auto burst = bytes.subspan(encrypted_).first(std::min(bytes.size() - encrypted_, TlsWire::burst_max));
+    const auto encrypted = encrypt(burst);
+    encrypted_ += encrypted.size;
+    done.error = encrypted.error;
+  }
+  // As many bytes count as not written as the socket has not taken, so the caller comes back for them.
+  done.size = encrypted_ - std::min(encrypted_, wire_->unsent());
+  encrypted_ -= done.size;
+  if (!done.error) done.error = wire_->send_error();
+  if (!done.error && wire_->unsent() > 0) done.error = asio::error::would_block;
+  return done;
+}
+
+Stream::Transfer Stream::encrypt(std::span<const std::byte> bytes) {
+  Transfer done;
+  ERR_clear_error();
+  wire_->begin_writing();
+  while (done.size < bytes.size() && !done.error) {
     std::size_t count = 0;
-    ERR_clear_error();
     const int result = SSL_write_ex(ssl_.get(), bytes.data() + done.size, bytes.size() - done.size, &count);
-    if (result != 1) {
-      if (done.size == 0) done.error = tls_failure(result);
-      return done;
-    }
+    if (result != 1) done.error = tls_failure(result);
     done.size += count;
   }
+  wire_->end_writing();
   return done;
 }
 
@@ -169,13 +189,31 @@ ErrorCode Stream::tls_failure(int result) {
     case SSL_ERROR_WANT_WRITE: return asio::error::would_block;
     case SSL_ERROR_ZERO_RETURN: return asio::error::eof;
     case SSL_ERROR_SYSCALL:
-      if (errno != 0) return ErrorCode(errno, boost::system::system_category());
+      if (wire_->receive_error()) return wire_->receive_error();
+      if (wire_->send_error()) return wire_->send_error();
       return asio::error::eof;
     default:
       tls_cause_ = cause_of_last_error();
       tls_error_ = openssl_reason();
       return asio::error::connection_aborted;
   }
+}
+
+void Stream::expect(std::uint64_t size) {
+  if (!ssl_) return;
+  const auto taken = wire_->unread() + SSL3_RT_MAX_PACKET_SIZE;  // from the socket already, at most
+  auto watermark = static_cast<int>(
+      std::clamp<std::uint64_t>(size - std::min<std::uint64_t>(size, taken), 1, TlsWire::receive_max / 2));
+  if (watermark == low_watermark_) return;
+  ErrorCode ignored;
+  if (watermark > 1) {
+    // The peer must have room to send that much. A slow link has a small buffer, and so is read often.
+    asio::socket_base::receive_buffer_size buffer;
+    socket_.get_option(buffer, ignored);
+    watermark = std::clamp(buffer.value() / 2, 1, watermark);
+  }
+  if (std::exchange(low_watermark_, watermark) != watermark)
+    socket_.set_option(asio::socket_base::receive_low_watermark(watermark), ignored);
 }
 
 asio::awaitable<ErrorCode> Stream::wait_readable() {
@@ -197,7 +235,7 @@ std::uint64_t Stream::position() const {
 std::size_t Stream::available() const {
   ErrorCode error;
   const auto count = socket_.available(error);
-  return (error ? 0 : count) + (ssl_ ? static_cast<std::size_t>(SSL_pending(ssl_.get())) : 0);
+  return (error ? 0 : count) + (ssl_ ? wire_->unread() + static_cast<std::size_t>(SSL_pending(ssl_.get())) : 0);
 }
 
 bool Stream::is_reset() const {
@@ -233,7 +271,8 @@ void Stream::reset_on_close() {
 }
 
 void Stream::close() {
-  ssl_.reset();  // it knows the socket by its number, which may be another one's at once
+  ssl_.reset();
+  wire_.reset();  // it knows the socket by its number, which may be another one's at once
   ErrorCode ignored;
   socket_.close(ignored);
 }

@@ -17,6 +17,7 @@
 
 #include "proxy/base/failure_cause.hpp"
 #include "proxy/net/task.hpp"
+#include "proxy/net/tls_wire.hpp"
 
 namespace proxy {
 
@@ -50,7 +51,12 @@ class Stream {
   Transfer read(std::span<std::byte> bytes);
   // What read() would give, without taking it; before handshake() only.
   Transfer peek(std::span<std::byte> bytes);
+  // What it has not written must be given again, at the beginning of the next call. An error can come with a size.
   Transfer write(std::span<const std::byte> bytes);
+
+  // At least so many bytes are still to be read. With TLS a wait for them then lasts until a good part has arrived, and
+  // not one record. Call it before each wait, also with 0.
+  void expect(std::uint64_t size);
 
   // operation_aborted: the wait was interrupted, see interrupt() and close().
   asio::awaitable<ErrorCode> wait_readable();
@@ -99,18 +105,23 @@ class Stream {
   template <typename Handler>
   void on_readable(Handler handler) {
     // No socket tells of what was taken from it already. The others have their turn first.
-    if (ssl_ && (SSL_pending(ssl_.get()) > 0 || tls_end_))
+    if (ssl_ &&
+        (SSL_pending(ssl_.get()) > 0 || tls_end_ || (wire_->unread() > 0 && tls_read_needs_ == tcp::socket::wait_read)))
       asio::post(socket_.get_executor(), [handler = std::move(handler)]() mutable { handler(ErrorCode{}); });
     else
       socket_.async_wait(tls_read_needs_, std::move(handler));
   }
+  Transfer encrypt(std::span<const std::byte> bytes);
   ErrorCode tls_failure(int result);
 
   tcp::socket socket_;
   std::uint64_t plain_bytes_read_ = 0;
+  std::unique_ptr<TlsWire> wire_;  // with `ssl_`
   std::unique_ptr<SSL, FreeSsl> ssl_;
-  ErrorCode tls_end_;  // met by a read that had bytes to give before it
+  std::size_t encrypted_ = 0;  // of the bytes that write() has not reported as written
+  ErrorCode tls_end_;          // met by a read that had bytes to give before it
   tcp::socket::wait_type tls_read_needs_ = tcp::socket::wait_read;
+  int low_watermark_ = 1;  // SO_RCVLOWAT
   FailureCause tls_cause_ = FailureCause::tls;
   std::string tls_error_;
 };

@@ -164,6 +164,7 @@ Task Session::relay_responses() {
       co_await wait_for_gate();
       if (!thread_.has_lease()) co_await wait_for_lease();
     } else {
+      broker_->expect(responses_.frame_left() - std::min<std::uint64_t>(responses_.frame_left(), from_broker_.size()));
       co_await broker_->readable();
       first_answer_deadline_ = Clock::time_point::max();
       // An answer that is read to its end, or answers what was kept for it, sets some free.

@@ -21,6 +21,7 @@ using proxy::Stream;
 
 proxy::TlsContext server_context() {
   proxy::TlsContext context(SSL_CTX_new(TLS_server_method()));
+  SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);  // as a listener's
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(X509_new(), X509_free);
   X509_gmtime_adj(X509_getm_notBefore(certificate.get()), 0);
@@ -109,4 +110,48 @@ TEST_CASE("a client that wants an answer to each record and reads none is waited
   CHECK(ready.wait_for(std::chrono::seconds(0)) != std::future_status::ready);
   stream.interrupt();
   connection.io.run();
+}
+
+TEST_CASE("encrypted bytes count as written only when the socket has taken them") {
+  Connection connection;
+  auto& stream = *connection.stream;
+  std::vector<std::byte> sent(2 * proxy::TlsWire::burst_max + 5), received(sent.size());
+  for (std::size_t i = 0; i < sent.size(); ++i) sent[i] = static_cast<std::byte>(i % 251);
+  auto done = stream.write(sent);
+  CHECK(done.error == asio::error::would_block);
+  CHECK(done.size < proxy::TlsWire::burst_max);
+  // Larger buffers than the test's own, or each segment would wait for a delayed acknowledgement.
+  stream.socket().set_option(asio::socket_base::send_buffer_size(64 << 10));
+  connection.socket.set_option(asio::socket_base::receive_buffer_size(64 << 10));
+  auto reading = std::async(std::launch::async, [&] {
+    std::size_t size = 0;
+    for (std::size_t count = 0; size < received.size(); size += count)
+      if (SSL_read_ex(connection.client.get(), &received[size], received.size() - size, &count) != 1) break;
+    return size;
+  });
+  for (auto rest = std::span(sent).subspan(done.size); !rest.empty(); rest = rest.subspan(done.size)) {
+    std::this_thread::yield();
+    done = stream.write(std::vector(rest.begin(), rest.end()));  // from another place each time
+    if (done.error && done.error != asio::error::would_block) break;
+  }
+  stream.close();
+  CHECK(reading.get() == sent.size());
+  CHECK((received == sent));
+}
+
+TEST_CASE("records that were received with others can be read without a word from the socket") {
+  Connection connection;
+  auto& stream = *connection.stream;
+  for (const char byte : {'a', 'b'}) connection.send(byte);
+  CHECK_FALSE(connection.is_all_read());
+  REQUIRE(stream.read(std::span(connection.buffer).first(1)).size == 1);
+  REQUIRE(stream.socket().available() == 0);
+  auto ready = asio::co_spawn(connection.io, stream.wait_readable(), asio::use_future);
+  connection.io.run();
+  CHECK_FALSE(ready.get());
+  CHECK(stream.read(connection.buffer).size == 1);
+  CHECK(connection.buffer[0] == std::byte{'b'});
+  connection.socket.shutdown(proxy::tcp::socket::shutdown_send);
+  while (!stream.has_peer_ended()) std::this_thread::yield();
+  CHECK(stream.read(connection.buffer).error == asio::error::eof);
 }
