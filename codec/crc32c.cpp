@@ -150,6 +150,7 @@ CRC_INSTRUCTIONS std::uint32_t full(std::span<const std::byte> bytes) {
 
 CRC_INSTRUCTIONS std::uint32_t patch(std::uint32_t crc, std::uint64_t difference, std::uint32_t bytes_after) {
   auto raw = add_word(0, difference);
+  if (bytes_after >> 8 == 0) return crc ^ multiply_fast(shift_table[0][bytes_after], raw);
   if (bytes_after >> 16 != 0) {
     raw = multiply_fast(shift_table[2][bytes_after >> 16 & 0xff], raw);
     if (const auto n = bytes_after >> 24) raw = multiply_fast(shift_table[3][n], raw);
@@ -182,13 +183,14 @@ std::uint32_t crc32c(std::span<const std::byte> bytes) {
 
 std::uint32_t crc32c_patch(std::uint32_t crc, std::span<const std::byte, 8> before, std::span<const std::byte, 8> after,
                            std::uint64_t bytes_after) {
-  static const auto chosen = crc32c_hardware::is_available() ? crc32c_hardware::patch : crc32c_portable::patch;
+  static const bool has_hardware = crc32c_hardware::is_available();  // a branch costs less than a call by pointer
   assert(bytes_after <= UINT32_MAX);
   const auto word = [](std::span<const std::byte, 8> bytes) {
     return boost::endian::load_little_u64(reinterpret_cast<const unsigned char*>(bytes.data()));
   };
   const std::uint64_t difference = word(before) ^ word(after);
-  return chosen(crc, difference, static_cast<std::uint32_t>(bytes_after));
+  const auto count = static_cast<std::uint32_t>(bytes_after);
+  return has_hardware ? crc32c_hardware::patch(crc, difference, count) : crc32c_portable::patch(crc, difference, count);
 }
 
 }  // namespace codec

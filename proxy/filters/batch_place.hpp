@@ -22,6 +22,11 @@ struct BatchPlace {
   std::string topic() const { return topic_id ? topic_id->text() : topic_name; }
 
   void enter_by_name(std::span<const std::byte> name) {
+    // Successive requests mostly name the same topic.
+    if (!topic_id && !name.empty() &&
+        topic_name == std::string_view(reinterpret_cast<const char*>(name.data()), name.size()) &&
+        name.size() <= name_size_max)
+      return;
     // One byte more than topics have, so that it is not taken for another.
     topic_name.assign(reinterpret_cast<const char*>(name.data()), std::min(name.size(), name_size_max + 1));
     topic_id.reset();

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "codec/endpoints.hpp"
+#include "codec/plain_produce.hpp"
 #include "codec/walk.hpp"
 
 namespace proxy {
@@ -28,6 +30,8 @@ void MessageWalk::begin(const codec::Api& api, codec::Version version, std::uint
   part_ = Part::header;
   version_ = version;
   visitors_ = visitors;
+  may_be_plain_ = direction_ == Direction::request && api.request == &codec::produce::request &&
+                  visitors.roles().contain(codec::Role::records);
   if (direction_ == Direction::request) {
     message_ = api.request;
     walker_.restart(codec::headers::request, codec::request_header_version(api, version), size, {});
@@ -38,6 +42,10 @@ void MessageWalk::begin(const codec::Api& api, codec::Version version, std::uint
 }
 
 [[gnu::flatten]] StreamTurn MessageWalk::take(Bytes window) {
+  if (std::exchange(may_be_plain_, false) && walker_.left() <= window.size()) {
+    const auto request = window.first(walker_.left());
+    if (codec::PlainProduce(request, version_).is_plain()) return take_plain(request);
+  }
   auto rest = window;
   for (;;) {
     auto status = StreamStatus::none;
@@ -59,6 +67,27 @@ void MessageWalk::begin(const codec::Api& api, codec::Version version, std::uint
     }
     if (status != StreamStatus::none) return {window.size() - rest.size(), status};
   }
+}
+
+StreamTurn MessageWalk::take_plain(Bytes request) {
+  const auto* reached = request.data();
+  const auto on_field = [&](const codec::Walker::Step& step) {
+    reached = step.encoded.data();
+    return visit(step);
+  };
+  const auto on_records = [&](std::int32_t partition, Bytes records) {
+    place_.key.partition = partition;
+    for (; !records.empty(); records = records.subspan(pass_left_)) {
+      reached = records.data();
+      records_left_ = records.size();
+      if (read_entry(records) != StreamStatus::none) return false;
+    }
+    return true;
+  };
+  const bool is_read = codec::PlainProduce(request, version_).read(on_field, on_records);
+  records_left_ = pass_left_ = 0;
+  if (!is_read) return {static_cast<std::size_t>(reached - request.data()), StreamStatus::fault};
+  return {request.size(), StreamStatus::none};
 }
 
 inline bool MessageWalk::pass(Bytes& rest) {

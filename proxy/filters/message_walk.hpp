@@ -73,6 +73,7 @@ class MessageWalk {
   using Bytes = std::span<std::byte>;
 
   // Each consumes from the front of `rest`.
+  StreamTurn take_plain(Bytes request);
   StreamStatus read_fields(Bytes& rest);
   StreamStatus read_records(Bytes& rest);
   StreamStatus read_entry(Bytes rest);
@@ -90,6 +91,7 @@ class MessageWalk {
   const codec::Message* message_ = nullptr;
   codec::Version version_ = 0;
   Visitors visitors_;
+  bool may_be_plain_ = false;  // a Produce request of which nothing is read yet
   codec::Walker walker_{codec::headers::response, 0, 0};
   std::uint64_t records_left_ = 0;  // bytes of the records field behind the current entry
   std::uint64_t pass_left_ = 0;     // bytes of the current entry or part

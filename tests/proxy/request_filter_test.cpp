@@ -316,6 +316,25 @@ TEST_CASE("a checksum that was wrong stays wrong by the same bits") {
   CHECK(header.crc != codec::crc32c(std::span<const std::byte>(records).subspan(21)));
 }
 
+TEST_CASE("a Produce request with any one byte changed is judged alike whole and byte by byte") {
+  const auto version = static_cast<std::int16_t>(GENERATE(2, 3, 9, 13));
+  const auto original = produce_to(2, version, batch({}));
+  for (auto at = sizeof(codec::RequestHead); at < original.size(); ++at) {
+    for (const int value : {0, 1, 2, 0x7f, 0x80, 0xff}) {
+      auto frame = original;
+      frame[at] = static_cast<std::byte>(value);
+      Connection whole, cut;
+      const auto expected = cut.send(frame, 1), outcome = whole.send(frame);
+      CAPTURE(at, value);
+      REQUIRE(outcome.status == expected.status);
+      REQUIRE(whole.observer.batches.size() == cut.observer.batches.size());
+      if (outcome.status == Status::fault) continue;
+      REQUIRE(outcome.bytes == expected.bytes);
+      REQUIRE(whole.in_flight.empty() == cut.in_flight.empty());
+    }
+  }
+}
+
 TEST_CASE("bytes behind a request's last field pass") {
   const auto version = GENERATE(std::int16_t{3}, std::int16_t{9});
   auto out = produce_up_to_records(version);
