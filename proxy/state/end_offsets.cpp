@@ -1,5 +1,7 @@
 #include "proxy/state/end_offsets.hpp"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
 namespace proxy {
@@ -69,31 +71,59 @@ void EndOffsets::look_for_topic(std::unique_lock<std::mutex>& lock) {
   if (doubts_ >= doubts_max) wake_.notify();
 }
 
-// Not rd_kafka_query_watermark_offsets: it waits for a dead leader, whatever timeout it is given, until that comes
-// back.
-rd_kafka_resp_err_t EndOffsets::ask_now(Answer& answer) {
-  const auto query = [&](std::int64_t which, std::int64_t& offset) {
-    const KafkaOwned<rd_kafka_topic_partition_list_t, rd_kafka_topic_partition_list_destroy> list(
-        rd_kafka_topic_partition_list_new(1));
-    rd_kafka_topic_partition_list_add(list.get(), topic_.c_str(), answer.partition)->offset = which;
-    const auto error = rd_kafka_offsets_for_times(client_.get(), list.get(), timeout_ms);
-    offset = list->elems[0].offset;
-    return error == RD_KAFKA_RESP_ERR_NO_ERROR ? list->elems[0].err : error;
-  };
-  auto error = query(RD_KAFKA_OFFSET_BEGINNING, answer.first);
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = query(RD_KAFKA_OFFSET_END, answer.end);
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return error;
-  // Perhaps another leads it now; nothing else would make this client ask.
+void EndOffsets::learn_leaders() {
   const KafkaTopic topic(rd_kafka_topic_new(client_.get(), topic_.c_str(), nullptr));
   const rd_kafka_metadata_t* metadata = nullptr;
-  if (rd_kafka_metadata(client_.get(), 0, topic.get(), &metadata, timeout_ms) == RD_KAFKA_RESP_ERR_NO_ERROR)
-    rd_kafka_metadata_destroy(metadata);
-  return error;
+  if (rd_kafka_metadata(client_.get(), 0, topic.get(), &metadata, timeout_ms) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  leaders_.clear();
+  for (const auto& one : std::span(metadata->topics, static_cast<std::size_t>(metadata->topic_cnt)))
+    for (const auto& partition : std::span(one.partitions, static_cast<std::size_t>(one.partition_cnt)))
+      if (partition.leader >= 0) leaders_[partition.id] = partition.leader;
+  rd_kafka_metadata_destroy(metadata);
+}
+
+// The first partition, and others of its leader.
+std::vector<EndOffsets::Answer> EndOffsets::take_group(std::deque<std::int32_t>& queue, std::size_t size_max) const {
+  std::vector<Answer> group;
+  const auto leader = leaders_.find(queue.front());
+  const auto take = [&](std::int32_t partition) {
+    const auto other = leaders_.find(partition);
+    const bool joins = group.size() < size_max && leader != leaders_.end() && other != leaders_.end() &&
+                       other->second == leader->second;
+    if (!group.empty() && !joins) return false;
+    group.push_back({partition, 0, 0});
+    return true;
+  };
+  std::deque<std::int32_t> rest;
+  for (const auto partition : queue)
+    if (!take(partition)) rest.push_back(partition);
+  queue = std::move(rest);
+  return group;
+}
+
+// Not rd_kafka_query_watermark_offsets: it waits for a dead leader, whatever timeout it is given, until that comes
+// back.
+bool EndOffsets::ask_now(std::vector<Answer>& group) {
+  const auto query = [&](std::int64_t which, std::int64_t Answer::* offset) {
+    const KafkaOwned<rd_kafka_topic_partition_list_t, rd_kafka_topic_partition_list_destroy> list(
+        rd_kafka_topic_partition_list_new(static_cast<int>(group.size())));
+    for (const auto& answer : group)
+      rd_kafka_topic_partition_list_add(list.get(), topic_.c_str(), answer.partition)->offset = which;
+    if (rd_kafka_offsets_for_times(client_.get(), list.get(), timeout_ms) != RD_KAFKA_RESP_ERR_NO_ERROR) return false;
+    return std::ranges::all_of(group, [&](Answer& answer) {
+      const auto* found = rd_kafka_topic_partition_list_find(list.get(), topic_.c_str(), answer.partition);
+      answer.*offset = found->offset;
+      return found->err == RD_KAFKA_RESP_ERR_NO_ERROR && (which != RD_KAFKA_OFFSET_END || found->offset >= 0);
+    });
+  };
+  if (query(RD_KAFKA_OFFSET_BEGINNING, &Answer::first) && query(RD_KAFKA_OFFSET_END, &Answer::end)) return true;
+  learn_leaders();  // perhaps another leads them now; nothing else would make this client ask
+  return false;
 }
 
 void EndOffsets::run() {
   std::unique_lock lock(mutex_);
-  while (!is_stopping_) {
+  for (std::size_t retry_size = SIZE_MAX; !is_stopping_;) {
     if (doubts_ > 0 && doubts_ < doubts_max) {
       look_for_topic(lock);
       continue;
@@ -103,19 +133,15 @@ void EndOffsets::run() {
       continue;
     }
     if (fresh_.empty() && asked_.wait_for(lock, pause, [&] { return is_stopping_ || !fresh_.empty(); })) continue;
-    auto& queue = fresh_.empty() ? again_ : fresh_;
-    const auto partition = queue.front();
-    queue.pop_front();
-    Answer answer{partition, 0, 0};
+    auto group = fresh_.empty() ? take_group(again_, retry_size) : take_group(fresh_, SIZE_MAX);
     lock.unlock();
-    const auto error = ask_now(answer);
+    const bool is_answered = ask_now(group);
+    if (is_answered && leaders_.empty()) learn_leaders();
     lock.lock();
-    if (error != RD_KAFKA_RESP_ERR_NO_ERROR || answer.end < 0) {
-      again_.push_back(partition);
-      continue;
-    }
-    answers_.push_back(answer);
-    if (answers_.size() == 1) wake_.notify();
+    // One partition's error fails its whole group, so the groups shrink until it is alone.
+    retry_size = is_answered ? SIZE_MAX : group.size() / 2;
+    for (const auto& answer : group) is_answered ? answers_.push_back(answer) : again_.push_back(answer.partition);
+    if (is_answered && answers_.size() == group.size()) wake_.notify();
   }
 }
 

@@ -2,6 +2,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -15,7 +16,7 @@ namespace proxy {
 // Asks the leaders of a topic's partitions where they end, on a thread of its own, for librdkafka's call blocks, and
 // over connections of its own: on those of a consumer each answer waits for that to a fetch, half a second long. Who
 // has not been asked yet comes before who did not answer, so that a partition without a leader does not hold up the
-// others.
+// others. The partitions of one leader share their requests, or a distant cluster would take minutes.
 class EndOffsets {
  public:
   // `wake` is notified when there are answers, and must outlive this.
@@ -40,12 +41,15 @@ class EndOffsets {
  private:
   bool is_unknown_now();
   void look_for_topic(std::unique_lock<std::mutex>& lock);
-  rd_kafka_resp_err_t ask_now(Answer& answer);
+  void learn_leaders();
+  std::vector<Answer> take_group(std::deque<std::int32_t>& queue, std::size_t size_max) const;
+  bool ask_now(std::vector<Answer>& group);
   void run();
 
   KafkaClient client_;
   std::string topic_;
   Wake& wake_;
+  std::map<std::int32_t, std::int32_t> leaders_;  // by partition, as last seen; only of the thread
 
   std::mutex mutex_;  // of all below
   std::condition_variable asked_;
