@@ -86,11 +86,15 @@ bool is_starved(const Fetched& fetched, const FetchRequest& request) {
   return request.offset < end && !fetched.diverging_epoch && codec::take_batch(records).empty();
 }
 
-std::size_t FetchBudget::response_size_max() const {
+std::size_t FetchBudget::response_size_max(std::size_t partitions) const {
   // Under a rate limit, smaller responses keep the bursts short.
   const std::size_t ceiling = rate_max_ > 0 ? std::clamp<std::size_t>(rate_max_ / 4, 1 << 20, 48 << 20) : 48 << 20;
-  const auto shares = static_cast<std::size_t>(std::max(4L, 2 * (brokers_.use_count() - 1)));
-  return std::clamp<std::size_t>(std::min(memory_.capacity() / shares, memory_.available()), 1 << 20, ceiling);
+  const auto brokers = static_cast<std::size_t>(std::max(1L, brokers_.use_count() - 1));
+  // A lone partition gets one response per round trip, whose records are not copied. The one that is being written must
+  // leave its pool room for the next.
+  const auto share = brokers == 1 && partitions == 1 ? memory_.capacity() / 16 * 7
+                                                     : memory_.capacity() / std::max<std::size_t>(4, 2 * brokers);
+  return std::clamp<std::size_t>(std::min(share, memory_.available()), 1 << 20, ceiling);
 }
 
 Async<Semaphore::Permit> FetchBudget::admit(std::size_t bytes) {

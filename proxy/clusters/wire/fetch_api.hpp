@@ -52,7 +52,7 @@ class FetchBudget {
   // Held while a broker has a backlog to fetch.
   std::shared_ptr<const void> join() const { return brokers_; }
   // Large enough to fill a long link, and small enough that a slow broker leaves memory for the others.
-  std::size_t response_size_max() const;
+  std::size_t response_size_max(std::size_t partitions) const;
   // Waits for the rate limit and for memory.
   Async<Semaphore::Permit> admit(std::size_t bytes);
   void count_response(std::size_t bytes);

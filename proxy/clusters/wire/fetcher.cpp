@@ -42,13 +42,16 @@ Async<> Fetcher::exchange() {
   Semaphore::Permit memory;
   if (mode_ == FetchMode::backlog) {
     co_await channel_.ready(fetch_call);  // an unreachable or throttling broker holds no memory
-    message.size_max = budget_.response_size_max();
+    message.size_max = budget_.response_size_max(queue_.size());
     memory = co_await budget_.admit(message.size_max);
   }
   const auto newest = co_await channel_.ready(fetch_call);
   take_entries();
   if (in_flight_.empty()) co_return;
   const auto pools = share_out(message.size_max);
+  // A merge reads a whole run back with one request, and has reserved the memory for it.
+  if (mode_ == FetchMode::uncommitted)
+    message.size_max = std::max(message.size_max, static_cast<std::size_t>(in_flight_.front().item.request.size_max));
   for (const auto& entry : in_flight_) message.items.push_back(&entry.item);
   const auto& call = choose_call();
   const BrokerConnection::WriteBody write = std::bind_front(&FetchMessage::write, &message);

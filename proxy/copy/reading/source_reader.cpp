@@ -16,7 +16,8 @@ constexpr std::int32_t fetch_size_min = 16 << 10, first_fetch_size = 128 << 10, 
 // A partition whose writes keep up with its fetches gets larger ones, to fill a long link. A slow one gets smaller
 // ones, which leaves the memory to others. `queued` is how long the last slice waited for the writer.
 std::int32_t next_fetch_size(std::int32_t size, Scheduler::Duration queued) {
-  return std::clamp(queued < 5ms ? size * 4 : queued > 250ms ? size / 4 : size, fetch_size_min, fetch_size_max);
+  const std::int32_t growth = size <= first_fetch_size ? 16 : 4;
+  return std::clamp(queued < 5ms ? size * growth : queued > 250ms ? size / 4 : size, fetch_size_min, fetch_size_max);
 }
 
 BatchFingerprint fingerprint_of(std::span<const std::byte> batch) {
@@ -77,6 +78,7 @@ Async<> SourceReader::run(kafka::FetchRequest request, std::optional<BatchFinger
     while (!slices_.empty()) co_await scheduler.wait(consumed_);
     if (request.mode == FetchMode::backlog && !is_first)
       request.size_max = next_fetch_size(request.size_max, scheduler.now() - queued_at);
+    request.size_max = std::max(request.size_max, static_cast<std::int32_t>(wanted_size_));
   }
 }
 

@@ -14,6 +14,9 @@ class SourceReader {
 
   // The next slice, if it has arrived. Throws the reader's error after the last slice.
   std::optional<LogSlice> next();
+  bool has_slice() const { return !slices_.empty(); }
+  // For a writer that is slow unless it gets this many bytes at a time.
+  void fetch_at_least(std::size_t size) { wanted_size_ = size; }
 
  private:
   Async<> run(kafka::FetchRequest request, std::optional<BatchFingerprint> last_batch);
@@ -24,6 +27,7 @@ class SourceReader {
   Signal& changed_;
   std::function<void(const kafka::Fetched&)> on_response_;
   std::list<LogSlice> slices_;
+  std::size_t wanted_size_ = 0;
   Signal consumed_;
   Async<> task_;
 };

@@ -17,6 +17,9 @@ using codec::RecordBatchHeader;
 constexpr std::size_t small_batch = 16 << 10;
 // Recompression pays only when a partition lags, which this many batches in one response indicate.
 constexpr std::size_t lagging_batch_count = 32;
+// A partition with such slices streams as fast as its five batches in flight allow. Uncompressed ones are then joined
+// even if they are not small, which costs only a copy.
+constexpr std::size_t bulk_slice_size = 4 << 20, small_bulk_batch = 256 << 10;
 constexpr std::size_t null_record_size_max = 18;  // bytes
 // A longer hole gets batches of its own, which can be compressed whatever codec the topic's consumers support.
 constexpr std::int64_t inline_hole_max = 1000;
@@ -41,6 +44,7 @@ WritePlan::WritePlan(const LogSlice& slice, std::size_t batch_size_max, Filler f
       batch_size_max_(batch_size_max),
       filler_(filler),
       limit_(limit),
+      is_bulk_(filler == Filler::markers && slice.fetched.records.size() >= bulk_slice_size),
       position_(slice.from),
       end_{-1, slice.from} {
   select_batches(slice);
@@ -82,12 +86,18 @@ std::optional<Write> WritePlan::next() {
   return reader_ ? rewrite_records() : pass_batch();
 }
 
+bool WritePlan::is_small(std::size_t index) const {
+  const auto head = codec::load<RecordBatchHeader>(batches_[index]);
+  return batches_[index].size() <
+         (is_bulk_ && compression_of(head) == Compression::none ? small_bulk_batch : small_batch);
+}
+
 // Whether the batch at `index` can join the one before it.
 bool WritePlan::is_mergeable(std::size_t index, Compression compression) const {
   if (index >= batches_.size()) return false;
   const auto head = codec::load<RecordBatchHeader>(batches_[index]);
   if (filler_ == Filler::null_records) return compression_of(head) == compression;
-  if (batches_[index].size() >= small_batch) return false;
+  if (!is_small(index)) return false;
   if (compression != Compression::none && batches_.size() < lagging_batch_count) return false;
   return compression_of(head) == compression &&
          head.base_offset == codec::load<RecordBatchHeader>(batches_[index - 1]).last_offset() + 1;
@@ -98,7 +108,7 @@ bool WritePlan::needs_rewrite() const {
   const auto size = batches_[index_].size();
   return !is_dense(head) || head.base_offset < position_ || head.has_append_time() || head.last_offset() >= limit_ ||
          (size > batch_size_max_ && head.record_count > 1) ||
-         (size < small_batch && is_mergeable(index_ + 1, compression_of(head)));
+         (is_small(index_) && is_mergeable(index_ + 1, compression_of(head)));
 }
 
 void WritePlan::open_batch() {
@@ -123,8 +133,8 @@ void WritePlan::next_record() {
 // The limit applies before compression, which can also add a little.
 std::size_t WritePlan::rewritten_size_max(Compression compression) const {
   constexpr std::size_t headers_size = 128;
-  const auto size =
-      std::min<std::size_t>(compression == Compression::none ? 128 << 10 : 1 << 20, batch_size_max_ / 4 * 3);
+  const auto size = std::min<std::size_t>(compression == Compression::none && !is_bulk_ ? 128 << 10 : 1 << 20,
+                                          batch_size_max_ / 4 * 3);
   return size - std::min(size, headers_size);
 }
 

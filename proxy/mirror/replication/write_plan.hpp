@@ -31,6 +31,7 @@ class WritePlan {
  private:
   void select_batches(const LogSlice& slice);
   codec::RecordBatchHeader header() const;
+  bool is_small(std::size_t index) const;
   bool is_mergeable(std::size_t index, codec::Compression compression) const;
   bool needs_rewrite() const;
   void open_batch();
@@ -46,6 +47,7 @@ class WritePlan {
   Filler filler_;
   std::int64_t limit_;
   std::vector<std::span<std::byte>> batches_;  // those with committed records
+  bool is_bulk_;
   std::int64_t position_;
   EpochMark end_;
   Obstacle obstacle_ = Obstacle::none;

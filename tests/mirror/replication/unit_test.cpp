@@ -324,4 +324,13 @@ TEST_CASE("a semaphore grants in order, skips cancelled waiters, and lets an ove
   CHECK(last.is_done());
 }
 
+TEST_CASE("uncompressed batches of a large slice are joined although they are not small") {
+  FixedLog log;
+  const int count = GENERATE(100, 300);
+  for (int i = 0; i < count; ++i) log.add(i, 1, large);
+  const auto writes = log.plan();
+  CHECK(writes.size() == (count == 100 ? 100 : 8));
+  CHECK(written(writes) == log.records);
+}
+
 }  // namespace simulation
