@@ -16,6 +16,7 @@
 #include "config/document.hpp"
 #include "config/fingerprint.hpp"
 #include "config/merges.hpp"
+#include "config/mirror_maker.hpp"
 #include "config/mirrors.hpp"
 #include "config/ports.hpp"
 #include "config/reader.hpp"
@@ -256,7 +257,11 @@ std::optional<std::string> process_environment(std::string_view name) {
 }
 
 Loaded load_text(std::string_view yaml, std::string file_name, const Environment& environment) {
-  const Document document = parse_document(yaml, file_name);
+  Document document = parse_document(yaml, file_name);
+  const auto is_version = [](const Entry& entry) { return entry.key->text == "version"; };
+  if (!document.root || std::ranges::none_of(document.root->entries, is_version)) {
+    if (auto foreign = recognize_mirror_maker(yaml, file_name)) document.problems = {std::move(*foreign)};
+  }
   if (!document.problems.empty()) {
     Loaded unread{{}, document.problems, {}};
     unread.config.fingerprint = std::hash<std::string_view>()(yaml);
