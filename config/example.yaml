@@ -92,10 +92,12 @@ merges:
     source:
       bootstrap_servers: [kafka.africa.example:9092]
     topics: [orders]
-    into: all-orders                  # without it each topic keeps its name
+    into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
     # listener: {bootstrap_servers: ["mirrorpid.example:19092"]}  # without it the merge maps the IDs itself
+    # batches: join                   # small batches become large ones, under one ID instead of their producers'
+    # origin_header: origin           # each record gets this header, with the merge's name
     # pipelining: off                 # one acknowledged request per batch, for gateways that drop acks=0 requests
     # A mirror's exclude, group, rate_max, memory_max, session_timeout and replication_factor apply too.
 

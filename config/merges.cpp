@@ -4,6 +4,7 @@
 #include <boost/regex.hpp>
 
 #include "config/mirrors.hpp"
+#include "config/topic_template.hpp"
 
 namespace config {
 namespace {
@@ -29,13 +30,15 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
   const Section section(
       reader, node, node.place,
       {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region", "listener", "group",
-       "rate_max", "memory_max", "session_timeout", "replication_factor", "pipelining"});
+       "rate_max", "memory_max", "session_timeout", "replication_factor", "pipelining", "batches", "origin_header"});
   Merge merge;
   read_copy(reader, node, section, config, names, merge);
   merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
   section.read("into", merge.into, parse_merged_topic);
   section.read("partitions", merge.partitions, parse_partition_count);
   section.read("chained", merge.chained, parse_chained);
+  section.read("batches", merge.batches, parse_batches);
+  section.read("origin_header", merge.origin_header, parse_header_name);
   const auto region = section.read("region", merge.region, parse_region);
   if (const Entry* listener = section.find("listener"))
     merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
@@ -95,7 +98,29 @@ const Cluster& readable_destination_of(const Config& config, const Merge& merge)
 Parsed<std::string> parse_merged_topic(std::string_view text) {
   if (text.empty()) return parse_not_empty(text);
   if (text.starts_with("__")) return {{}, "begins with __, which is reserved for internal topics"};
-  return parse_topic_part(text);
+  const auto pattern = TopicTemplate::parse(text);
+  const auto fixed = pattern ? pattern->prefix + pattern->suffix : std::string(text);
+  if (fixed.find_first_of("{}") != std::string::npos)
+    return {{}, "has braces, which are allowed only around one {topic}, as in eu.{topic}"};
+  auto parsed = parse_topic_part(pattern && !fixed.empty() ? pattern->name_for("t") : fixed);
+  if (parsed.value && !fixed.empty()) parsed.value = text;
+  return parsed;
+}
+
+Parsed<Batches> parse_batches(std::string_view text) {
+  return parse_choice<Batches>(text, {{"keep", Batches::keep}, {"join", Batches::join}});
+}
+
+Parsed<std::string> parse_header_name(std::string_view text) {
+  constexpr std::size_t size_max = 200;
+  if (text.empty()) return parse_not_empty(text);
+  if (text.size() > size_max || !std::ranges::all_of(text, [](char letter) { return letter > ' ' && letter <= '~'; }))
+    return {{}, "is not a header's name: use up to 200 ASCII characters without spaces, such as origin"};
+  // Such a name would stay in every record. These are a forgotten value, a switch, and a name with a value.
+  if (text.starts_with('-') || text.find('=') != std::string_view::npos || text == "true" || text == "false" ||
+      text == "on" || text == "off")
+    return {{}, "must be the header's name alone, such as origin. Leave the setting out for no header"};
+  return {std::string(text), {}};
 }
 
 Parsed<std::int32_t> parse_partition_count(std::string_view text) {

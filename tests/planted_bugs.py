@@ -65,7 +65,11 @@ STANDBY_BUGS = [
 ]
 MERGE_BUGS = [
     Bug("a match without the ID", "proxy/merge/destination_scan.cpp", "there.producer_id != *stored_id", "false"),
-    Bug("equal sequences of two partitions", "proxy/merge/outgoing_batches.cpp", " || is_shifted", ""),
+    Bug("equal sequences of two partitions", "proxy/merge/labels.cpp", " || is_shifted", ""),
+    Bug("joined batches of another source", "proxy/merge/destination_scan.cpp",
+        "*stored_id != header_.producer_id", "false"),
+    Bug("a header that hides a record", "proxy/merge/destination_scan.cpp", "stored.has_content_of(sent) &&",
+        "stored.content == sent.content &&"),
     Bug("no wait for late batches", "proxy/merge/recognition.cpp", "has_waited && !has_found", "true"),
     Bug("a position only in the group", "proxy/merge/position.cpp", "commit : facts.stored)", "commit : commits)"),
     Bug("offsets without their epoch", "proxy/merge/takeover.cpp", "if (mark.epoch < 0 || ", "if (true || "),

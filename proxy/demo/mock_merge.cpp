@@ -17,7 +17,7 @@ Async<> copy_batches(kafka::Client& source, kafka::Client& destination, TopicPar
   for (kafka::FetchRequest request; request.offset < end;) {
     const auto slice = co_await read_slice(view, request);
     if (slice.to == slice.from) throw std::runtime_error("the source's log ends early");
-    MergePlan plan(slice, SIZE_MAX);
+    MergePlan plan(slice, {});
     for (auto write = plan.next(); write; write = plan.next())
       co_await destination.produce(to, leader, write->batch, none);
     request.offset = slice.to;

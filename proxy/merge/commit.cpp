@@ -47,7 +47,8 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
     std::from_chars(digits.data(), digits.data() + digits.size(), value);
     return value;
   };
-  const auto partition = number("partition"), offset = number("offset");
+  const auto joining = number("joining");
+  const auto partition = joining >= 0 ? joining : number("partition"), offset = number("offset");
   if (partition < 0 || partition > INT32_MAX || offset < 0) return std::nullopt;
   return CommitDetails{static_cast<std::int32_t>(partition),
                        offset,
@@ -58,7 +59,8 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
                        std::clamp<std::int64_t>(number("serial"), 0, INT64_MAX / 2),
                        static_cast<std::uint64_t>(std::max<std::int64_t>(number("doubts"), 0)),
                        parse_marks(value_of(text, "marks")),
-                       parse_watches(value_of(text, "watches"))};
+                       parse_watches(value_of(text, "watches")),
+                       joining >= 0};
 }
 
 }  // namespace
@@ -91,10 +93,14 @@ mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::To
   return id;
 }
 
+// Release 0.4 would not find joined batches, and send their records again in silence. It counts a doubt if the commit
+// names another partition than its own.
 std::string text_of(const CommitDetails& details) {
-  auto text =
-      fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}", details.partition,
-                  details.offset, details.is_shifted, details.is_clean, details.complete_at, details.first_partitions);
+  const bool is_joining = details.is_joining && !details.is_clean;
+  auto text = fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}",
+                          is_joining ? INT32_MAX : details.partition, details.offset, details.is_shifted,
+                          details.is_clean, details.complete_at, details.first_partitions);
+  if (is_joining) text += fmt::format(" joining={}", details.partition);
   if (details.serial > 0) text += fmt::format(" serial={}", details.serial);
   if (details.doubts > 0) text += fmt::format(" doubts={}", details.doubts);
   for (const auto* lead = " marks="; const auto& mark : details.marks)

@@ -42,6 +42,7 @@ struct CommitDetails {
   std::uint64_t doubts = 0;           // of all owners
   Marks marks = {};                   // none: release 0.4 has made the commit
   std::vector<Watch> watches = {};    // the oldest first
+  bool is_joining = false;            // batches from the position on may be stored joined
 
   bool operator==(const CommitDetails&) const = default;
 };

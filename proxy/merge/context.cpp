@@ -26,6 +26,7 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       source(source_client),
       destination(destination_client),
       mapper(std::move(id_mapper)),
+      renaming(config::TopicTemplate::parse(merge.into)),
       group(group_of(merge, destination.metadata().cluster_id)),
       origin(source, destination.metadata().cluster_id, merge.state_topic),
       own_ids(destination, source.metadata().cluster_id, merge.state_topic),
@@ -36,6 +37,11 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       may_pipeline(merge.pipelining),
       comparisons_(scheduler, merge.memory_max / 2),
       context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
+
+std::string MergeClusters::destination_of(const std::string& topic) const {
+  if (renaming) return renaming->name_for(topic);
+  return config.into.empty() ? topic : config.into;
+}
 
 TopicPartition MergeClusters::destination_of(const TopicPartition& partition) const {
   return {destination_of(partition.topic), partition.partition % config.partitions.value_or(INT32_MAX)};

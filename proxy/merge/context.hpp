@@ -1,5 +1,6 @@
 #pragma once
 #include "config/config.hpp"
+#include "config/topic_template.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/context.hpp"
@@ -10,7 +11,7 @@
 
 namespace proxy {
 
-// The default group of the merges into this topic. Empty: of those whose topics keep their names.
+// The default group of the merges with this `into`. Empty: of those whose topics keep their names.
 std::string merge_group(const std::string& destination_id, const std::string& into);
 
 // The instances' consumer group at the source.
@@ -23,9 +24,7 @@ class MergeClusters {
   MergeClusters(const config::Merge& merge, kafka::Client& source_client, kafka::Client& destination_client,
                 std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease);
 
-  const std::string& destination_of(const std::string& topic) const {
-    return config.into.empty() ? topic : config.into;
-  }
+  std::string destination_of(const std::string& topic) const;
   TopicPartition destination_of(const TopicPartition& partition) const;
   // How many partitions of the destination a topic with this many writes to.
   std::int32_t partitions_for(std::int32_t count) const { return std::min(count, config.partitions.value_or(count)); }
@@ -41,8 +40,9 @@ class MergeClusters {
   kafka::Client& source;
   kafka::Client& destination;
   const std::unique_ptr<IdMapper> mapper;
-  const std::string group;         // the instances' consumer group at the source
-  Origin origin;                   // the destination's IDs at the source
+  const std::optional<config::TopicTemplate> renaming;  // `into`, if it is a template
+  const std::string group;                              // the instances' consumer group at the source
+  Origin origin;                                        // the destination's IDs at the source
   Origin own_ids;                  // the source's IDs at the destination, for commands that map none themselves
   PositionStore positions;         // at the destination
   PositionStore source_positions;  // of the merges into the source

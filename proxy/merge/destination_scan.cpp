@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <cstring>
+
 #include "codec/frame.hpp"
 
 namespace proxy {
@@ -9,31 +11,38 @@ namespace {
 
 using Header = codec::RecordBatchHeader;
 
+constexpr const char* batches_differ = "the stored batches differ from the source's: one was compacted or lost";
+constexpr const char* id_is_unknown =
+    "the proxy does not name the producer's ID: it is of release 0.3, or the salt has expired";
+
 // A broker sets the fields before the attributes, and the proxy changes the ID.
 bool is_equal_but_for_id(std::span<const std::byte> a, std::span<const std::byte> b) {
   constexpr std::size_t begin = offsetof(Header, attributes), id = offsetof(Header, producer_id),
                         rest = offsetof(Header, producer_epoch);
   return a.size() == b.size() && std::ranges::equal(a.subspan(begin, id - begin), b.subspan(begin, id - begin)) &&
-         std::ranges::equal(a.subspan(rest), b.subspan(rest));
+         std::memcmp(a.data() + rest, b.data() + rest, a.size() - rest) == 0;
 }
 
-// Sequences wrap from 2^31 - 1 to 0.
-std::int64_t sequences_between(const Header& earlier, const Header& later) {
-  return (std::int64_t{later.base_sequence} - earlier.base_sequence) & INT32_MAX;
-}
-
-bool is_same_record(const RecordDigest& stored, const Header& stored_header, const RecordDigest& sent) {
-  return stored.content == sent.content && (stored.timestamp == sent.timestamp || stored_header.has_append_time());
+bool is_same_record(const HashedRecord& stored, const Header& stored_header, const HashedRecord& sent) {
+  return stored.has_content_of(sent) && (stored.timestamp == sent.timestamp || stored_header.has_append_time());
 }
 
 // An earlier owner may have split the batch, so the stored one can be shorter.
 bool begins_with(std::span<const std::byte> sent, std::span<const std::byte> stored) {
   const auto header = codec::load<Header>(stored);
   if (header.record_count != header.last_offset_delta + 1) return false;
-  const auto there = digests_of(stored), here = digests_of(sent);
+  const auto there = hash_records(stored), here = hash_records(sent);
   return !there.empty() && there.size() <= here.size() &&
          std::equal(there.begin(), there.end(), here.begin(),
-                    [&](const RecordDigest& a, const RecordDigest& b) { return is_same_record(a, header, b); });
+                    [&](const HashedRecord& a, const HashedRecord& b) { return is_same_record(a, header, b); });
+}
+
+bool has_first_record(std::span<const std::byte> stored, std::span<const std::byte> sent) {
+  const auto header = codec::load<Header>(stored);
+  const auto here = hash_records(sent);
+  return !here.empty() && std::ranges::any_of(hash_records(stored), [&](const HashedRecord& there) {
+    return is_same_record(there, header, here.front());
+  });
 }
 
 }  // namespace
@@ -50,8 +59,8 @@ Likeness compare_batches(std::span<const std::byte> stored, std::span<const std:
     return {there.record_count};
   // A batch that follows shortly would be sent again, too.
   constexpr std::int64_t nearby = 1 << 16;
-  return {.is_possible = sequences_between(there, here) <= there.last_offset_delta ||
-                         sequences_between(here, there) <= here.last_offset_delta + nearby};
+  return {.is_possible = sequences_between(there.base_sequence, here.base_sequence) <= there.last_offset_delta ||
+                         sequences_between(here.base_sequence, there.base_sequence) <= here.last_offset_delta + nearby};
 }
 
 std::uint64_t batch_key(const Header& header, std::int64_t stored_id) {
@@ -64,10 +73,12 @@ void DestinationScan::extend_to(std::int64_t end) {
   if (end >= offset_) return;
   obstacle_ = "the destination's log was truncated";
   offset_ = end;
+  records_.clear();
 }
 
-Async<std::int32_t> DestinationScan::find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id) {
-  return evidence_ == Evidence::ids ? find_batch(sent, stored_id) : find_records(sent);
+Async<std::int32_t> DestinationScan::find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                                          const JoinedPlace* place) {
+  return evidence_ == Evidence::ids ? find_batch(sent, stored_id, place) : find_records(sent);
 }
 
 // Empty: fetch() must come first.
@@ -97,10 +108,15 @@ void DestinationScan::note_found(std::int64_t to) {
   doubt_.clear();
 }
 
-Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
-                                                std::optional<std::int64_t> stored_id) {
+Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                                                const JoinedPlace* place) {
   constexpr std::size_t passed_max = 100'000;
-  while (offset_ < end_) {
+  while (!is_at_end()) {
+    if (place != nullptr && !records_.empty()) {
+      if (const auto count = take_joined(sent, *place); count > 0) co_return count;
+      continue;
+    }
+    const auto from = offset_;
     const auto stored = next_batch();
     if (stored.empty()) {
       const bool has_more = co_await fetch();
@@ -114,21 +130,66 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
     }
     if (header_.producer_id < mapping::no_producer_id.value && passed_.size() < passed_max)
       passed_.insert(batch_key(header_, header_.producer_id));
-    if (likeness.is_possible)
-      doubt_ = stored_id ? "the stored batches differ from the source's: one was compacted or lost"
-                         : "the proxy does not name the producer's ID: it is of release 0.3, or the salt has expired";
+    if (likeness.is_possible) doubt_ = stored_id ? batches_differ : id_is_unknown;
+    if (place == nullptr || !JoinedSpan::of(header_)) continue;
+    const bool holds = co_await holds_joined(stored, sent, *place);
+    if (holds) open_records(stored, from);
   }
   co_return 0;
 }
 
+// Whether the joined batch that was just looked at stands for the place. A later one of the source raises a doubt.
+Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                                          const JoinedPlace& place) {
+  constexpr std::int64_t following_max = 1 << 22;  // other partitions' sequences are rarely that near
+  const auto span = *JoinedSpan::of(header_);
+  const bool covers = span.covers(place.sequence);
+  if (!covers && sequences_between(place.sequence, span.sequence) >= std::min(place.following, following_max))
+    co_return false;
+  const auto stored_id = co_await place.stored_id();
+  if (!stored_id) {
+    if (covers && has_first_record(stored, sent)) doubt_ = id_is_unknown;
+    co_return false;
+  }
+  if (*stored_id != header_.producer_id) co_return false;
+  if (!covers) doubt_ = batches_differ;
+  co_return covers;
+}
+
+// Returns how many of the first records the rest of the joined batch has. If none, the scan leaves that batch.
+std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const JoinedPlace& place) {
+  const auto span = *JoinedSpan::of(header_);
+  const auto wanted = hash_records(sent);
+  const auto is_next = [&](std::size_t index) {
+    return !records_.empty() && index < wanted.size() && is_same_record(records_.front(), header_, wanted[index]);
+  };
+  std::size_t count = 0;
+  if (span.covers(place.sequence)) {
+    // The source may have removed records since, and the gaps can be on either side of this one.
+    const auto latest = header_.base_offset + sequences_between(span.sequence, place.sequence);
+    while (!records_.empty() && records_.front().offset < latest &&
+           (records_.front().offset < latest - span.gaps || !is_next(0)))
+      records_.pop_front();
+    for (; is_next(count); ++count, records_.pop_front()) note_found(records_.front().offset + 1);
+    if (count == 0) doubt_ = batches_differ;
+  }
+  if (count == 0) records_.clear();
+  return static_cast<std::int32_t>(count);
+}
+
+void DestinationScan::open_records(std::span<const std::byte> stored, std::int64_t from) {
+  for (const auto& record : hash_records(stored))
+    if (record.offset >= from) records_.push_back(record);
+}
+
 Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sent) {
-  const auto wanted = digests_of(sent);
+  const auto wanted = hash_records(sent);
   std::size_t count = 0;
   while (count < wanted.size() && !is_at_end()) {
     if (!records_.empty()) {
       const auto& stored = records_.front();
       if (evidence_ == Evidence::content ? is_same_record(stored, header_, wanted[count])
-                                         : stored.content == wanted[count].content) {
+                                         : stored.has_content_of(wanted[count])) {
         note_found(records_.front().offset + 1);
         ++count;
       }
@@ -141,8 +202,7 @@ Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sen
       const bool has_more = co_await fetch();
       if (!has_more) break;
     } else if (!header_.is_control()) {
-      for (const auto& record : digests_of(stored))
-        if (record.offset >= from) records_.push_back(record);
+      open_records(stored, from);
     }
   }
   co_return static_cast<std::int32_t>(count);

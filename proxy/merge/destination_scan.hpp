@@ -3,7 +3,8 @@
 #include <unordered_set>
 
 #include "proxy/copy/reading/read.hpp"
-#include "proxy/copy/reading/record_digest.hpp"
+#include "proxy/merge/hashed_records.hpp"
+#include "proxy/merge/labels.hpp"
 
 namespace proxy {
 
@@ -20,12 +21,21 @@ struct Likeness {
 };
 
 // Compares a batch in the destination's log with one that a merge sends. `stored_id` is what the proxy makes of the
-// latter's producer ID, if that is known. The destination may have recompressed the batch, or stamped it.
+// latter's producer ID, if that is known. The destination may have recompressed the batch, or stamped it, and its
+// records may have an origin header.
 Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
                          std::optional<std::int64_t> stored_id);
 
 // Stands for a stored batch's ID, epoch and sequence.
 std::uint64_t batch_key(const codec::RecordBatchHeader& header, std::int64_t stored_id);
+
+// Where a batch is in its source, for the case that its records were sent in joined batches.
+struct JoinedPlace {
+  std::int32_t sequence;   // see sequence_of_offset()
+  std::int64_t following;  // how many offsets from there on may have been sent
+  // What the proxy makes of the source's ID for joined batches, if that is known.
+  std::function<Async<std::optional<std::int64_t>>()> stored_id;
+};
 
 // Looks for a merge's batches, in their order, between those of the partition's other writers.
 class DestinationScan {
@@ -40,7 +50,8 @@ class DestinationScan {
   // `end` must not be above the high watermark.
   void extend_to(std::int64_t end);
   // Returns how many of the batch's first records it has found. 0: the scan has reached its end, or cannot go on.
-  Async<std::int32_t> find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id);
+  Async<std::int32_t> find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                           const JoinedPlace* place = nullptr);
   // Frees the fetched records.
   void pause() { unread_ = {}; }
 
@@ -58,7 +69,12 @@ class DestinationScan {
 
  private:
   std::span<const std::byte> next_batch();
-  Async<std::int32_t> find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id);
+  Async<std::int32_t> find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                                 const JoinedPlace* place);
+  Async<bool> holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                           const JoinedPlace& place);
+  std::int32_t take_joined(std::span<const std::byte> sent, const JoinedPlace& place);
+  void open_records(std::span<const std::byte> stored, std::int64_t from);
   Async<std::int32_t> find_records(std::span<const std::byte> sent);
   void note_found(std::int64_t to);
   Async<bool> fetch();
@@ -72,7 +88,7 @@ class DestinationScan {
   std::size_t size_ = 0;
   kafka::Fetched unread_;
   codec::RecordBatchHeader header_{};  // of the last batch that was looked at
-  std::deque<RecordDigest> records_;   // its rest, if the content is compared
+  std::deque<HashedRecord> records_;   // its rest, if it is joined or the content is compared
   std::unordered_set<std::uint64_t> passed_;
   std::string obstacle_, doubt_;
   bool is_denied_ = false;

@@ -12,6 +12,7 @@ inline constexpr FindingType foreign_group{"foreign_group"};
 inline constexpr FindingType position_not_kept{"position_not_kept"};
 inline constexpr FindingType not_merged{"not_merged"};
 inline constexpr FindingType topics_differ{"topics_differ"};
+inline constexpr FindingType topic_left_out{"topic_left_out"};
 
 // Of a partition.
 inline constexpr FindingType position_missing{"position_missing"};
@@ -24,10 +25,11 @@ inline constexpr FindingType position_reset{"position_reset"};
 inline constexpr FindingType records_deleted{"records_deleted"};
 inline constexpr FindingType run_damaged{"run_damaged"};
 inline constexpr FindingType runs_unchecked{"unchecked"};
+inline constexpr FindingType small_batches{"small_batches"};
 // These are stored with the partition's position, for `status`.
-inline constexpr std::array of_partitions{&position_missing, &source_moved,          &blocked,     &position_inferred,
-                                          &source_truncated, &destination_truncated, &run_damaged, &runs_unchecked,
-                                          &position_reset,   &records_deleted};
+inline constexpr std::array of_partitions{&position_missing, &source_moved,          &blocked,      &position_inferred,
+                                          &source_truncated, &destination_truncated, &run_damaged,  &runs_unchecked,
+                                          &position_reset,   &records_deleted,       &small_batches};
 
 // Only of `status`.
 inline constexpr FindingType unmatched{"unmatched"};

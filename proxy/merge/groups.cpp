@@ -84,7 +84,8 @@ Async<bool> is_being_merged(const MergeRoute& route) {
 Async<std::vector<MergeCommit>> read_former_commits(const MergeRoute& route, std::string cluster_id,
                                                     std::string topic) {
   std::vector<MergeCommit> found;
-  const std::array names{std::string(), topic};
+  std::vector names{std::string(), topic};
+  if (route.clusters.renaming) names.push_back(route.clusters.config.into);
   for (const auto& into : names) {
     const auto commits = co_await commits_of(route, merge_group(cluster_id, into));
     if (auto commit = find_commit(*commits, route.from); commit && commit->pair) found.push_back(std::move(*commit));
@@ -123,15 +124,18 @@ Async<bool> needs_shift(const MergeRoute& route) {
   const bool is_alone = config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == route.from.topic &&
                         route.from.partition == route.to.partition &&
                         (namesake == topics.end() || namesake->second.partitions() == 0);
-  // Other merges find only those in the default groups.
-  if (!is_alone || !config.group.empty()) co_return true;
+  // Other merges find only those in the default groups that are named after a topic.
+  if (!is_alone || !config.group.empty() || route.clusters.renaming) co_return true;
   const auto peer = co_await find_unshifted_peer(route);
   co_return peer.has_value();
 }
 
 Async<bool> has_opposite_merge(const MergeRoute& route) {
   const auto& clusters = route.clusters;
-  const std::array names{std::string(), route.from.topic};
+  std::vector names{std::string(), route.from.topic};
+  const auto &own = route.from.topic, &other = route.to.topic;
+  for (auto at = own.find(other); at != std::string::npos && own != other; at = own.find(other, at + 1))
+    names.push_back(std::string(own).replace(at, other.size(), config::topic_placeholder));
   for (const auto& into : names) {
     const kafka::Group group{merge_group(clusters.source.metadata().cluster_id, into)};
     try {
@@ -198,6 +202,7 @@ Async<bool> is_open_at_group(const MergeRoute& route, CommitDetails details) {
   if (!commit || !commit->details || !commit->is_for(route.settings)) co_return false;
   const auto& stored = *commit->details;
   co_return !stored.is_clean && stored.partition == details.partition && stored.is_shifted == details.is_shifted &&
+      stored.is_joining == details.is_joining &&
       (details.watches.empty() || std::ranges::count(stored.watches, details.watches.back()) > 0);
 }
 

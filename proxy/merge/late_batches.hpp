@@ -1,36 +1,47 @@
 #pragma once
-#include <unordered_set>
+#include <map>
+#include <unordered_map>
 
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/merge/context.hpp"
 
 namespace proxy {
 
-using BatchKeys = std::unordered_set<std::uint64_t>;  // see batch_key()
+// A stretch of the source, by which its batches are known at the destination.
+struct SourceBatches {
+  OffsetRange range = {};
+  std::unordered_map<std::uint64_t, std::int64_t> offsets = {};  // of those that are not joined, by batch_key()
 
-// The keys of the longest run that can begin at the first of these offsets of the source.
-Async<BatchKeys> keys_of_run(const MergeRoute& route, LogPair logs, bool is_shifted, OffsetRange offsets);
+  bool empty() const { return range.from >= range.to; }
+};
+
+// Up to 2,000 batches or 1 MiB. A late run begins at the first of these offsets, so its beginning shows it.
+Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool is_shifted, OffsetRange offsets);
 
 // A request can arrive after the search for it has ended, as from a frozen machine or behind a quota. Nothing can keep
-// it out, so this watches the destination for a second copy of the batches that were sent again.
+// it out, so this watches the destination for a second copy of the records that were sent again.
 class LateBatches {
  public:
   static constexpr std::chrono::milliseconds duration = std::chrono::minutes(10);
 
-  LateBatches(const MergeRoute& route, const Watch& watch, BatchKeys keys)
-      : route_(route), watch_(watch), offset_(watch.offset), keys_(std::move(keys)) {}
+  LateBatches(const MergeRoute& route, const Watch& watch, SourceBatches batches)
+      : route_(route), watch_(watch), offset_(watch.offset), batches_(std::move(batches)) {}
 
-  // Reads what was appended since the last call. Returns whether a batch is there twice, which ends the watch.
+  // Reads what was appended since the last call. Returns whether a record is there twice, which ends the watch.
   Async<bool> look();
-  bool is_over() const { return keys_.empty(); }
+  bool is_over() const { return batches_.empty(); }
   const Watch& watch() const { return watch_; }
 
  private:
+  Async<std::optional<OffsetRange>> origin_of(codec::RecordBatchHeader stored);
+  bool see(OffsetRange offsets);
+
   const MergeRoute& route_;
   Watch watch_;
   std::int64_t offset_;
   std::size_t size_ = 0;  // read so far
-  BatchKeys keys_, seen_;
+  SourceBatches batches_;
+  std::map<std::int64_t, std::int64_t> seen_;  // the source's offsets, from and to
 };
 
 }  // namespace proxy

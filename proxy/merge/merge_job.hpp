@@ -16,6 +16,9 @@ class MergeJob final : public Job {
   kafka::Target target() const override;
   Async<> connect(kafka::Client& source, kafka::Client& destination) override;
   std::string group(const std::string& destination_id) const override;
+  std::chrono::milliseconds assignment_interval(const kafka::Metadata& source) const override {
+    return idle_metadata_interval(source);
+  }
   std::unique_ptr<Instance> start(Setting setting) override;
   std::string handover_problem() const override;
 

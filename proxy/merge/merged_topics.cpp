@@ -17,11 +17,11 @@ namespace proxy {
 using namespace std::chrono_literals;
 using kafka::AdminMode;
 
-Async<> MergedTopics::run(std::function<void()> on_pass) {
-  for (;;) {
+Async<> MergedTopics::run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass) {
+  for (std::set<std::string> busy;;) {
     std::string problem;
     try {
-      co_await pass();
+      co_await pass(busy);
       for (const auto& entry : topics_)
         if (problem.empty()) problem = entry.second.delay;
     } catch (const std::runtime_error& error) {
@@ -31,11 +31,17 @@ Async<> MergedTopics::run(std::function<void()> on_pass) {
     problem_ = problem;
     on_pass();
     const auto pause = problem_.empty() ? metadata_interval(clusters_.source.metadata()) : 1000ms;
-    co_await clusters_.scheduler.sleep(pause);
+    const bool is_at_rest = problem_.empty() && is_all_idle_;
+    const auto due =
+        clusters_.scheduler.now() + (is_at_rest ? idle_metadata_interval(clusters_.source.metadata()) : pause);
+    do {
+      co_await clusters_.scheduler.sleep_until(std::min(due, clusters_.scheduler.now() + pause));
+      busy = busy_topics();
+    } while (busy.empty() && clusters_.scheduler.now() < due);
   }
 }
 
-Async<> MergedTopics::pass() {
+Async<> MergedTopics::pass(std::set<std::string> busy) {
   auto listing = clusters_.destination.refresh_metadata();
   co_await clusters_.source.refresh_metadata();
   co_await listing;
@@ -61,8 +67,38 @@ Async<> MergedTopics::pass() {
   selection_ = selection;
   std::erase_if(histories_, [&](const auto& entry) { return !by_destination.contains(entry.first); });
   std::list<Async<>> attempts;
-  for (const auto& [destination, sources] : by_destination) attempts.push_back(attempt(destination, sources));
+  std::vector<std::string> idle;
+  for (const auto& entry : by_destination) {
+    const auto is_idle = [&](const SelectedTopic& one) {
+      return !busy.contains(one.name) && is_settled(entry.first, one);
+    };
+    if (std::ranges::count(findings_, Severity::problem, &Finding::severity) == 0 &&
+        std::ranges::all_of(entry.second, is_idle))
+      idle.push_back(entry.first);
+    else
+      attempts.push_back(attempt(entry.first, entry.second));
+  }
+  is_all_idle_ = attempts.empty() && !idle.empty();
+  constexpr std::size_t share_min = 16, passes_max = 20;
+  for (auto left = std::min(idle.size(), std::max(share_min, idle.size() / passes_max + 1)); left > 0; --left) {
+    const auto& destination = idle[idle_turn_++ % idle.size()];
+    attempts.push_back(attempt(destination, by_destination.at(destination)));
+  }
   for (auto& one : attempts) co_await one;
+}
+
+// Whether the topic is in order, and the listings and topic records show no change of it.
+bool MergedTopics::is_settled(const std::string& destination, const SelectedTopic& source) const {
+  const auto& topic = topics_.at(source.name);
+  if (topic.renaming == Renaming::returning) return true;
+  const auto& listed = clusters_.destination.metadata().topics;
+  const auto target = listed.find(destination);
+  return topic.settings && topic.delay.empty() && topic.settings->write_block.empty() &&
+         topic.settings->shortage.empty() &&
+         std::ranges::count(topic.findings, Severity::problem, &Finding::severity) == 0 &&
+         topic.settings->source_id == source.id && topic.partitions == source.partitions && target != listed.end() &&
+         target->second.id == topic.settings->destination_id && !histories_.contains(destination) &&
+         !is_a_copy(clusters_.destination_moves.record_of(destination, target->second.id));
 }
 
 Async<> MergedTopics::judge_merge() {
@@ -97,7 +133,8 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
     describing.reserve(selected.size());
     for (const auto& topic : selected) describing.push_back(describe_source(topic));
     const auto sources = co_await gather(std::move(describing));
-    co_await prepare(destination, sources);
+    const bool is_skipped = co_await is_left_out(sources.front());
+    if (!is_skipped) co_await prepare(destination, sources);
     if (histories_.contains(destination)) co_await follow_history(destination, sources);
   } catch (const kafka::Error& error) {
     (error.is_retriable() && error.code() != kafka::Code::invalid_replication_factor ? delay : refusal) = error.what();
@@ -116,9 +153,24 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
   }
 }
 
+// A template gives each topic a destination of its own, so there is one source to judge.
+Async<bool> MergedTopics::is_left_out(const Source& source) {
+  auto& topic = topics_.at(source.name);
+  if (topic.settings && topic.settings->source_id == source.id) co_return false;
+  const SelectedTopic& selected = source;
+  const auto renaming = co_await judge_renaming(clusters_, selected, source.config);
+  if (renaming != Renaming::allowed) topic = {.findings = std::move(topic.findings)};
+  topic.renaming = renaming;
+  if (renaming == Renaming::returning) found_[source.name].push_back(returning_topics(clusters_, {source.name}));
+  co_return topic.is_left_out();
+}
+
 Async<> MergedTopics::prepare(const std::string& name, const std::vector<Source>& sources) {
+  if (clusters_.renaming && (name.starts_with("__") || name == clusters_.config.state_topic))
+    throw BlockedError(fmt::format("the name {} is reserved for internal topics. Change {}, or add the topic to {}",
+                                   name, clusters_.setting("into"), clusters_.setting("exclude")));
   const bool is_same_cluster = clusters_.source.metadata().cluster_id == clusters_.destination.metadata().cluster_id;
-  if (is_same_cluster && topics_.contains(name))
+  if (is_same_cluster && topics_.contains(name) && !clusters_.renaming)
     throw BlockedError(
         fmt::format("topic {} would be copied into itself, because the source and the destination are one "
                     "cluster. Check the addresses, or name a topic with {} that is not selected",
@@ -210,9 +262,9 @@ Async<bool> MergedTopics::is_foreign_table(const Source& source, const Destinati
   const auto& config = clusters_.config;
   const auto is_its_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == source.name; };
   const auto& settings = destination.config.value_or(source.config);
-  if (!config.into.empty() || std::ranges::any_of(config.topics, is_its_name) || !is_compacted(settings) ||
-      (destination.config && is_created_by_merge(settings)) ||
-      clusters_.positions.has_writer(destination.name, destination.id))
+  if ((!config.into.empty() && !clusters_.renaming) || std::ranges::any_of(config.topics, is_its_name) ||
+      !is_compacted(settings) || (destination.config && is_created_by_merge(settings)) ||
+      !clusters_.positions.sources_of(destination.name, destination.id).empty())
     co_return false;
   const MergeSettings ids{{source.id, destination.id}};
   const MergeRoute first{clusters_, {source.name, 0}, {destination.name, 0}, ids};
@@ -379,7 +431,14 @@ void MergedTopics::publish(std::vector<Finding>& standing, std::vector<Finding> 
 
 std::vector<Finding> MergedTopics::findings() const {
   auto all = findings_;
-  for (const auto& entry : topics_) std::ranges::copy(entry.second.findings, std::back_inserter(all));
+  auto left_out = returning_topics(clusters_, {});  // one for all, because a healthy exchange has many
+  for (const auto& [name, topic] : topics_) {
+    if (topic.renaming == Renaming::returning)
+      left_out.subjects.insert(name);
+    else
+      std::ranges::copy(topic.findings, std::back_inserter(all));
+  }
+  if (!left_out.subjects.empty()) all.push_back(std::move(left_out));
   return all;
 }
 
@@ -401,7 +460,9 @@ std::size_t MergedTopics::refused_count() const {
 }
 
 std::size_t MergedTopics::pending_count() const {
-  const auto is_pending = [](const auto& entry) { return !entry.second.settings && entry.second.refusal.empty(); };
+  const auto is_pending = [](const auto& entry) {
+    return !entry.second.settings && entry.second.refusal.empty() && !entry.second.is_left_out();
+  };
   return static_cast<std::size_t>(std::ranges::count_if(topics_, is_pending));
 }
 

@@ -2,10 +2,14 @@
 #include "proxy/copy/model/selection.hpp"
 #include "proxy/merge/context.hpp"
 #include "proxy/merge/history.hpp"
+#include "proxy/merge/renaming.hpp"
 
 namespace proxy {
 
-// Follows the source's topics that a merge selects, and judges on every pass whether their destinations can take them.
+// Follows the source's topics that a merge selects, and judges whether their destinations can take them.
+//
+// That takes both topics' settings, which would be most of an idle merge's traffic. So a pass judges the topics that
+// have records or trouble, and the idle ones in turns.
 class MergedTopics {
  public:
   struct Topic {
@@ -15,14 +19,17 @@ class MergedTopics {
     std::string refusal = {};            // why it cannot begin until an operator acts
     std::string delay = {};              // why the last pass failed for it
     std::vector<Finding> findings = {};  // of the last pass that could judge it
+    Renaming renaming = Renaming::allowed;
+
+    bool is_left_out() const { return renaming != Renaming::allowed; }
   };
 
   // With `validate_only` nothing is created, altered or logged.
   MergedTopics(MergeClusters& clusters, kafka::AdminMode mode) : clusters_(clusters), mode_(mode) {}
 
   // Lists both clusters again and again, and calls `on_pass` each time.
-  Async<> run(std::function<void()> on_pass);
-  Async<> pass();
+  Async<> run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass);
+  Async<> pass(std::set<std::string> busy = {});
   // Once all is copied; see History. A pass does that by itself when the group has caught up.
   Async<> end_histories();
 
@@ -32,7 +39,7 @@ class MergedTopics {
   // How many partitions a topic that is ready had when the merge began.
   std::int32_t first_listed(const std::string& topic) const;
   std::size_t refused_count() const;
-  std::size_t pending_count() const;                                        // neither ready nor refused
+  std::size_t pending_count() const;                                        // neither ready, refused nor left out
   const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
   // Those of the merge as a whole, and then of its topics.
   std::vector<Finding> findings() const;
@@ -51,6 +58,8 @@ class MergedTopics {
   };
 
   Async<> judge_merge();
+  bool is_settled(const std::string& destination, const SelectedTopic& source) const;
+  Async<bool> is_left_out(const Source& source);
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
   Async<> prepare(const std::string& name, const std::vector<Source>& sources);
   Async<Source> describe_source(SelectedTopic topic);
@@ -74,6 +83,8 @@ class MergedTopics {
   std::vector<Finding> findings_;                              // of the merge as a whole
   std::map<std::string, std::vector<Finding>> found_;          // in this pass, by topic
   std::string problem_;
+  std::size_t idle_turn_ = 0;
+  bool is_all_idle_ = false;  // in the last pass
 };
 
 }  // namespace proxy

@@ -11,13 +11,14 @@ using namespace std::chrono_literals;
 Merger::Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper)
     : clusters_(config, setting.source, setting.destination, std::move(mapper), std::move(setting.lease)),
       topics_(clusters_, kafka::AdminMode::apply),
-      topic_task_(topics_.run([this, subscribe = std::move(setting.subscribe)] {
-        update_slots();
-        std::set<std::string> ready;
-        for (const auto& [name, topic] : topics_.topics())
-          if (topic.settings) ready.insert(name);
-        subscribe(std::move(ready));
-      })) {}
+      topic_task_(topics_.run([this] { return busy_topics(); },
+                              [this, subscribe = std::move(setting.subscribe)] {
+                                update_slots();
+                                std::set<std::string> ready;
+                                for (const auto& [name, topic] : topics_.topics())
+                                  if (topic.settings) ready.insert(name);
+                                subscribe(std::move(ready));
+                              })) {}
 
 void Merger::assign(const std::vector<TopicPartition>& partitions) {
   join();
@@ -34,6 +35,18 @@ void Merger::update_slots() {
       slot.merger =
           std::make_shared<PartitionMerger>(clusters_, partition, settings, topics_.first_listed(partition.topic));
   }
+}
+
+// The topics whose partitions have advanced since the last call, or have something left to do.
+std::set<std::string> Merger::busy_topics() {
+  std::set<std::string> busy;
+  for (auto& [partition, slot] : slots_) {
+    const auto status = slot.merger ? slot.merger->status() : PartitionStatus();
+    if (std::exchange(slot.last_position, status.position) != status.position || status.lag() != 0 ||
+        status.state != PartitionStatus::State::copying)
+      busy.insert(partition.topic);
+  }
+  return busy;
 }
 
 void Merger::retire(Slot& slot) {
@@ -159,6 +172,7 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
         status.refused_topics == topics_.topics().size() ? nothing_to_copy : membership_problem(membership_error);
   std::map<std::string, TopicProblem> problems;  // the worst of each topic
   for (const auto& [name, topic] : topics_.topics()) {
+    if (topic.is_left_out()) continue;
     using State = TopicStatus::State;
     const auto state = topic.settings ? State::mirroring : topic.refusal.empty() ? State::starting : State::refused;
     status.topics.push_back({name, state});

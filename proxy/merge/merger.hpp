@@ -25,6 +25,7 @@ class Merger final : public Instance, private CatchUp::Subject {
   struct Slot {
     std::shared_ptr<PartitionMerger> merger;  // null while its topic is not ready
     bool is_closed = false;
+    std::int64_t last_position = -1;  // as busy_topics() has seen it
   };
 
   // What `--once` copies: the topics at the first moment at which each was ready or refused.
@@ -34,6 +35,7 @@ class Merger final : public Instance, private CatchUp::Subject {
   };
 
   void update_slots();
+  std::set<std::string> busy_topics();
   void retire(Slot& slot);
   Async<std::size_t> close(std::vector<TopicPartition> partitions);
 

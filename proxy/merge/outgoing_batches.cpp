@@ -5,44 +5,25 @@
 
 namespace proxy {
 
-// `offset` is that of the batch's first record at the source.
-Label label_of(const codec::RecordBatchHeader& header, std::int64_t offset, const TopicPartition& source,
-               bool is_shifted) {
-  Label label{header.producer_id, header.producer_epoch, header.base_sequence};
-  const mapping::ProducerId id{label.producer_id};
-  if (id == mapping::no_producer_id) label.producer_id = anonymous_producer_id;
-  // The proxy would take it for one of the destination's own. The next bit keeps it apart from the source's low IDs.
-  if (mapping::mark::is_on(id)) label.producer_id = mapping::mark::cleared(id).value | mapping::mark::bit >> 1;
-
-  const bool is_sequenced = id != mapping::no_producer_id && label.epoch >= 0 && label.sequence >= 0;
-  if (!is_sequenced || is_shifted) {
-    const auto name = to_string(source);
-    const std::int64_t sequence = is_sequenced ? label.sequence : offset;
-    label.sequence = static_cast<std::int32_t>((sequence + codec::crc32c(std::as_bytes(std::span(name)))) & INT32_MAX);
-    label.epoch = std::max<std::int16_t>(label.epoch, 0);
-  }
-  return label;
-}
-
-void label_batch(const Write& write, const TopicPartition& source, bool is_shifted) {
-  const auto before = codec::load<codec::RecordBatchHeader>(write.batch);
-  const auto label = label_of(before, write.from, source, is_shifted);
-  auto header = before;
-  header.producer_id = label.producer_id;
-  header.producer_epoch = label.epoch;
-  header.base_sequence = label.sequence;
-  codec::replace_header(before, header);
-  codec::store(write.batch, header);
-}
-
 MergePlan OutgoingBatches::plan(const LogSlice& slice) {
   planned_at_ = route_.clusters.scheduler.now();
-  return {slice, std::min(batch_size_max_, route_.settings.batch_size_max)};
+  const auto& config = route_.clusters.config;
+  // The command's merge has no name.
+  const auto& origin = config.is_from_file() ? config.name : route_.clusters.source.metadata().cluster_id;
+  return {slice,
+          {std::min(batch_size_max_, route_.settings.batch_size_max), config.batches, isolated_until_,
+           config.origin_header, origin}};
 }
 
 MergePlan OutgoingBatches::plan_whole(const LogSlice& slice) {
   planned_at_ = route_.clusters.scheduler.now();
-  return {slice, SIZE_MAX};
+  return {slice, {}};
+}
+
+bool OutgoingBatches::isolate(const Write& write) {
+  if (route_.clusters.config.batches == config::Batches::keep || write.from < isolated_until_) return false;
+  isolated_until_ = write.to;
+  return true;
 }
 
 Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {

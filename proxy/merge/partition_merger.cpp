@@ -3,12 +3,10 @@
 #include <fmt/format.h>
 
 #include "codec/frame.hpp"
-#include "config/patterns.hpp"
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/checkpoint.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
-#include "proxy/copy/reading/source_reader.hpp"
 #include "proxy/merge/groups.hpp"
 #include "proxy/merge/recognition.hpp"
 #include "proxy/merge/takeover.hpp"
@@ -25,6 +23,11 @@ bool is_too_large(const kafka::Error& error) {
   return error.code() == Code::message_too_large || error.code() == Code::record_list_too_large;
 }
 
+bool is_about_records(const kafka::Error& error) {
+  return error.code() == Code::invalid_record || error.code() == Code::invalid_timestamp ||
+         error.code() == Code::corrupt_message;
+}
+
 // What the operator can do about a batch that the destination refuses.
 const char* remedy_for(const kafka::Error& refusal) {
   if (is_too_large(refusal)) return ". Raise max.message.bytes or segment.bytes of the topic there";
@@ -36,6 +39,19 @@ const char* remedy_for(const kafka::Error& refusal) {
     case Code::corrupt_message: return ". Check the source's log with kafka-dump-log.sh";
     default: return "";
   }
+}
+
+Finding joining_would_help(const MergeClusters& clusters) {
+  return {&merge_found::small_batches,
+          Severity::warning,
+          {},
+          "it is behind, because each of its small batches takes a request at the destination",
+          fmt::format("Set {} to join, or linger.ms at the producers", clusters.setting("batches"))};
+}
+
+std::size_t count_joinable(std::span<const Write> run) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      run, [](const Write& write) { return can_be_joined(codec::load<codec::RecordBatchHeader>(write.batch)); }));
 }
 
 }  // namespace
@@ -52,6 +68,7 @@ PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& 
       progress_(link_),
       findings_(route_),
       writer_(route_),
+      position_copy_(route_),
       task_(run()),
       care_(look_after()) {}
 
@@ -77,6 +94,9 @@ PartitionStatus PartitionMerger::status() const {
 CommitDetails PartitionMerger::current_details() const {
   auto details = details_;
   details.is_clean = writer_.is_clean();
+  // The last owner's form counts until its batches are found.
+  details.is_joining =
+      clusters_.config.batches == config::Batches::join || (details.is_joining && writer_.is_uncertain());
   for (const auto& late : late_batches_) details.watches.push_back(late->watch());
   return details;
 }
@@ -174,8 +194,8 @@ Async<> PartitionMerger::resume(LogPair logs, const Tail& tail) {
   const auto watches = std::exchange(takeover.details.watches, {});
   for (const auto& watch : watches) {
     const OffsetRange offsets{std::max(watch.position, tail.source_start), tail.source_stable_offset};
-    auto keys = co_await keys_of_run(route_, logs, takeover.details.is_shifted, offsets);
-    late_batches.push_back(std::make_shared<LateBatches>(route_, watch, std::move(keys)));
+    auto batches = co_await first_batches(route_, logs, takeover.details.is_shifted, offsets);
+    late_batches.push_back(std::make_shared<LateBatches>(route_, watch, std::move(batches)));
   }
   late_batches_ = std::move(late_batches);
   details_ = std::move(takeover.details);
@@ -194,6 +214,7 @@ Async<> PartitionMerger::resume(LogPair logs, const Tail& tail) {
   note_recognized(takeover.recognized);
   if (!takeover.doubt.empty()) note_doubt(takeover.doubt);
   writer_.set_uncertain(takeover.is_uncertain);
+  details_.is_joining = details_.is_joining && takeover.is_uncertain;
 }
 
 Async<Tail> PartitionMerger::check_source(LogPair logs) {
@@ -287,6 +308,7 @@ Async<> PartitionMerger::recognize(LogPair logs, std::int64_t source_end) {
     is_announced_ = false;
   }
   details_.offset = result.end;
+  details_.is_joining = false;
   writer_.set_uncertain(false);
 }
 
@@ -308,7 +330,9 @@ void PartitionMerger::note_doubt(const std::string& reason) {
 
 // Keeps other writers' records out of the next search. It also shows that the leader is in its epoch, as a run needs.
 Async<> PartitionMerger::note_destination_end(LogView destination) {
+  const auto began_at = scheduler_.now();
   const auto end = co_await destination.log.list_offset(destination.leader, OffsetSpec::high_watermark);
+  writer_.pace().note_round_trip(scheduler_.now() - began_at);
   if (end < details_.marks.back().offset) throw RetriableError("the destination's log has become shorter");
   details_.offset = end;
 }
@@ -317,6 +341,8 @@ Async<> PartitionMerger::note_destination_end(LogView destination) {
 Async<> PartitionMerger::copy(LogPair logs, Tail tail) {
   SourceReader reader(logs, progress_.status().position, tail, changed_,
                       [this](const kafka::Fetched& response) { progress_.fetched(response); });
+  BatchQueue queue(*batches_);
+  JoinAdvice advice;
   for (auto next_look = scheduler_.next_tick(30s);;) {
     // An idle partition gets no error from a deposed leader that is cut off.
     const auto source = co_await source_->leader(Freshness::cached);
@@ -324,50 +350,63 @@ Async<> PartitionMerger::copy(LogPair logs, Tail tail) {
     if (source != logs.source.leader || destination != logs.destination.leader)
       throw RetriableError("a leader changed");
     require_permission_to_write();
-    if (auto slice = reader.next()) {
-      co_await copy_slice(std::move(*slice), logs);
-    } else if (scheduler_.now() >= next_look) {
+    if (scheduler_.now() >= next_look) {
       co_await note_destination_end(logs.destination);
       next_look = scheduler_.next_tick(30s);
-    } else {
-      co_await scheduler_.wait(changed_, scheduler_.next_tick(kafka::idle_fetch_interval));
     }
+    if (queue.is_idle()) take_slice(reader, queue, logs.source);
+    if (queue.is_idle())
+      co_await scheduler_.wait(changed_, scheduler_.next_tick(kafka::idle_fetch_interval));
+    else
+      co_await copy_run(reader, queue, advice, logs);
+    if (progress_.status().position >= progress_.status().source_stable) advice.note_caught_up();
+    if (advice.applies() != findings_.has_condition())
+      findings_.set_condition(advice.applies() ? std::optional(joining_would_help(clusters_)) : std::nullopt);
   }
 }
 
-Async<> PartitionMerger::copy_slice(LogSlice slice, LogPair logs) {
-  const auto epoch = slice.last_batch.empty()
-                         ? logs.source.leader.epoch
-                         : codec::load<codec::RecordBatchHeader>(slice.last_batch).partition_leader_epoch.value();
+void PartitionMerger::take_slice(SourceReader& reader, BatchQueue& queue, LogView source) {
+  const auto slice = reader.next();
+  if (!slice) return;
   const auto* remedy = "Compare the keys of both topics, and write tombstones for those that the source lacks";
-  if (has_compaction_gaps(slice) && progress_.met_compaction_gap(remedy))
+  if (has_compaction_gaps(*slice) && progress_.met_compaction_gap(remedy))
     findings_.add_logged({&merge_found::records_deleted,
                           Severity::warning,
                           {},
                           "the source may have removed tombstones before they were merged",
                           remedy});
-  auto plan = batches_->plan(slice);
-  std::vector<Write> waiting;
-  for (;;) {
-    co_await await_commits();
-    std::size_t size = 0;
-    for (const auto& write : waiting) size += write.batch.size();
-    const auto length_max = writer_.run_length_max();
-    while (waiting.size() < length_max && size < RunWriter::run_size_max) {
-      auto write = co_await batches_->next(plan);
-      if (!write) break;
-      size += waiting.emplace_back(std::move(*write)).batch.size();
-    }
-    if (waiting.empty()) break;
-    // Before Kafka 4, a Produce request would reach a recreated topic.
-    if (writer_.has_paused()) co_await note_destination_end(logs.destination);
-    const auto candidates = std::span(waiting).first(std::min(waiting.size(), length_max));
-    const auto length = co_await writer_.prepare(candidates, logs.destination.leader);
-    co_await send(candidates.first(length), logs.destination);
-    waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(length));
+  queue.add(*slice, slice->last_batch.empty()
+                        ? source.leader.epoch
+                        : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value());
+}
+
+Async<> PartitionMerger::copy_run(SourceReader& reader, BatchQueue& queue, JoinAdvice& advice, LogPair logs) {
+  co_await await_commits();
+  const auto limit = writer_.limit();
+  co_await queue.fill(limit);
+  if (queue.is_short_of(limit) && reader.has_slice()) {
+    take_slice(reader, queue, logs.source);
+    co_await queue.fill(limit);
   }
-  progress_.advanced(slice.to);
-  epoch_ = epoch;
+  const auto candidates = queue.next_run(limit);
+  if (candidates.empty()) {
+    const auto end = queue.finish();
+    progress_.advanced(end.position);
+    epoch_ = end.source_epoch;
+    co_return;
+  }
+  const auto joinable = clusters_.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
+  const auto began_at = scheduler_.now();
+  const auto position = progress_.status().position;
+  // Before Kafka 4, a Produce request would reach a recreated topic.
+  if (writer_.has_paused()) co_await note_destination_end(logs.destination);
+  const auto length = co_await writer_.prepare(candidates, logs.destination.leader);
+  co_await send(candidates.first(length), logs.destination);
+  const auto& status = progress_.status();
+  advice.note_run({candidates.size(), joinable, status.position - position, scheduler_.now() - began_at},
+                  status.source_stable - status.position, scheduler_.now());
+  queue.remove(length);
+  reader.fetch_at_least(writer_.pace().fetch_size());
 }
 
 void PartitionMerger::require_permission_to_write() const {
@@ -412,9 +451,19 @@ Async<> PartitionMerger::send(std::span<const Write> run, LogView destination) {
             last.to - last.from);
         throw RetriableError(error.what());
       }
-      if (!error.is_retriable() || error.code() == Code::corrupt_message)
-        throw BlockedError(fmt::format("the batch at offset {}: {}{}", last.from, error.what(), remedy_for(error)));
-      if (error.code() != Code::not_enough_replicas || progress_.failing_for() > 1s) throw;
+      if (!error.is_retriable() || error.code() == Code::corrupt_message) {
+        // The records before a refused one still have to arrive, and the message has to name its batch.
+        if (is_about_records(error) && batches_->isolate(last)) throw RetriableError(error.what());
+        throw BlockedError(fmt::format("the batch at offset {}: {}{}{}", last.from, error.what(), remedy_for(error),
+                                       is_too_large(error) && !clusters_.config.origin_header.empty()
+                                           ? ", which needs room for the origin header"
+                                           : ""));
+      }
+      if (error.code() != Code::not_enough_replicas) throw;
+      if (progress_.failing_for() > 1s) {
+        batches_->isolate_first(last);
+        throw;
+      }
       progress_.retrying(error.what());
     }
     co_await scheduler_.sleep_until(scheduler_.next_tick(backoff));
@@ -460,23 +509,14 @@ Async<> PartitionMerger::look_after() {
     if (!batches_) continue;
     try {
       co_await clusters_.positions.refresh();
-      notice_other_group();
+      if (const auto group = position_copy_.notice_other_group())
+        note_doubt(fmt::format("another merge copies the partition in the group {}: stop one of the two", *group));
       if (clusters_.context().lease()) co_await store_position();
       co_await look_for_late_batches();
     } catch (const std::runtime_error& error) {
       log::debug("the position is not stored at the destination", {{"reason", error.what()}});
     }
   }
-}
-
-// Merges that begin together do not see each other's positions at their takeover.
-void PartitionMerger::notice_other_group() {
-  const auto stored = clusters_.positions.find(route_.key());
-  if (!stored || stored->group == clusters_.group || stored_position_.empty() || !clusters_.positions.refusal().empty())
-    return;
-  stored_position_.clear();
-  if (std::exchange(other_group_, stored->group) != stored->group)
-    note_doubt(fmt::format("another merge copies the partition in the group {}: stop one of the two", stored->group));
 }
 
 // The list can change during a request.
@@ -492,18 +532,8 @@ Async<> PartitionMerger::look_for_late_batches() {
 Async<> PartitionMerger::store_position() {
   const auto checkpoint = batches_ ? checkpoint_of(status()) : std::nullopt;
   if (!checkpoint) co_return;
-  StoredPosition position{{checkpoint->offset, metadata_of(*checkpoint), epoch_},
-                          link_.settings->destination_id,
-                          clusters_.group,
-                          {},
-                          findings_.all(progress_.status())};
-  std::ranges::copy_if(clusters_.config.topics, std::back_inserter(position.patterns),
-                       [](const std::string& pattern) { return !config::as_topic_name(pattern); });
-  auto text = serialize(position);
-  if (text == stored_position_ && clusters_.positions.refusal().empty()) co_return;
-  const auto key = route_.key();
-  co_await clusters_.positions.put(key, text);
-  stored_position_ = std::move(text);
+  const kafka::CommittedOffset commit{checkpoint->offset, metadata_of(*checkpoint), epoch_};
+  co_await position_copy_.store(commit, findings_.all(progress_.status()));
 }
 
 }  // namespace proxy

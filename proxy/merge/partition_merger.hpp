@@ -1,8 +1,11 @@
 #pragma once
 #include "proxy/copy/reading/progress.hpp"
+#include "proxy/copy/reading/source_reader.hpp"
+#include "proxy/merge/batch_queue.hpp"
+#include "proxy/merge/join_advice.hpp"
 #include "proxy/merge/late_batches.hpp"
-#include "proxy/merge/outgoing_batches.hpp"
 #include "proxy/merge/partition_findings.hpp"
+#include "proxy/merge/position_copy.hpp"
 #include "proxy/merge/run_writer.hpp"
 
 namespace proxy {
@@ -35,13 +38,13 @@ class PartitionMerger {
   void note_doubt(const std::string& reason);
   Async<> note_destination_end(LogView destination);
   Async<> copy(LogPair logs, Tail tail);
-  Async<> copy_slice(LogSlice slice, LogPair logs);
+  void take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
+  Async<> copy_run(SourceReader& reader, BatchQueue& queue, JoinAdvice& advice, LogPair logs);
   void require_permission_to_write() const;
   Async<> await_commits();
   Async<> send(std::span<const Write> run, LogView destination);
   void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
   Async<> look_after();
-  void notice_other_group();
   Async<> look_for_late_batches();
   CommitDetails current_details() const;
   Async<> store_position();
@@ -55,14 +58,13 @@ class PartitionMerger {
   PartitionProgress progress_;
   PartitionFindings findings_;
   RunWriter writer_;
+  PositionCopy position_copy_;
   std::optional<OutgoingBatches> batches_;  // once the position is known
   CommitDetails details_;                   // likewise; it has a mark from then on
   std::optional<std::int64_t>
       rewound_from_;  // the position before the destination was truncated, until the search ends
   std::vector<std::shared_ptr<LateBatches>> late_batches_;
-  std::string stored_position_;  // as the destination has it, or has refused it
-  std::string other_group_;      // that was last seen to store it too
-  bool is_announced_ = false;    // the group and the destination know that this owner may send
+  bool is_announced_ = false;  // the group and the destination know that this owner may send
   kafka::Freshness freshness_ = kafka::Freshness::cached;
   std::int32_t epoch_ = -1;  // in which the source had the records before the position
   std::uint64_t recognized_ = 0, doubts_ = 0;

@@ -121,8 +121,17 @@ bool PositionStore::any_position(const std::string& prefix, const Predicate& pre
   return false;
 }
 
-bool PositionStore::has_writer(const std::string& destination, const mapping::TopicId& id) const {
-  return any_position(destination + ":", [&](const StoredPosition& one) { return one.destination_id == id; });
+std::set<std::pair<std::string, std::string>> PositionStore::sources_of(const std::string& destination,
+                                                                        const mapping::TopicId& id) const {
+  std::set<std::pair<std::string, std::string>> sources;
+  const auto prefix = destination + ":";
+  for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix); ++at) {
+    if (at->first.ends_with(departure_suffix) || parse_position(at->first, at->second).destination_id != id) continue;
+    const auto source = at->first.substr(prefix.size(), at->first.rfind(':') - prefix.size());
+    const auto colon = source.rfind(':');
+    sources.emplace(source.substr(0, colon), source.substr(colon + 1));
+  }
+  return sources;
 }
 
 bool PositionStore::is_fed_without(const std::string& destination, const std::string& source_cluster_id,

@@ -48,8 +48,9 @@ class PositionStore {
   Async<> refresh();
   std::optional<StoredPosition> find(const PositionKey& key) const;
   std::optional<Departure> departure(const PositionKey& key) const;
-  // Whether any merge has a position in this topic.
-  bool has_writer(const std::string& destination, const mapping::TopicId& id) const;
+  // The cluster ids and names of the topics from which a merge has a position in this topic.
+  std::set<std::pair<std::string, std::string>> sources_of(const std::string& destination,
+                                                           const mapping::TopicId& id) const;
   // Whether merges from that cluster write to `destination`, and none of them selects `source_topic`.
   bool is_fed_without(const std::string& destination, const std::string& source_cluster_id,
                       const std::string& source_topic) const;

@@ -77,8 +77,7 @@ Async<LogSlice> Recognition::read_source(std::int64_t offset) {
   co_return slice;
 }
 
-Async<std::optional<std::int64_t>> Recognition::stored_id_of(const Write& write) {
-  const std::int64_t id = codec::load<codec::RecordBatchHeader>(write.batch).producer_id;
+Async<std::optional<std::int64_t>> Recognition::stored_id_of(std::int64_t id) {
   if (evidence_ == Evidence::ids && !stored_ids_.contains(id)) {
     const auto stored_id = co_await route_.stored_id(logs_.destination.leader, id);
     stored_ids_[id] = stored_id;
@@ -100,11 +99,14 @@ Async<bool> Recognition::match(const Found& found) {
       const auto write = co_await batches_.next(plan);
       if (!write) break;
       if (write->from >= rest_.to) co_return has_found;
-      const auto stored_id = co_await stored_id_of(*write);
-      const auto count = co_await scan_.find(write->batch, stored_id);
+      const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
+      const auto stored_id = co_await stored_id_of(header.producer_id);
+      const JoinedPlace place{sequence_of_offset(route_.from, write->from), rest_.to - write->from,
+                              [this] { return stored_id_of(joined_producer_id); }};
+      const auto count = co_await scan_.find(write->batch, stored_id, &place);
       if (count == 0) co_return has_found;
       has_found = true;
-      const bool is_whole = count == codec::load<codec::RecordBatchHeader>(write->batch).record_count;
+      const bool is_whole = count == header.record_count;
       rest_.from = is_whole ? write->to : plan.offset_of(*write, count);
       found(count, write->source_epoch, {rest_.from, scan_.found_to(), scan_.found_epoch()});
       if (is_whole) continue;
@@ -120,8 +122,8 @@ Async<bool> Recognition::match(const Found& found) {
 Async<Recognition::Result> Recognition::look_ahead(std::int64_t end, bool is_shifted) {
   Result result{end, scan_.doubt()};
   if (!result.doubt.empty() || evidence_ != Evidence::ids) co_return result;
-  result.unseen = co_await keys_of_run(route_, logs_, is_shifted, rest_);
-  if (std::ranges::any_of(result.unseen, [this](std::uint64_t key) { return scan_.has_passed(key); }))
+  result.unseen = co_await first_batches(route_, logs_, is_shifted, rest_);
+  if (std::ranges::any_of(result.unseen.offsets, [this](const auto& entry) { return scan_.has_passed(entry.first); }))
     co_return Result{end, "a batch is missing at the destination, and later ones are stored"};
   co_return result;
 }

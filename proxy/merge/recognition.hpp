@@ -14,9 +14,9 @@ class Recognition {
   using Found = std::function<void(std::int32_t records, std::int32_t source_epoch, const Mark& mark)>;
 
   struct Result {
-    std::int64_t end;        // the destination's. What is sent from now on is stored behind it
-    std::string doubt = {};  // why the next batch may be there although it was not found; empty: it is not
-    BatchKeys unseen = {};   // the batches that may still be on their way
+    std::int64_t end;           // the destination's. What is sent from now on is stored behind it
+    std::string doubt = {};     // why the next batch may be there although it was not found; empty: it is not
+    SourceBatches unseen = {};  // the first batches that may still be on their way
   };
 
   // `source` has the offsets whose batches may have been sent. They were stored from `destination_offset` on.
@@ -38,7 +38,7 @@ class Recognition {
   Async<bool> match(const Found& found);
   Async<Result> look_ahead(std::int64_t end, bool is_shifted);
   Async<LogSlice> read_source(std::int64_t offset);
-  Async<std::optional<std::int64_t>> stored_id_of(const Write& write);
+  Async<std::optional<std::int64_t>> stored_id_of(std::int64_t id);
 
   const MergeRoute& route_;
   LogPair logs_;

@@ -16,17 +16,6 @@ bool precedes_append(const kafka::Error& error) {
   return !error.is_retriable() || error.code() == Code::not_enough_replicas || error.code() == Code::corrupt_message;
 }
 
-// A slow run would still be appended long after its connection has failed.
-std::size_t next_length_max(std::size_t length_max, std::size_t length, Scheduler::Duration duration,
-                            bool is_throttled) {
-  constexpr std::size_t growth = 8;
-  if (is_throttled || duration > 1s) return std::max<std::size_t>(length / 2, 1);
-  return std::clamp(length * (duration < 100ms   ? growth
-                              : duration < 500ms ? 2
-                                                 : 1),
-                    length_max, RunWriter::run_length_ceiling);
-}
-
 std::int64_t producer_of(const Write& write) {
   return codec::load<codec::RecordBatchHeader>(write.batch).producer_id;
 }
@@ -35,10 +24,18 @@ std::int64_t records_of(const Write& write) {
   return codec::load<codec::RecordBatchHeader>(write.batch).record_count;
 }
 
+std::size_t size_of(std::span<const Write> run) {
+  std::size_t size = 0;
+  for (const auto& write : run) size += write.batch.size();
+  return size;
+}
+
 }  // namespace
 
-std::size_t RunWriter::run_length_max() const {
-  return !route_.clusters.may_pipeline || scheduler_.now() > written_at_ + 2s ? 1 : run_length_max_;
+RunLimit RunWriter::limit() const {
+  auto limit = pace_.limit();
+  if (!route_.clusters.may_pipeline || scheduler_.now() > written_at_ + 2s) limit.length = 1;
+  return limit;
 }
 
 bool RunWriter::has_paused() const {
@@ -81,8 +78,8 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
   kafka::BatchRun batches;
   for (const auto& write : run) batches.emplace_back(write.batch);
   const auto began_at = scheduler_.now();
-  const auto length_max = run_length_max();
-  run_length_max_ = 1;  // unless this run succeeds
+  const auto length_max = limit().length;
+  pace_.restart();  // unless this run succeeds
   is_in_flight_ = true;
   const Finally notify([&] {
     last_duration_ = scheduler_.now() - began_at;
@@ -96,12 +93,13 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
     if (run.size() == 1 && precedes_append(error)) is_uncertain_ = false;
     throw;
   }
+  const RunPace::Run sent{run.size(), size_of(run), scheduler_.now() - began_at, produced.is_throttled};
   const OffsetRange span{from, produced.base_offset + records_of(run.back())};
   Stored stored{1, {run.back().to, span.to, destination.leader.epoch}, span.to};
   if (run.size() > 1) stored = co_await check(run, destination, span);
   is_uncertain_ = false;
   written_at_ = scheduler_.now();
-  run_length_max_ = next_length_max(length_max, run.size(), written_at_ - began_at, produced.is_throttled);
+  pace_.note_run(sent, length_max);
   co_return stored;
 }
 
@@ -109,14 +107,10 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
 // never show swapped ones, so the run is read back. Each request carries the leader epoch, because a broker that lost
 // and regained the leadership during the run may have truncated its first batches.
 Async<RunWriter::Stored> RunWriter::check(std::span<const Write> run, LogView destination, OffsetRange span) {
-  std::size_t size = 0;
   auto alone_from = span.to;  // where the run begins if nobody else has written into it
-  for (const auto& write : run) {
-    size += write.batch.size();
-    alone_from -= records_of(write);
-  }
+  for (const auto& write : run) alone_from -= records_of(write);
   if (scheduler_.now() >= next_read_at_) {
-    const auto fetch_size = static_cast<std::int32_t>(std::clamp<std::size_t>(size, 16 << 10, 2 * run_size_max));
+    const auto fetch_size = static_cast<std::int32_t>(std::max<std::size_t>(size_of(run), 16 << 10));
     const auto memory = co_await route_.clusters.context().comparisons.acquire(static_cast<std::size_t>(fetch_size));
     for (auto from = std::max(alone_from, span.from);; from = span.from) {
       DestinationScan scan(destination, from, Evidence::ids, fetch_size);

@@ -2,6 +2,7 @@
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/reading/write.hpp"
 #include "proxy/merge/context.hpp"
+#include "proxy/merge/run_pace.hpp"
 
 namespace proxy {
 
@@ -10,9 +11,6 @@ namespace proxy {
 // requests.
 class RunWriter {
  public:
-  static constexpr std::size_t run_size_max = 1 << 20;  // bytes, unless one batch is larger
-  static constexpr std::size_t run_length_ceiling = 2000;
-
   // What the destination has of a run that it has acknowledged.
   struct Stored {
     std::size_t length;  // how many of the first batches are there, in their order
@@ -22,9 +20,10 @@ class RunWriter {
 
   explicit RunWriter(const MergeRoute& route) : route_(route), scheduler_(route.clusters.scheduler) {}
 
-  // How many batches the next run may have. It begins with one, because only the last batch of a run gets an error that
+  // The next run's. It begins with one batch, because only the last batch of a run gets an error that
   // says what is wrong, and because the proxy refuses the first one after a pause until it knows the topic's id.
-  std::size_t run_length_max() const;
+  RunLimit limit() const;
+  RunPace& pace() { return pace_; }
 
   // Gives the batches their stored IDs, unless a listener does that. Returns how many of the first ones can be a run: a
   // batch whose salt the listener may have to store goes alone.
@@ -54,7 +53,7 @@ class RunWriter {
 
   const MergeRoute& route_;
   Scheduler& scheduler_;
-  std::size_t run_length_max_ = 1;
+  RunPace pace_;
   Scheduler::Time written_at_;
   Scheduler::Duration last_duration_{};
   bool is_closing_ = false;

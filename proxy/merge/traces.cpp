@@ -3,7 +3,7 @@
 #include "codec/frame.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/own_id.hpp"
-#include "proxy/copy/reading/record_digest.hpp"
+#include "proxy/merge/hashed_records.hpp"
 #include "proxy/merge/outgoing_batches.hpp"
 
 namespace proxy {
@@ -68,15 +68,17 @@ class Samples {
   kafka::Fetched fetched_;
 };
 
-using RecordKey = std::pair<std::int64_t, decltype(RecordDigest::content)>;
+using RecordKey = std::pair<std::int64_t, std::uint64_t>;
 
 // Other partitions and sources can have equal records, so the ID and the sequence must fit too. A mirror keeps neither.
 Async<bool> is_copy_of(const MergeRoute& route, kafka::Leader leader, StoredHeader stored, StoredHeader original,
-                       Labelling labelling) {
+                       std::int64_t offset, Labelling labelling) {
   if (OwnId::is_one(stored.producer_id) || OwnId::is_one(original.producer_id)) co_return true;
-  const auto label = label_of(original, original.base_offset, route.from, labelling.is_shifted);
-  if (stored.producer_epoch != label.epoch ||
-      ((std::int64_t{stored.base_sequence} - label.sequence) & INT32_MAX) > original.last_offset_delta)
+  auto label = label_of(original, original.base_offset, route.from, labelling.is_shifted);
+  if (const auto span = JoinedSpan::of(stored); span && span->covers(sequence_of_offset(route.from, offset)))
+    label.producer_id = joined_producer_id;
+  else if (stored.producer_epoch != label.epoch ||
+           sequences_between(label.sequence, stored.base_sequence) > original.last_offset_delta)
     co_return false;
   if (labelling.has_any_salt)
     co_return mapping::layout::producer_of({label.producer_id}) == mapping::layout::producer_of({stored.producer_id});
@@ -85,6 +87,15 @@ Async<bool> is_copy_of(const MergeRoute& route, kafka::Leader leader, StoredHead
 
 using SampledRecords = std::map<RecordKey, std::vector<StoredHeader>>;
 constexpr std::int64_t replaced_timestamp = INT64_MIN;
+
+void add_sample(SampledRecords& samples, std::int64_t timestamp, const HashedRecord& record,
+                const StoredHeader& header) {
+  for (const auto content : {std::optional(record.content), record.bare}) {
+    if (!content) continue;
+    auto& headers = samples[{timestamp, *content}];
+    if (headers.empty() || headers.back().base_offset != header.base_offset) headers.push_back(header);
+  }
+}
 
 Async<bool> has_original(const MergeRoute& route, kafka::Leader leader, const SampledRecords& stored,
                          std::vector<std::span<const std::byte>> originals, Labelling labelling) {
@@ -95,12 +106,13 @@ Async<bool> has_original(const MergeRoute& route, kafka::Leader leader, const Sa
     bool is_left_out = false;
     if (is_mapped(batch)) is_left_out = co_await batches.is_returning(codec::load<StoredHeader>(batch).producer_id);
     if (is_left_out) continue;
-    const auto records = digests_of(batch);
+    const auto records = hash_records(batch);
     for (const auto& record : records) {
       const auto found = stored.find({is_stamped ? replaced_timestamp : record.timestamp, record.content});
       if (found == stored.end()) continue;
       for (const auto& header : found->second) {
-        const bool is_copy = co_await is_copy_of(route, leader, header, codec::load<StoredHeader>(batch), labelling);
+        const bool is_copy =
+            co_await is_copy_of(route, leader, header, codec::load<StoredHeader>(batch), record.offset, labelling);
         if (is_copy) co_return true;
       }
     }
@@ -150,11 +162,11 @@ Async<bool> holds_records_of(const MergeRoute& route, LogPair logs, Labelling la
     for (const auto batch : batches) {
       const auto header = codec::load<StoredHeader>(batch);
       if (!is_mapped(batch) && !OwnId::is_one(header.producer_id)) continue;
-      const auto records = digests_of(batch);
+      const auto records = hash_records(batch);
       if (!header.has_append_time() && !route.settings.is_stamped)
-        for (const auto& record : records) stored[{record.timestamp, record.content}].push_back(header);
+        for (const auto& record : records) add_sample(stored, record.timestamp, record, header);
       else if (!records.empty())
-        stamped[{replaced_timestamp, records.front().content}].push_back(header);
+        add_sample(stamped, replaced_timestamp, records.front(), header);
     }
     const bool has_found = co_await find_by_timestamp(route, logs, stored, labelling);
     if (has_found) co_return true;

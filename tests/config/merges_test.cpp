@@ -34,9 +34,42 @@ TEST_CASE("a merge with a listener writes there, and needs no state topic") {
   CHECK(destination_of(loaded.config, loaded.config.merges.at(0)).bootstrap_servers.at(0).port == 19092);
 }
 
+TEST_CASE("a merge can rename its topics, join batches and add a header") {
+  const auto loaded = load_merge("into: 'eu.{topic}', batches: join, origin_header: origin");
+  REQUIRE(loaded.problems.empty());
+  const auto& copy = loaded.config.merges.at(0);
+  CHECK(copy.into == "eu.{topic}");
+  CHECK(copy.batches == Batches::join);
+  CHECK(copy.origin_header == "origin");
+  CHECK(load_merge("into: '{topic}'").config.merges.at(0).into.empty());
+}
+
+TEST_CASE("a file of MirrorMaker 2 is recognised") {
+  const auto loaded = load(GENERATE(
+      "# mm2\nclusters = eu, us\neu.bootstrap.servers = eu:9092\n", "eu->us.enabled=true", "clusters: eu, us\r\n",
+      "name=eu\nconnector.class=org.apache.kafka.connect.mirror.MirrorSourceConnector\n",
+      "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaMirrorMaker2\nspec:\n  version: 4.0.0\n",
+      "kind: Secret\n---\nkind: KafkaMirrorMaker2\n", R"({"kind": "KafkaMirrorMaker2"})"));
+  REQUIRE(loaded.problems.size() == 1);
+  CHECK_THAT(loaded.problems.at(0).message, Catch::Contains("docs/mirror-maker.md"));
+}
+
+TEST_CASE("a file that only mentions MirrorMaker 2 gets its own problems") {
+  const auto loaded = load("# was: eu->us.enabled = true, kind: KafkaMirrorMaker2\nmerges: []\n");
+  CHECK_THAT(loaded.problems.at(0).message, !Catch::Contains("MirrorMaker"));
+}
+
 TEST_CASE("what a merge cannot do is refused") {
   const auto [settings, more, problem] = GENERATE(table<std::string, std::string, std::string>({
       {"into: __all", "", "reserved for internal topics"},
+      {"into: 'eu.{name}'", "", "only around one {topic}"},
+      {"into: '{topic}.{topic}'", "", "only around one {topic}"},
+      {"into: 'e u.{topic}'", "", "letters"},
+      {"batches: joined", "", "join"},
+      {"origin_header: 'my origin'", "", "is not a header's name"},
+      {"origin_header: --once", "", "the header's name alone"},
+      {"origin_header: off", "", "the header's name alone"},
+      {"groups: billing", "", "only mirrors sync"},
       {"partitions: 0", "", "no number from 1"},
       {"into: salts", "state: {topic: salts}\n", "is the state topic"},
       {"group: g", "mirrors: [{name: m, source: {bootstrap_servers: [\"eu.test:9092\"]}, topics: [x], group: g}]\n",

@@ -26,7 +26,7 @@ Bytes batch_at(std::int64_t offset, const codec::BatchOptions& options) {
 
 std::vector<Bytes> sent_for(Bytes log, std::int64_t from, std::vector<proxy::kafka::AbortedTransaction> aborted = {},
                             std::size_t size_max = SIZE_MAX) {
-  proxy::MergePlan plan({{.aborted = std::move(aborted), .records = log}, from, from}, size_max);
+  proxy::MergePlan plan({{.aborted = std::move(aborted), .records = log}, from, from}, {size_max});
   std::vector<Bytes> batches;
   for (auto write = plan.next(); write; write = plan.next()) {
     REQUIRE(memory::has_valid_crc(write->batch));

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "proxy/merge/context.hpp"
+#include "proxy/merge/inspect/verify.hpp"
 #include "tests/copy/proxy_model.hpp"
 #include "tests/copy/random_run.hpp"
 #include "tests/copy/world.hpp"
@@ -40,7 +41,9 @@ class MergeRun {
       : world_(seed),
         handicap_(draw(6) == 0 ? static_cast<Handicap>(1 + draw(2)) : Handicap::none),
         destination_(&add_cluster("b", handicap_ == Handicap::no_read_acl)),
-        folded_to_(1 + draw(2)) {
+        folded_to_(1 + draw(2)),
+        changes_form_(draw(3) > 0),
+        are_sources_twins_(draw(4) > 0) {
     if (draw(2) == 0) topics_.emplace_back("web");
     if (draw(6) == 0) configs_["compression.type"] = "gzip";
     if (draw(6) == 0) configs_["message.timestamp.type"] = "LogAppendTime";
@@ -112,8 +115,17 @@ class MergeRun {
     return route;
   }
 
+  // Each process has settings of its own, so a partition's owners differ in them.
+  Route in_some_form(Route route) {
+    if (!changes_form_) return route;
+    constexpr std::array header_names{"", "", "origin", "from"};
+    route.merge->batches = draw(3) > 0 ? config::Batches::join : config::Batches::keep;
+    route.merge->origin_header = header_names.at(static_cast<std::size_t>(draw(header_names.size())));
+    return route;
+  }
+
   std::unique_ptr<MirrorProcess> start(const Source& source) {
-    auto instance = start_mirror(world_, source.route);
+    auto instance = start_mirror(world_, in_some_form(source.route));
     instance->faults->decide = [this](const config::HostPort&, std::string_view api) {
       if (draw(api == "Produce" ? 15 : 100) > 0) return memory::Fault::none;
       return static_cast<memory::Fault>(1 + draw(4));
@@ -141,6 +153,8 @@ class MergeRun {
       const bool has_twins = id != 3 && id != chained && draw(4) > 0;
       const auto length = draw(5) == 0 ? 3 : 1;
       codec::BatchOptions options{id, static_cast<std::int16_t>(id < 0 ? -1 : 0), id < 0 ? -1 : sequences_[id]};
+      options.compression = static_cast<codec::Compression>(draw(4) == 0 ? 1 + draw(4) : 0);
+      const std::string value(draw(60) == 0 ? 9000 : 1, 'v');  // large batches are not joined
       sequences_[id] += length;
       const auto timestamp = world_.clock.timestamp() - (id == 2 ? 300'000 : 0);  // that producer's clock is slow
       for_each_partition([&](Cluster& cluster, const TopicPartition& partition) {
@@ -148,8 +162,9 @@ class MergeRun {
           options.producer_id = mapping::layout::pack({static_cast<std::uint32_t>(cluster.id().front())}, {id}).value;
         std::vector<codec::Record> records;
         records.reserve(static_cast<std::size_t>(length));
-        const auto prefix = has_twins ? "twin" : cluster.options().name + "/" + to_string(partition);
-        for (int i = 0; i < length; ++i) records.push_back({timestamp, fmt::format("{} {}", prefix, keys_ + i), "v"});
+        const auto prefix = has_twins ? "twin" + (are_sources_twins_ ? "" : cluster.options().name.substr(0, 1))
+                                      : cluster.options().name + "/" + to_string(partition);
+        for (int i = 0; i < length; ++i) records.push_back({timestamp, fmt::format("{} {}", prefix, keys_ + i), value});
         if (!cluster.produce("User:admin", partition, records, memory::Acks::all, options))
           throw std::logic_error("a source refuses");
         if (draw(50) == 0) cluster.append_aborted(partition, 2);
@@ -289,7 +304,7 @@ class MergeRun {
   // reaches a recreated topic of Kafka 3.9. The operator then follows the remedy.
   bool copy_rest(const Source& source) {
     const auto earlier_lines = std::ssize(world_.log());
-    if (world_.copy_once(source.route) == 0) return true;
+    if (world_.copy_once(in_some_form(source.route)) == 0) return true;
     const bool has_moved = has(Event::destination_moves) || has(Event::source_moves);
     if (!(has_moved && events_.size() > 1) && !has(Event::destination_recreated)) return false;
     count("followed remedy");
@@ -300,7 +315,7 @@ class MergeRun {
       if (&cluster == source.route.from && std::any_of(world_.log().begin() + earlier_lines, world_.log().end(), asks))
         cluster.commit(group(), partition, 0);
     });
-    return world_.copy_once(source.route) == 0;
+    return world_.copy_once(in_some_form(source.route)) == 0;
   }
 
   void lower_quota(Source& source) {
@@ -411,6 +426,20 @@ class MergeRun {
         (has(Event::operator_resets) && has_logged({"code=position_reset"}));
     for (std::int32_t index = 0; index < folded_to_; ++index)
       if (auto violation = check({merged, index}, may_double, may_lose); !violation.empty()) return violation;
+    return has_doubted || are_sources_twins_ || handicap_ != Handicap::none || !events_.empty() ? "" : verify();
+  }
+
+  std::string verify() {
+    for (const auto& source : sources_) {
+      Clients clients(world_, source.route);
+      const auto verdicts =
+          world_.clock.run(proxy::inspect::verify_merge(*source.route.merge, clients.source, clients.destination));
+      for (const auto& verdict : verdicts)
+        if (const auto& counts = verdict.counts; counts.differences() > 0)
+          return fmt::format("verify finds {} missing, {} doubled and {} reordered records of {}", counts.missing,
+                             counts.doubled, counts.out_of_order, to_string(verdict.source));
+    }
+    count("verified runs");
     return "";
   }
 
@@ -451,6 +480,8 @@ class MergeRun {
   Handicap handicap_;
   Cluster* destination_;
   std::int32_t folded_to_;
+  bool changes_form_;       // its merges join batches or add a header
+  bool are_sources_twins_;  // they have equal records, which `verify` cannot tell apart without a state topic
   std::vector<std::string> topics_{"orders"};
   kafka::Configs configs_{{"min.insync.replicas", "2"}};  // of the merged topic
   std::vector<Source> sources_;

@@ -1,3 +1,4 @@
+#include "config/merges.hpp"
 #include "proxy/commands/cli/merge_options.hpp"
 
 namespace proxy::cli {
@@ -9,11 +10,13 @@ std::vector<Option> merge_options() {
       {"--to", "HOST:PORT,...", "Bootstrap servers of the destination cluster, or the proxy's listener for the source"},
       {"--source-config", "FILE", "Client properties for the --from cluster"},
       {"--destination-config", "FILE", "Client properties for the --to cluster or listener"},
-      {"--into", "TOPIC", "The topic at the destination (default: each topic keeps its name)"},
+      {"--into", "TOPIC", "The topic at the destination, or a name like eu.{topic} (default: each keeps its name)"},
       {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
       {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
       {"--chained", "auto|copy|skip",
        "Records that were merged into the source (default: auto, which skips the destination's)"},
+      {"--batches", "keep|join", "Join small batches, which is faster and loses their producers' IDs (default: keep)"},
+      {"--origin-header", "NAME", "Add this header, with the source's cluster ID, to each record that lacks it"},
       {"--pipelining", "on|off", "Send small batches in runs, all but the last with acks=0 (default: on)"},
       {"--exclude", "PATTERN,...", "Topics to leave out"},
       {"--group,--instance-group", "NAME",
@@ -31,6 +34,8 @@ int run_merge(const Arguments& arguments) {
   read_clusters_and_topics(arguments, command, command.merge);
   read_copy_options(arguments, command, command.merge);
   read_merge_options(arguments, command.merge);
+  arguments.read("--batches", command.merge.batches, config::parse_batches);
+  arguments.read("--origin-header", command.merge.origin_header, config::parse_header_name);
   return merge(std::move(command));
 }
 

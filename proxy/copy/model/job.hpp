@@ -2,6 +2,7 @@
 #include "config/config.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/instance.hpp"
+#include "proxy/copy/model/selection.hpp"
 
 namespace proxy {
 
@@ -37,6 +38,10 @@ class Job {
 
   // The instances' consumer group at the source.
   virtual std::string group(const std::string& destination_id) const = 0;
+  // Within which time that group assigns new partitions.
+  virtual std::chrono::milliseconds assignment_interval(const kafka::Metadata& source) const {
+    return metadata_interval(source);
+  }
   // Once after each connect() that has succeeded.
   virtual std::unique_ptr<Instance> start(Setting setting) = 0;
 

@@ -49,6 +49,13 @@ void warn_if_dot_matched(const std::string& pattern, const std::string& name) {
                   pattern, name, config::escape_dots(*literal)));
 }
 
+std::chrono::milliseconds listing_interval(const kafka::Metadata& metadata, std::chrono::milliseconds per_partition) {
+  using namespace std::chrono_literals;
+  std::int64_t partitions = 0;
+  for (const auto& [name, topic] : metadata.topics) partitions += topic.partitions();
+  return std::clamp<std::chrono::milliseconds>(partitions * per_partition, 5s, 30s);
+}
+
 }  // namespace
 
 bool matches(const std::vector<std::string>& patterns, const std::string& name, bool if_too_complex) {
@@ -102,10 +109,11 @@ Selection select_topics(const config::Copy& config, const std::string& prefix, c
 }
 
 std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata) {
-  using namespace std::chrono_literals;
-  std::int64_t partitions = 0;
-  for (const auto& [name, topic] : metadata.topics) partitions += topic.partitions();
-  return std::clamp<std::chrono::milliseconds>(partitions * 15ms, 5s, 30s);
+  return listing_interval(metadata, std::chrono::milliseconds(15));
+}
+
+std::chrono::milliseconds idle_metadata_interval(const kafka::Metadata& metadata) {
+  return listing_interval(metadata, std::chrono::milliseconds(60));
 }
 
 }  // namespace proxy

@@ -29,6 +29,8 @@ inline constexpr const char* left_out_reason = "a pattern does not select topics
 
 // How often a cluster's topics are listed. Larger clusters are listed less often, which bounds the idle traffic.
 std::chrono::milliseconds metadata_interval(const kafka::Metadata& metadata);
+// The same for a merge to which nothing happens. It is longer only for clusters whose listing is much traffic.
+std::chrono::milliseconds idle_metadata_interval(const kafka::Metadata& metadata);
 
 // The topics that the patterns select, given the metadata of all topics of both clusters. `prefix` begins their names
 // at the destination.

@@ -112,12 +112,4 @@ std::optional<RecordDigest> next_digest(codec::RecordReader& reader) {
   return digest;
 }
 
-std::vector<RecordDigest> digests_of(std::span<const std::byte> batch) {
-  std::vector<RecordDigest> digests;
-  codec::RecordReader reader(batch);
-  for (auto digest = next_digest(reader); digest; digest = next_digest(reader)) digests.push_back(*digest);
-  if (reader.failed()) digests.clear();
-  return digests;
-}
-
 }  // namespace proxy

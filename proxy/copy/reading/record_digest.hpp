@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "codec/record_reader.hpp"
 
@@ -22,8 +21,5 @@ struct RecordDigest {
 // Consumes the reader's next record. Returns nullopt at the end of the batch, or if the reader has failed. Content with
 // an unreadable key or value length counts as a value without a key, so that it never passes for a tombstone.
 std::optional<RecordDigest> next_digest(codec::RecordReader& reader);
-
-// Those of a whole batch. Empty if it is corrupt.
-std::vector<RecordDigest> digests_of(std::span<const std::byte> batch);
 
 }  // namespace proxy

@@ -139,7 +139,7 @@ class Runner::Run {
                           [this](const auto& partitions) { return revoke(partitions); },
                           [this] { post([this] { instance_->lose_membership(); }); }, [this] { return checkpoints(); },
                           [this] { note_failed_handover(); }});
-    if (const auto started = membership_->start(metadata_interval(source_.metadata())); !started)
+    if (const auto started = membership_->start(job_.assignment_interval(source_.metadata())); !started)
       throw FatalError(started.error().reason);
     log::milestone(job_.activity(), {{"mirror", config_.name}, {"group", group}});
   }

@@ -1,8 +1,20 @@
 #include "proxy/merge/inspect/destination_search.hpp"
 
 #include "codec/frame.hpp"
+#include "proxy/merge/labels.hpp"
 
 namespace proxy::inspect {
+namespace {
+
+Numbers stored_numbers(const codec::RecordBatchHeader& header, std::int64_t offset) {
+  const auto index = offset - header.base_offset;
+  const auto kept = kept_number(header.producer_epoch, header.base_sequence, index);
+  const auto span = JoinedSpan::of(header);
+  if (!span) return {kept};
+  return {kept, static_cast<std::int32_t>((span->sequence + index) & INT32_MAX), span->gaps};
+}
+
+}  // namespace
 
 Async<bool> DestinationSearch::search(SoughtRecords& sought, const IsCandidate& is_candidate) {
   std::vector<Stretch> wanted;
@@ -24,7 +36,7 @@ Async<bool> DestinationSearch::search(SoughtRecords& sought, const IsCandidate& 
 
 Async<bool> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, const IsCandidate& is_candidate) {
   verification::LogScanner scanner(log_, share_, stretch.from, stretch.to);
-  std::vector<KeyedRecord> records;
+  std::vector<HashedRecord> records;
   auto count = stretch.records_before;
   while (!scanner.is_at_end()) {
     if (!scanner.advance()) co_await scanner.fetch();
@@ -39,13 +51,13 @@ Async<bool> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, cons
       count += std::min<std::int64_t>(header.record_count, scanner.position() - stretch.from);
     else if (basis_.has_timestamp && header.has_append_time())
       co_return false;
-    else if (!read_keys(batch, header.producer_epoch, header.base_sequence, basis_, records))
+    else if (!hash_records(batch, records))
       throw verification::UnreadableLog(log_, header.base_offset, "the batch is corrupt");
     for (const auto& record : records) {
       if (record.offset < stretch.from || record.offset >= stretch.to) continue;
       if (!is_indexed_) index(record, count);
       if (!basis_.has_timestamp || sought.overlaps(record.timestamp, record.timestamp))
-        sought.see(record, record.offset - from_ - count);
+        sought.see(record, stored_numbers(header, record.offset), record.offset - from_ - count);
       ++count;
     }
     scanner.skip_batch();
@@ -54,7 +66,7 @@ Async<bool> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, cons
   co_return true;
 }
 
-void DestinationSearch::index(const KeyedRecord& record, std::int64_t records_before) {
+void DestinationSearch::index(const HashedRecord& record, std::int64_t records_before) {
   constexpr std::int64_t stretches_max = 4096;
   if (stretches_.empty() || record.offset - stretches_.back().from > (to_ - from_) / stretches_max)
     stretches_.push_back({record.offset, record.offset, records_before});

@@ -33,7 +33,7 @@ class DestinationSearch {
   };
 
   Async<bool> scan(Stretch stretch, SoughtRecords& sought, const IsCandidate& is_candidate);
-  void index(const KeyedRecord& record, std::int64_t records_before);
+  void index(const HashedRecord& record, std::int64_t records_before);
 
   const verification::Log& log_;
   verification::ReadShare& share_;

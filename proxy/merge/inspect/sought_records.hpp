@@ -1,9 +1,13 @@
 #pragma once
+#include <array>
+#include <boost/container/static_vector.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <span>
-#include <utility>
+#include <map>
+#include <optional>
 #include <vector>
+
+#include "proxy/merge/hashed_records.hpp"
 
 // Finds a part of the source's records among those of the destination.
 namespace proxy::inspect {
@@ -14,14 +18,16 @@ struct Basis {
   bool has_timestamp = true;
 };
 
-struct KeyedRecord {
-  std::int64_t offset, timestamp;
-  std::uint64_t key;  // a hash of all that the basis counts
+// A record's batch gives it a number, which tells it from equal ones.
+struct Numbers {
+  std::uint32_t kept = 0;  // from its producer's epoch and its sequence
+  // From its offset in the source, as sequence_of_offset() gives it. Nothing: a stored batch is not joined.
+  std::optional<std::int32_t> joined = {};
+  std::int32_t gaps = 0;  // a stored record's offset can be higher by so much
 };
 
-// Replaces `records` with those of the batch, whose base offset has this epoch and sequence. False: it is corrupt.
-bool read_keys(std::span<const std::byte> batch, std::int16_t epoch, std::int32_t sequence, Basis basis,
-               std::vector<KeyedRecord>& records);
+// For a record of a batch that has this label, `index` offsets behind the batch's first.
+std::uint32_t kept_number(std::int16_t epoch, std::int32_t sequence, std::int64_t index);
 
 // A record of the source, and where the destination has it.
 struct Sighting {
@@ -34,22 +40,54 @@ struct Sighting {
 
 class SoughtRecords {
  public:
-  void add(const KeyedRecord& record);
+  explicit SoughtRecords(Basis basis) : basis_(basis) {}
+
+  void add(const HashedRecord& record, const Numbers& numbers);
   // Looks for equal records now. Otherwise that waits until one is met out of turn.
-  void find_twins();
+  void find_twins() { sorted(Form::kept); }
   // Takes the destination's records in their order. Equal ones are assigned in turn.
-  void see(const KeyedRecord& stored, std::int64_t holes);
+  void see(const HashedRecord& stored, const Numbers& numbers, std::int64_t holes);
 
   // Whether a record with a timestamp between these two can be one of them.
   bool overlaps(std::int64_t earliest, std::int64_t latest) const { return earliest <= latest_ && latest >= earliest_; }
   const std::vector<Sighting>& sightings() const { return sightings_; }
 
  private:
-  using Entry = std::pair<std::uint64_t, std::size_t>;  // a key, and its index in `sightings_`
+  enum class Form : std::size_t { kept, joined };
 
+  struct Identity {
+    std::uint64_t key;                     // a hash of the content, and of the timestamp if the basis counts it
+    std::array<std::uint32_t, 2> numbers;  // by form
+  };
+  struct Entry {
+    std::uint64_t key;
+    std::uint32_t number, index;  // the latter in `sightings_`
+
+    auto operator<=>(const Entry&) const = default;
+  };
+  // One thing that a stored record can be: a record with this key, and a number in this range.
+  struct Claim {
+    Form form;
+    std::uint64_t key;
+    std::uint32_t first, last;
+  };
+  using Claims = boost::container::static_vector<Claim, 6>;
+
+  std::uint64_t key_of(std::uint64_t content, std::int64_t timestamp) const;
+  Claims claims_of(const HashedRecord& stored, const Numbers& numbers) const;
+  bool is_in_turn(const Claim& claim) const;
+  bool is_at_edge(const Claim& claim) const;
+  std::optional<std::size_t> find_free(const Claim& claim, Sighting*& taken);
+  const std::vector<Entry>& sorted(Form form);
+
+  Basis basis_;
   std::vector<Sighting> sightings_;
-  std::vector<std::uint64_t> keys_;
-  std::vector<Entry> sorted_;
+  std::vector<Identity> identities_;
+  std::array<std::vector<Entry>, 2> sorted_;  // by form, once it is needed
+  std::vector<std::pair<std::uint32_t, std::uint32_t>>
+      stretches_;  // the first and last joined number of each partition
+  // By key, the records at an edge that were taken for sought ones. Their true copies may follow, and are no surplus.
+  std::map<std::uint64_t, std::int64_t> uncertain_;
   std::size_t next_ = 0;  // follows the last one that was found
   std::int64_t earliest_ = INT64_MAX, latest_ = INT64_MIN;
 };

@@ -43,6 +43,9 @@ Async<PartitionState> state_of(MergeClusters& clusters, const SurveyedPartition&
     for (const auto& [finding, until] : stored->findings)
       if (until > 0 ? until > clusters.scheduler.timestamp() : partition.is_being_merged && !obstacle)
         state.findings.push_back(finding);
+  // The stored findings trail the commits by seconds.
+  if (lag.offsets == 0)
+    std::erase_if(state.findings, [](const Finding& one) { return one.is(merge_found::small_batches); });
   co_return state;
 }
 

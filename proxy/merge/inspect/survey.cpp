@@ -4,6 +4,7 @@
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/destination_topic.hpp"
 #include "proxy/merge/groups.hpp"
+#include "proxy/merge/renaming.hpp"
 #include "proxy/merge/takeover.hpp"
 
 namespace proxy::inspect {
@@ -36,13 +37,15 @@ Async<SurveyedPartition> measure(MergeClusters& clusters, SurveyedPartition part
 
 Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, SelectedTopic topic) {
   const auto& listed = clusters.destination.metadata().topics;
-  const auto& name = clusters.destination_of(topic.name);
+  const auto name = clusters.destination_of(topic.name);
   const auto target = listed.contains(name) ? listed.at(name) : kafka::TopicMetadata();
   const auto settings = std::make_shared<MergeSettings>();
   settings->source_id = topic.id;
   settings->destination_id = target.id;
   const auto config = co_await config_of(clusters.source, topic.name);
   settings->is_source_compacted = config && is_compacted(*config);
+  const auto renaming = co_await judge_renaming(clusters, topic, config.value_or(kafka::TopicConfig()));
+  if (renaming != Renaming::allowed) co_return std::vector<SurveyedPartition>();
   std::optional<kafka::TopicConfig> target_config;
   if (target.partitions() > 0) target_config = co_await config_of(clusters.destination, name);
   settings->is_stamped = target_config && is_stamped(*target_config);

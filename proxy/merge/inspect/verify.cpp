@@ -95,7 +95,8 @@ class Comparison {
         basis_(basis),
         log_{clusters_.destination, partitions.front().to, "destination", is_compacted},
         share_{resources.reads},
-        search_(log_, share_, stored.from, stored.to, basis) {}
+        search_(log_, share_, stored.from, stored.to, basis),
+        sought_(basis) {}
 
   // Nothing: the destination has replaced the timestamps.
   Async<std::optional<Verdicts>> run() {
@@ -127,16 +128,17 @@ class Comparison {
     OutgoingBatches batches(route, is_shifted);
     const verification::Log log{clusters_.source, partition.from, "source", route.settings.is_source_compacted};
     verification::LogScanner scanner(log, share_, verdict.from, verdict.to);
-    std::vector<KeyedRecord> records;
+    const auto shift = sequence_of_offset(partition.from, 0);
+    std::vector<HashedRecord> records;
     for (std::int64_t last_timestamp = -1; !scanner.is_at_end() && is_comparable_; scanner.skip_batch()) {
       if (!scanner.advance()) co_await scanner.fetch();
       if (scanner.batch().empty()) continue;
       const auto header = scanner.header();
       const auto label = label_of(header, header.base_offset, partition.from, is_shifted);
-      if (!read_keys(scanner.batch(), label.epoch, label.sequence, basis_, records))
+      if (!hash_records(scanner.batch(), records))
         throw verification::UnreadableLog(log, header.base_offset, "the batch is corrupt");
       std::erase_if(records,
-                    [&](const KeyedRecord& one) { return one.offset < scanner.start() || one.offset >= verdict.to; });
+                    [&](const HashedRecord& one) { return one.offset < scanner.start() || one.offset >= verdict.to; });
       bool is_left_out = false;
       if (header.producer_id < mapping::no_producer_id.value)
         is_left_out = co_await batches.is_returning(header.producer_id);
@@ -149,7 +151,9 @@ class Comparison {
         co_await search();
       if (label.producer_id < mapping::no_producer_id.value && !std::exchange(has_chained_, true))
         search_.forget_stretches();
-      for (const auto& record : records) sought_.add(record);
+      for (const auto& record : records)
+        sought_.add(record, {kept_number(label.epoch, label.sequence, record.offset - header.base_offset),
+                             static_cast<std::int32_t>((shift + record.offset) & INT32_MAX)});
       last_timestamp = records.back().timestamp;
     }
     verdict.from = scanner.start();
@@ -167,7 +171,7 @@ class Comparison {
       tallies_[partition].add(sightings[index]);
     }
     std::ranges::fill(ends_, 0);
-    sought_ = {};
+    sought_ = SoughtRecords(basis_);
   }
 
   bool can_be_the_sources(std::int64_t id) const {
@@ -253,6 +257,11 @@ Async<Verdicts> verify_merge(const config::Merge& config, kafka::Client& source,
   const auto selection = select_topics(config, "", source.metadata(), {});
   if (!selection.unmatched.empty()) throw std::invalid_argument(selection.unmatched_message());
   const auto surveyed = co_await survey(*clusters, selection);
+  std::set<std::string> left_out;
+  for (const auto& topic : selection.topics) left_out.insert(topic.name);
+  for (const auto& partition : surveyed) left_out.erase(partition.from.topic);
+  if (!left_out.empty())
+    log::warn("not judged, because the merge leaves them out as possible copies of other merges: " + list_of(left_out));
   std::vector<Async<SurveyedPartition>> waiting;
   waiting.reserve(surveyed.size());
   for (const auto& partition : surveyed) waiting.push_back(await_merge(*clusters, partition));

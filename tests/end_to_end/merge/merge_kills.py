@@ -185,6 +185,11 @@ class _KilledMerge(abc.ABC):
 
         wait_until(holds, TIMEOUT, what)
 
+    def _compare(self, source, copy, original):
+        """Returns the producer that the copy's ID stands for."""
+        self.test.assertEqual(copy._replace(producer_id=original.producer_id), original)
+        return original.producer_id
+
     def _check(self):
         merged = {index: log for index, (log, _) in merging.read_records(self.destination, self.merged).items()}
         for index, log in merged.items():
@@ -200,8 +205,7 @@ class _KilledMerge(abc.ABC):
                 copies = [record for record in merged[index] if record.name in names]
                 self.test.assertEqual(len(copies), len(committed), f"the records of {topic}-{index} of {name}")
                 for copy, original in zip(copies, committed, strict=True):
-                    self.test.assertEqual(copy._replace(producer_id=original.producer_id), original)
-                    producers[index].add(((name, original.producer_id), copy.producer_id))
+                    producers[index].add(((name, self._compare(name, copy, original)), copy.producer_id))
                     source_ids[name].add(original.producer_id)
                 expected[index].update(names)
                 aborted_count += len(aborted)
@@ -273,3 +277,39 @@ class KilledService(_KilledMerge):
         print("recognized {recognized_records}, doubts {doubts}".format_map(self.counts))
         self.test.assertGreater(self.counts["recognized_records"], 0, "no kill came between a write and its commit")
         self.test.assertEqual(self.counts["doubts"], 0)
+
+
+class KilledJoiningService(KilledService):
+    """`us` always joins its batches and adds a header. `eu` has other such settings after each kill."""
+
+    _JOINED_ID = 2**31 - 3
+    _FORMS = ({"batches": "join", "origin_header": "origin"}, {"batches": "join"}, {"origin_header": "from"}, {})
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.forms = itertools.cycle(self._FORMS)
+        self.joined_codecs = set()
+
+    def _configuration(self):
+        configuration = super()._configuration()
+        for merge in configuration["merges"]:
+            merge.update(self._FORMS[0] if merge["name"] == "us" else next(self.forms))
+        return configuration
+
+    def _launch(self, name):
+        self._write_configuration()
+        super()._launch(name)
+
+    def _compare(self, source, copy, original):
+        self.test.assertEqual(copy[:3], original[:3])
+        own = original.headers + "," if original.headers else ""
+        allowed = [own + "origin"] + ([original.headers, own + "from"] if source == "eu" else [])
+        self.test.assertIn(copy.headers, allowed)
+        if copy.producer_id % 2**31 != self._JOINED_ID:
+            return super()._compare(source, copy._replace(headers=original.headers), original)
+        self.joined_codecs.add(copy.codec)
+        return self._JOINED_ID
+
+    def _check(self):
+        super()._check()
+        self.test.assertGreaterEqual(self.joined_codecs, set(kafka_batch.CODECS) - {"none"})

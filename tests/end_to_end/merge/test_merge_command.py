@@ -6,6 +6,7 @@ import unittest
 from tests.end_to_end import admin
 from tests.end_to_end.merge import merge_case, merging
 from tests.end_to_end.merge.merge_case import BIT_62, DESTINATION, SOURCE, numbered, values, write
+from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import long_only
 from tests.support.process import wait_until
 
@@ -26,6 +27,16 @@ class Command(merge_case.MergeCase):
         self.write_bit_62("bit-62")
         self.merge("bit-62")
         self.assert_bit_62_is_mapped("bit-62")
+
+    def test_batches_are_joined_under_one_id_with_a_header_and_a_template_s_name(self):
+        SOURCE.create_topic("clicks")
+        for producer_id in (1, 2, None):
+            write(SOURCE, "clicks", numbered(producer_id, 5), producer_id=producer_id)
+        self.merge("click.*", "--into", "eu.{topic}", "--batches", "join", "--origin-header", "origin")
+        self.assertEqual(values(DESTINATION, "eu.clicks"), values(SOURCE, "clicks"))
+        (batch,) = read_batches(DESTINATION, "eu.clicks")[0]
+        self.assertLess(batch.producer_id, -1)
+        self.assertEqual(batch.records.count(b"\x02\x0corigin\x2c" + SOURCE.cluster_id.encode()), 15)  # one header each
 
     def test_a_topic_that_is_added_to_the_command_leaves_the_other_s_position(self):
         for topic in ("sales", "sales-web"):

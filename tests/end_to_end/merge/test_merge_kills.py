@@ -24,6 +24,10 @@ class Kills(unittest.TestCase):
         merge_kills.KilledService(self, SOURCES, DESTINATION, merging.start).run(20 if IS_LONG else 3)
 
     @long_only
+    def test_joined_batches_and_headers_lose_and_duplicate_nothing_when_their_keys_change_with_each_kill(self):
+        merge_kills.KilledJoiningService(self, SOURCES, DESTINATION, merging.start).run(20)
+
+    @long_only
     def test_the_commands_lose_and_duplicate_nothing_when_they_the_proxy_or_a_broker_are_killed(self):
         merge_kills.KilledCommands(self, SOURCES, DESTINATION, merging.start).run(20)
 

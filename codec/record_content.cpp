@@ -1,0 +1,85 @@
+#include "codec/record_content.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "codec/byte_span.hpp"
+#include "codec/varint.hpp"
+
+namespace codec {
+namespace {
+
+// Takes the fields of a record's content from its front.
+class ContentFields {
+ public:
+  explicit ContentFields(std::span<const std::byte> content) : rest_(content) {}
+
+  std::int32_t number() {
+    const auto value = decode_varint<std::int32_t>([this] {
+      const auto byte = take(1);
+      return byte.empty() ? std::byte{} : byte.front();
+    });
+    is_good_ = is_good_ && value;
+    return value.value_or(0);
+  }
+  // A null is empty.
+  std::span<const std::byte> sized() { return take(static_cast<std::size_t>(std::max(number(), 0))); }
+
+  std::span<const std::byte> rest() const { return rest_; }
+  bool is_good() const { return is_good_; }
+
+ private:
+  std::span<const std::byte> take(std::size_t size) {
+    is_good_ = is_good_ && size <= rest_.size();
+    return take_front(rest_, size);
+  }
+
+  std::span<const std::byte> rest_;
+  bool is_good_ = true;
+};
+
+}  // namespace
+
+std::optional<RecordContent> RecordContent::parse(std::span<const std::byte> content) {
+  ContentFields fields(content);
+  fields.sized();
+  fields.sized();
+  RecordContent parts;
+  parts.key_and_value = content.first(content.size() - fields.rest().size());
+  parts.header_count = fields.number();
+  parts.headers = fields.rest();
+  for (auto left = parts.header_count; left > 0 && fields.is_good(); --left) {
+    parts.last_header_size = fields.rest().size();
+    fields.sized();
+    fields.sized();
+  }
+  if (!fields.is_good() || parts.header_count < 0 || !fields.rest().empty()) return std::nullopt;
+  return parts;
+}
+
+bool RecordContent::has_header(std::string_view name) const {
+  for (ContentFields fields(headers); !fields.rest().empty(); fields.sized())
+    if (std::ranges::equal(fields.sized(), std::as_bytes(std::span(name)))) return true;
+  return false;
+}
+
+std::vector<std::byte> encode_header(std::string_view name, std::string_view value) {
+  std::vector<std::byte> header;
+  for (const auto text : {name, value}) {
+    std::array<std::byte, varint_size_max> length{};
+    const auto size = write_varint(length.data(), std::ssize(text));
+    std::ranges::copy(std::span(length).first(size), std::back_inserter(header));
+    std::ranges::copy(std::as_bytes(std::span(text)), std::back_inserter(header));
+  }
+  return header;
+}
+
+std::span<const std::byte> read_whole_content(RecordReader& reader, std::size_t size, std::vector<std::byte>& buffer) {
+  auto piece = reader.read_content();
+  if (piece.size() == size) return piece;
+  for (buffer.clear(); !piece.empty(); piece = reader.read_content())
+    buffer.insert(buffer.end(), piece.begin(), piece.end());
+  return buffer;
+}
+
+}  // namespace codec

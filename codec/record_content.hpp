@@ -1,0 +1,32 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "codec/record_reader.hpp"
+
+namespace codec {
+
+// The parts of a record's content, as they are encoded. The number of headers stands between the first two.
+struct RecordContent {
+  std::span<const std::byte> key_and_value;
+  std::span<const std::byte> headers;
+  std::int32_t header_count = 0;
+  std::size_t last_header_size = 0;
+
+  // Nothing: the content is malformed.
+  static std::optional<RecordContent> parse(std::span<const std::byte> content);
+
+  bool has_header(std::string_view name) const;
+};
+
+std::vector<std::byte> encode_header(std::string_view name, std::string_view value);
+
+// The reader's current record in one piece, which is in `buffer` if the reader has it in several. `size` is its head's.
+// Shorter if the reader has failed.
+std::span<const std::byte> read_whole_content(RecordReader& reader, std::size_t size, std::vector<std::byte>& buffer);
+
+}  // namespace codec

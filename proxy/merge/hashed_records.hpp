@@ -1,0 +1,31 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace proxy {
+
+// A record is held in one piece to add a header, or to compare it without one.
+inline constexpr std::size_t headed_record_size_max = 64 << 20;
+
+// Stands for a record when a merge's source and destination are compared.
+struct HashedRecord {
+  std::int64_t offset, timestamp;
+  std::uint64_t content;              // of key, value and headers
+  std::optional<std::uint64_t> bare;  // the same without the last header, if there is one
+
+  // The origin header may have had any name, or none, when a record was merged. So any last header counts as that.
+  bool has_content_of(const HashedRecord& original) const {
+    return content == original.content || bare == original.content;
+  }
+};
+
+// Replaces `records` with those of the batch. False, and no records: it is corrupt.
+bool hash_records(std::span<const std::byte> batch, std::vector<HashedRecord>& records);
+std::vector<HashedRecord> hash_records(std::span<const std::byte> batch);
+
+std::uint64_t hash_pair(std::uint64_t first, std::uint64_t second);
+
+}  // namespace proxy

@@ -1,0 +1,23 @@
+#pragma once
+#include "proxy/merge/context.hpp"
+
+namespace proxy {
+
+// Keeps the copy of one partition's position at the destination.
+class PositionCopy {
+ public:
+  explicit PositionCopy(const MergeRoute& route) : route_(route) {}
+
+  // Writes nothing if nothing has changed.
+  Async<> store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings);
+  // The group of another merge that has replaced the copy, as last read, unless that was reported before. Merges that
+  // begin together do not see each other's positions at their takeover.
+  std::optional<std::string> notice_other_group();
+
+ private:
+  const MergeRoute& route_;
+  std::string stored_;       // as the destination has it, or has refused it
+  std::string other_group_;  // that was last seen to store it too
+};
+
+}  // namespace proxy

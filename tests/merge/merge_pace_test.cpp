@@ -1,0 +1,74 @@
+// What distance, small batches and idle topics cost a merge, on the simulated clock.
+#include "proxy/merge/run_pace.hpp"
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+
+TEST_CASE("runs grow with the distance, until the broker's work limits them") {
+  const auto settle = [](std::chrono::milliseconds round_trip, std::chrono::microseconds per_batch) {
+    proxy::RunPace pace;
+    for (int i = 0; i < 2; ++i) pace.note_round_trip(round_trip);
+    for (int i = 0; i < 10; ++i) {
+      const auto length = pace.limit().length;
+      pace.note_run({length, 100 * length, round_trip + static_cast<std::int64_t>(length) * per_batch, false}, length);
+    }
+    return pace;
+  };
+  CHECK(settle(1ms, 100us).limit().length == 2000);
+  CHECK(settle(1ms, 100us).fetch_size() == 0);
+  CHECK(settle(300ms, 200us).limit().length == Approx(9000).margin(2));
+  CHECK(settle(300ms, 200us).fetch_size() >= 900'000);
+  CHECK(settle(300ms, 1s).limit().length <= 2);
+  auto throttled = settle(300ms, 10us);
+  throttled.note_run({1000, 100'000, 310ms, true}, 32'000);
+  CHECK(throttled.limit().length == 500);
+}
+
+TEST_CASE("small batches share their round trips to a distant destination") {
+  Merging pair;
+  pair.a.create_topic("orders", 1, 1);
+  pair.write_batches(pair.a, orders, 20'000);
+  pair.network.latency_min = pair.network.latency_max = 150ms;
+  pair.start_merge();
+  std::vector<std::size_t> lengths;
+  pair.mirror->faults->alter_run = [&](const auto& batches) { lengths.push_back(batches.size()); };
+  REQUIRE(pair.run_until([&] { return pair.b.has_topic("orders") && pair.b.log_end(orders) == 20'000; }, 3min));
+  CAPTURE(lengths);
+  CHECK(lengths.size() < 20);
+}
+
+TEST_CASE("a partition that small batches keep behind says that joining would help, until it has caught up") {
+  Merging pair;
+  pair.a.create_topic("orders", 1, 1);
+  const bool are_small = GENERATE(true, false);
+  for (int i = 0; i < 200; ++i) pair.fill(pair.a, orders, 1, {}, are_small ? 10 : 9000);
+  pair.network.latency_min = pair.network.latency_max = 150ms;
+  pair.options().pipelining = false;
+  pair.start_merge();
+  REQUIRE(pair.run_until([&] { return merged_keys(pair.b, orders).size() > 60; }, 3min));
+  const auto expected = are_small ? Codes{"small_batches"} : Codes();
+  CHECK(pair.findings() == expected);
+  CHECK(codes_of(pair.merge_status().findings.all()) == expected);
+  CHECK(pair.has_logged("Set --batches to join") == are_small);
+  REQUIRE(pair.has_merged());
+  pair.run_for(10s);
+  CHECK(pair.merge_status().findings.all().empty());
+}
+
+TEST_CASE("idle topics are judged in turns, and one with records at once") {
+  Merging pair;
+  for (int i = 0; i < 100; ++i) pair.a.create_topic("t" + std::to_string(i), 1, 1, {{"retention.ms", "1000000"}});
+  pair.start_merge();
+  pair.run_for(1min);
+  for (const auto& topic : pair.a.topics())
+    if (!topic.starts_with("__")) pair.a.alter_config(topic, {{{"retention.ms", "2000000"}}});
+  pair.fill(pair.a, {"t42", 0}, 1);
+  const auto have_followed = [&](const std::string& topic) {
+    return pair.has_logged("topic " + topic + " at the destination gets");
+  };
+  REQUIRE(pair.run_until([&] { return have_followed("t42"); }, 12s));
+  CHECK(std::ranges::count_if(pair.a.topics(), have_followed) < 50);
+  CHECK(pair.run_until([&] { return std::ranges::count_if(pair.a.topics(), have_followed) == 100; }, 2min));
+}
+
+}  // namespace standby
