@@ -236,7 +236,7 @@ def measure_idle():
               f"plain relay {idle_kilobytes(bench.plain(sink)):.1f}")
 
 
-def isolate():
+def isolate(module="tests.bench.measure"):
     """Runs this again in a network of its own, whose loopback has the congestion control that does not pace."""
     if os.environ.get("MIRRORPID_BENCH_NETWORK"):
         return
@@ -247,7 +247,7 @@ def isolate():
     again = 'exec "$@"'
     os.environ["MIRRORPID_BENCH_NETWORK"] = "1"
     command = ["unshare", "-rn", "bash", "-ec", f"ip link set lo up; {routes}{again}", "bash"]
-    os.execvp("unshare", [*command, sys.executable, "-m", "tests.bench.measure", *sys.argv[1:]])
+    os.execvp("unshare", [*command, sys.executable, "-m", module, *sys.argv[1:]])
 
 
 def main():

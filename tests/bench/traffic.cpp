@@ -5,10 +5,10 @@
 //                                         briefly, and none where that file is empty
 //   traffic push PORT REQUEST SECONDS N   N connections write the frames of the file REQUEST, which ask for no answer
 //   traffic ask PORT REQUEST SECONDS N    ... one request, and read its answer, and so on
-//   traffic hold PORT N                   N connections that say a first request and nothing more, until a line comes
+//   traffic hold PORT N [REQUEST]         N connections that say a first request and nothing more, until a line comes
 //
-// `push` and `ask` connect through TLS where the variable TLS is set. They print the bytes that went through, the bytes
-// a second, and of the answers the median and the 99th percentile of their times in microseconds.
+// The last three connect through TLS where the variable TLS is set. `push` and `ask` print the bytes that went through,
+// the bytes a second, and of the answers the median and the 99th percentile of their times in microseconds.
 
 #include <fcntl.h>
 #include <netinet/tcp.h>
@@ -242,14 +242,16 @@ int load(bool asks, unsigned short port, const std::string& path, double seconds
   return 0;
 }
 
-int hold(unsigned short port, int connections) {
+int hold(unsigned short port, int connections, std::string request, SSL_CTX* tls) {
   const std::string heartbeat("\0\0\0\x0a\0\x0c\0\0\0\0\0\x07\0\0", 14);  // an API that the proxy does not read
-  std::array<char, 12> answer;
+  if (request.empty()) request = heartbeat;
+  std::array<char, 12> head;
+  std::vector<char> buffer(256 << 10);
   asio::io_context io;
   std::vector<std::unique_ptr<Connection>> all;
   for (int i = 0; i < connections; ++i) {
-    all.push_back(connect(io, port, nullptr));
-    if (!all.back()->write(heartbeat.data(), heartbeat.size()) || !all.back()->read(answer.data(), answer.size()))
+    all.push_back(connect(io, port, tls));
+    if (!all.back()->write(request.data(), request.size()) || read_frame(*all.back(), head, buffer) == 0)
       throw std::runtime_error("no answer");
   }
   std::puts("ready");
@@ -275,7 +277,8 @@ int run(const std::vector<std::string>& words) {
     return sink(port(1), read_file(words.at(2).c_str()), tls);
   }
   SSL_CTX* tls = std::getenv("TLS") ? SSL_CTX_new(TLS_client_method()) : nullptr;
-  if (what == "hold") return hold(port(1), std::stoi(words.at(2)));
+  if (what == "hold")
+    return hold(port(1), std::stoi(words.at(2)), words.size() > 3 ? read_file(words[3].c_str()) : "", tls);
   if (what == "push" || what == "ask")
     return load(what == "ask", port(1), words.at(2), std::stod(words.at(3)), std::stoi(words.at(4)), tls);
   throw std::runtime_error("unknown: " + what);

@@ -9,6 +9,7 @@ from functools import partial
 
 from tests.bench.mirror import (
     cutover_load,
+    distant_merge_loads,
     history_loads,
     hole_loads,
     merge_load,
@@ -30,6 +31,7 @@ LOADS = {
     "merge": merge_load.merge,
     "merge-single": partial(small_batch_load.interleaved, round_trip=0),
     "merge-single-1ms": partial(small_batch_load.interleaved, round_trip=0.001),
+    "merge-distant": distant_merge_loads.distant,
     "distant": record_loads.distant,
     "live": record_loads.live,
     "fairness": record_loads.fairness,
@@ -40,6 +42,7 @@ LOADS = {
     "holes-12": partial(hole_loads.shared_partitions, producers=100, partitions=12),
     "history-1": partial(history_loads.history, partitions=1),
     "history-12": partial(history_loads.history, partitions=12),
+    "merge-idle": distant_merge_loads.idle,
     "partitions-500": partial(partition_loads.scaling, partitions=500),
     "cluster": partition_loads.whole_cluster,
     "promote": cutover_load.promote,

@@ -1,4 +1,4 @@
-"""Brokers with a direct listener and a delayed one, and bulk operations on the topics of a single broker."""
+"""Brokers with a direct listener and delayed ones, and bulk operations on the topics of a single broker."""
 
 import contextlib
 import dataclasses
@@ -12,6 +12,7 @@ from tests.support import ports
 from tests.support.process import Process, wait_until
 
 VERSION = "4.4.0"
+FAR_ROUND_TRIP = 0.3
 Topics = dict[str, int]  # partition counts by name
 
 _JVM_OPTIONS = "-XX:TieredStopAtLevel=4 -Xms1g -Xmx2g"
@@ -27,24 +28,29 @@ class Route:
 
 
 class DistantCluster(kafka.Cluster):
-    """Its followers fetch through the delayed listeners too, unless `round_trip` is 0."""
+    """Its followers fetch through the delayed listeners too, unless `round_trip` is 0. A third listener is for clients
+    on another continent."""
 
     def __init__(self, round_trip: float, nodes: int = 1) -> None:
         super().__init__(VERSION, nodes)
         self._round_trip = round_trip
         self._relayed_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
         self.relays = {node: Relay(*pair, round_trip) for node, pair in self._relayed_ports.items()}
+        self._far_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
+        self._far_relays = [Relay(*pair, FAR_ROUND_TRIP) for pair in self._far_ports.values()]
+        self.far_address = f"127.0.0.1:{self._far_ports[1][0]}"
         self.relay_address = f"127.0.0.1:{self._relayed_ports[1][0]}"
 
     def _properties(self, node: int) -> dict[str, object]:
         properties = super()._properties(node)
-        relay_port, listener_port = self._relayed_ports[node]
-        properties["listeners"] += f",RELAYED://127.0.0.1:{listener_port}"
-        properties["advertised.listeners"] += f",RELAYED://127.0.0.1:{relay_port}"
+        delayed = {"RELAYED": self._relayed_ports[node], "FAR": self._far_ports[node]}
+        for name, (relay_port, listener_port) in delayed.items():
+            properties["listeners"] += f",{name}://127.0.0.1:{listener_port}"
+            properties["advertised.listeners"] += f",{name}://127.0.0.1:{relay_port}"
+            properties["listener.security.protocol.map"] += f",{name}:PLAINTEXT"
         if len(self.nodes) > 1:
             properties["default.replication.factor"] = len(self.nodes)
             properties["inter.broker.listener.name"] = "RELAYED" if self._round_trip else "PLAINTEXT"
-        properties["listener.security.protocol.map"] += ",RELAYED:PLAINTEXT"
         for name in ("log.segment.bytes", "log.index.size.max.bytes", "log.cleaner.dedupe.buffer.size"):
             del properties[name]  # Kafka's defaults
         return properties | {

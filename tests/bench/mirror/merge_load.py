@@ -2,7 +2,6 @@
 
 import json
 import random
-import subprocess
 import time
 from collections.abc import Iterator
 
@@ -56,10 +55,8 @@ def _measure_merge(bench: Harness, load: str, merger: mergers.Merger, topics: To
 
 def _measure_verify(bench: Harness, load: str, prefix: str, topics: Topics, records: int) -> None:
     (topic,) = topics
-    clusters = ["--from", bench.direct.source, "--to", bench.direct.destination]
     began = time.monotonic()
-    command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic]
-    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=600)
+    mergers.verify(bench.direct, topic, prefix)
     rate = records / (time.monotonic() - began)
     bench.row(load, "mirrorpid verify", f"{rate:,.0f} records/s", "half the rate of the merge")
 
@@ -71,6 +68,7 @@ def merge(bench: Harness, load: str) -> None:
     size = bench.source.disk_bytes(zstd, "")
     bench.row(load, "the source", f"{records:,} records, {megabytes(size)}, {size // batches // _PARTITIONS} B a batch")
     programs = mergers.released_programs(bench.source.cluster_id) + mergers.current(bench.source.cluster_id)
+    programs.append(mergers.OneFile("mirrorpid, origin header", "headed.", mirrorpid.program(), origin_header="origin"))
     for name, topics in ((f"{load}, warm-up", warm_up), (load, zstd)):
         for merger in programs:
             with bench.attempt(name, merger.name):

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import subprocess
 from collections.abc import Iterator
 
 from tests.bench.mirror.cluster import Route, Topics
@@ -78,9 +79,19 @@ class CommandWithProxy(Merger):
 
 
 class OneFile(Merger):
+    def __init__(self, name: str, prefix: str, program: pathlib.Path, **keys: str) -> None:
+        super().__init__(name, prefix, program)
+        self.keys = keys  # of the merge, beside those that it needs
+
     def _launch(self, route: Route, topic: str) -> None:
         merge = {"name": "source", "source": {"bootstrap_servers": [route.source]}, "topics": [topic]}
-        self._serve(route, merges=[merge | {"into": self.prefix + topic}])
+        self._serve(route, merges=[merge | {"into": self.prefix + topic} | self.keys])
+
+
+def verify(route: Route, topic: str, prefix: str) -> None:
+    clusters = ["--from", route.source, "--to", route.destination]
+    command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=600)
 
 
 def released_programs(source_cluster_id: str) -> list[Merger]:
@@ -98,4 +109,12 @@ def current(source_cluster_id: str) -> list[Merger]:
     return [
         CommandWithProxy("mirrorpid merge + proxy", "command.", mirrorpid.program(), source_cluster_id),
         OneFile("mirrorpid serve with merges", "served.", mirrorpid.program()),
+    ]
+
+
+def joining() -> list[Merger]:
+    program = mirrorpid.program()
+    return [
+        OneFile("mirrorpid, join", "joined.", program, batches="join"),
+        OneFile("mirrorpid, join and origin header", "joined-headed.", program, batches="join", origin_header="origin"),
     ]

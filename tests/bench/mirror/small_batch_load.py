@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 from tests.bench.mirror import mergers
 from tests.bench.mirror.cluster import DistantCluster, Route
-from tests.bench.mirror.harness import Copy, Harness
+from tests.bench.mirror.harness import Copy, Harness, megabytes
 from tests.bench.mirror.mirrors import Mirror, MirrorMaker
 from tests.end_to_end import kafka
-from tests.support import kafka_batch
+from tests.support import kafka_batch, mirrorpid
 
 _PRODUCERS, _RECORD_BYTES = 20, 100
 _SECONDS_MAX = 20  # from the first record on: the slowest program would need minutes for all
@@ -24,6 +24,10 @@ def _batches(count: int) -> Iterator[bytes]:
         yield kafka_batch.build(records, producer_id=producer, producer_epoch=0, base_sequence=sequence)
 
 
+def _describe_memory(mirror: Mirror) -> str:
+    return mirror.describe_memory() if isinstance(mirror, mergers.Merger) else megabytes(mirror.peak_rss_bytes())
+
+
 class _Load:
     def __init__(self, bench: Harness, destination: DistantCluster, route: Route, count: int) -> None:
         self._bench = bench
@@ -31,8 +35,8 @@ class _Load:
         self._route = route
         self._count = count
 
-    def measure(self, mirror: Mirror, topic: str) -> tuple[int, Copy]:
-        """Returns how many records have arrived, and at what cost."""
+    def measure(self, mirror: Mirror, topic: str) -> tuple[int, Copy, str]:
+        """Returns how many records have arrived, at what cost, and in how much memory."""
         self._destination.create_topic(mirror.prefix + topic, 1, {"min.insync.replicas": 2}, [1], 3)
         copy, copied = Copy(), 0
 
@@ -50,9 +54,12 @@ class _Load:
         with mirror.copying(self._route, {topic: 1}):
             begin = time.monotonic()
             self._bench.poll(is_done)
-        if isinstance(mirror, mergers.Merger):
+            memory = _describe_memory(mirror)
+        if isinstance(mirror, mergers.OneFile) and mirror.keys:
+            mergers.verify(Route(self._route.source, self._destination.bootstrap[0]), topic, mirror.prefix)
+        elif isinstance(mirror, mergers.Merger):
             self._check(mirror, topic, copied)
-        return copied, copy
+        return copied, copy, memory
 
     def _check(self, merger: Mirror, topic: str, copied: int) -> None:
         """The copy is the beginning of the source, batch by batch, and has an ID for each producer."""
@@ -65,6 +72,12 @@ class _Load:
             raise RuntimeError("the producers have not kept an ID each")
 
 
+def _target(program: Mirror) -> str:
+    if not isinstance(program, mergers.OneFile) or not program.keys:
+        return "the rate of 0.4"
+    return "MirrorMaker 2's rate" + ("" if "origin_header" in program.keys else ", on 1/3 of its CPU, in 100 MB")
+
+
 def interleaved(bench: Harness, load: str, round_trip: float) -> None:
     """`round_trip` is that to the destination and among its brokers; with 0 there is no relay."""
     count, warm_up = bench.scaled(200_000), f"{load}-warm-up"
@@ -72,7 +85,7 @@ def interleaved(bench: Harness, load: str, round_trip: float) -> None:
     bench.source.create_topics(topics)
     bench.source.append(topics, _batches(count))
     released = mergers.released_programs(bench.source.cluster_id)
-    programs: list[Mirror] = [*released, *mergers.current(bench.source.cluster_id)]
+    programs: list[Mirror] = [*released, *mergers.current(bench.source.cluster_id), *mergers.joining()]
     programs += [mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)]
     destination = DistantCluster(round_trip, nodes=3)
     kafka.start_all([destination])
@@ -84,10 +97,19 @@ def interleaved(bench: Harness, load: str, round_trip: float) -> None:
             baseline = 0.0
             for program in programs:
                 with bench.attempt(name, program.name):
-                    copied, copy = runs.measure(program, topic)
+                    copied, copy, memory = runs.measure(program, topic)
                     rate = copy.rate(copied)
-                    result = f"{rate:,.0f} records/s over {copied:,} records"
+                    result = f"{rate:,.0f} records/s over {copied:,} records, peak RSS {memory}"
                     result += f", {rate / baseline:,.1f} times 0.4" if baseline else ""
-                    bench.row(name, program.name, result, "the rate of 0.4", copy)
+                    bench.row(name, program.name, result, _target(program), copy)
                     if program in released:
                         baseline = rate
+        if not round_trip:
+            return
+        far = mergers.OneFile("mirrorpid serve with merges", "far.", mirrorpid.program())
+        name = f"{load}, the destination 300 ms away"
+        far_runs = _Load(bench, destination, Route(route.source, destination.far_address), count)
+        with bench.attempt(name, far.name):
+            copied, copy, memory = far_runs.measure(far, load)
+            result = f"{copy.rate(copied):,.0f} records/s over {copied:,} records, peak RSS {memory}"
+            bench.row(name, far.name, result, "half of the rate at 1 ms", copy)
