@@ -22,9 +22,8 @@ constexpr std::chrono::milliseconds retention = std::chrono::days(30);  // of re
 constexpr const char* segment_key = "segment.bytes";
 
 std::span<const codec::Record> first_batch(std::span<const codec::Record> records) {
-  constexpr std::size_t batch_size = 256 << 10;
   std::size_t count = 0;
-  for (std::size_t size = 0; count < records.size() && size < batch_size; ++count)
+  for (std::size_t size = 0; count < records.size() && size < InternalTopic::batch_size; ++count)
     size += records[count].key->size() + records[count].value.size();
   return records.first(count);
 }

@@ -11,6 +11,9 @@ namespace proxy {
 // false. Retriable errors are thrown.
 class InternalTopic {
  public:
+  // A batch ends with the record that reaches so many bytes of keys and values.
+  static constexpr std::size_t batch_size = 256 << 10;
+
   // The latest value of each key, as far as the topic has been read. An empty value deletes its key.
   struct Table {
     std::map<std::string, std::string> values;

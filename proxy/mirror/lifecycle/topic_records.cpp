@@ -18,8 +18,15 @@ Async<bool> TopicRecords::read() {
   const auto began_at = scheduler_.uptime();
   const bool is_readable = co_await topic_.update(table_);
   if (const std::pair end(table_.topic_id, table_.offset); std::exchange(parsed_up_to_, end) != end) {
-    records_.clear();
-    for (const auto& entry : table_.values) records_.emplace(entry.first, parse_topic_record(entry.second));
+    const auto is_gone = [this](const auto& entry) { return !table_.values.contains(entry.first); };
+    std::erase_if(records_, is_gone);
+    std::erase_if(parsed_, is_gone);
+    for (const auto& [topic, text] : table_.values) {
+      auto& parsed = parsed_[topic];
+      if (parsed == text) continue;
+      records_[topic] = parse_topic_record(text);
+      parsed = text;
+    }
   }
   if (is_readable)
     valid_until_ = began_at + lease;
@@ -69,21 +76,27 @@ Async<TopicRecords::Stored> TopicRecords::replace(std::string topic, std::option
                        ": its followers lag, or others keep writing to it");
 }
 
+// One batch after the other, so that each record is serialised once however many there are.
 Async<bool> TopicRecords::write() {
-  const bool is_readable = co_await refresh();
-  if (!is_readable) co_return false;
-  std::vector<codec::Record> records;
-  for (const auto& entry : std::exchange(unsent_, {})) {
-    const auto change = entry.second.lock();
-    if (!change || change->desired == change->expected) continue;
-    const auto current = records_.find(entry.first);
-    if (current == records_.end() ? !change->expected : current->second && current->second == change->expected)
-      records.push_back({scheduler_.timestamp(), entry.first, change->desired ? serialize(*change->desired) : ""});
+  bool is_allowed = co_await refresh();
+  for (auto changes = std::exchange(unsent_, {}); is_allowed;) {
+    std::vector<codec::Record> records;
+    for (std::size_t size = 0; !changes.empty() && size < InternalTopic::batch_size; changes.erase(changes.begin())) {
+      const auto& topic = changes.begin()->first;
+      const auto change = changes.begin()->second.lock();
+      if (!change || change->desired == change->expected) continue;
+      const auto current = records_.find(topic);
+      if (current == records_.end() ? change->expected.has_value()
+                                    : !current->second || current->second != change->expected)
+        continue;
+      records.push_back({scheduler_.timestamp(), topic, change->desired ? serialize(*change->desired) : ""});
+      size += topic.size() + records.back().value.size();
+    }
+    if (records.empty()) break;
+    is_allowed = co_await topic_.append_at(parsed_up_to_.second, std::move(records));
+    if (is_allowed) is_allowed = co_await refresh();
   }
-  if (records.empty()) co_return true;
-  const bool is_writable = co_await topic_.append_at(parsed_up_to_.second, std::move(records));
-  if (!is_writable) co_return false;
-  co_return co_await refresh();
+  co_return is_allowed;
 }
 
 bool TopicRecords::may_change(const std::string& topic) const {

@@ -52,6 +52,7 @@ class TopicRecords {
   InternalTopic topic_;
   InternalTopic::Table table_;
   StoredRecords records_;
+  std::map<std::string, std::string> parsed_;  // the text of each, so that only those are parsed again that change
   std::pair<mapping::TopicId, std::int64_t> parsed_up_to_;
   std::chrono::nanoseconds valid_until_{};               // in uptime
   std::map<std::string, std::weak_ptr<Change>> unsent_;  // a cancelled replace() withdraws its change
