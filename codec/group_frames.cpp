@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "codec/api_names.hpp"
 #include "codec/frame.hpp"
 #include "codec/membership_messages.hpp"
-#include "codec/message_reader.hpp"
 #include "codec/request_peek.hpp"
 #include "codec/splice.hpp"
 #include "codec/translated_messages.hpp"
@@ -58,42 +58,34 @@ Ownership read_tasks(Cursor& in) {
 
 }  // namespace
 
-std::optional<std::vector<std::byte>> join_as_new_member(std::span<std::byte> request) {
+std::optional<std::vector<std::byte>> with_member_id(std::span<std::byte> request, std::string_view member_id) {
   const auto head = load<RequestHead>(request);
-  const Version version = head.api_version;
-  const bool is_flexible = join_group::response.is_flexible(version);
+  const auto& response = head.api_key == join_group::response.api_key ? join_group::response : leave_group::response;
   auto in = behind_head<RequestHead>(request);
-  const auto client_id = read_string(in, false);
-  skip_tags(in, is_flexible);
-  const auto group_id = read_string(in, is_flexible);
-  const auto timeouts = in.take(version >= 1 ? 8 : 4);
-  const auto member_id_at = in.position();
-  read_string(in, is_flexible);
-  const auto member_id_size = in.position() - member_id_at;
-  const bool is_static = version >= 5 && read_string(in, is_flexible).data() != nullptr;
-  if (!in.good()) return std::nullopt;
-  if (is_static || version <= immediate_join_version) {
-    const Splice no_id{member_id_at, member_id_size, Writer(is_flexible).string("").data()};
-    return apply_splices(request, std::span(&no_id, 1));
-  }
+  const auto begin = read_sender(in, head.api_key, head.api_version).member_id_at;
+  if (!in.good() || begin == 0) return std::nullopt;
+  const Splice other{begin, in.position() - begin,
+                     Writer(response.is_flexible(head.api_version)).string(member_id).data()};
+  return apply_splices(request, std::span(&other, 1));
+}
 
-  // The old version has 16 bits for the length of a string.
-  const auto checked = [&](std::string_view text) {
-    if (text.size() > INT16_MAX) in.fail(Cursor::Status::malformed);
-    return text;
-  };
-  Writer out(false);
-  out.integer(head.api_key.value()).integer(immediate_join_version).integer(head.correlation_id.value());
-  out.string(client_id).string(checked(group_id)).raw(timeouts).string("");
-  out.string(checked(read_string(in, is_flexible)));  // ProtocolType
-  const auto protocols = std::max<std::int64_t>(read_length(in, is_flexible), 0);
-  out.array(static_cast<std::size_t>(protocols));
-  for (auto left = protocols; left > 0 && in.good(); --left) {
-    out.string(checked(read_string(in, is_flexible)));
-    out.bytes(take_elements(in, read_length(in, is_flexible), 1));
-    skip_tags(in, is_flexible);
+std::optional<std::vector<std::byte>> commit_as(std::span<std::byte> request, std::string_view member_id,
+                                                std::int32_t generation) {
+  const auto head = load<RequestHead>(request);
+  const bool is_transactional = head.api_key == api("TxnOffsetCommit");
+  const bool is_flexible = is_transactional || head.api_version >= 8;
+  auto in = behind_head<RequestHead>(request);
+  const auto member_id_at = read_sender(in, head.api_key, head.api_version).member_id_at;
+  Writer out(is_flexible);
+  out.integer(generation).string(member_id);
+  if (is_transactional || head.api_version >= 7) {
+    read_string(in, is_flexible);  // GroupInstanceId
+    out.null_string();
   }
-  return in.good() ? std::optional(out.frame()) : std::nullopt;
+  if (!in.good() || member_id_at == 0) return std::nullopt;
+  const auto begin = member_id_at - sizeof generation;
+  const Splice other{begin, in.position() - begin, out.data()};
+  return apply_splices(request, std::span(&other, 1));
 }
 
 Result<std::span<std::byte>> join_error_field(std::span<std::byte> response, Version version) {
@@ -106,45 +98,22 @@ Result<std::span<std::byte>> join_error_field(std::span<std::byte> response, Ver
   return response.subspan(position, sizeof(std::int16_t));
 }
 
-Result<std::vector<std::byte>> convert_join_response(std::span<std::byte> response, Version to) {
-  auto in = behind_head<ResponseHead>(response);
-  const auto read = read_message(join_group::response, immediate_join_version, in);
-  if (!read) return read.error();
-  const auto& fields = *read;
-  Writer out(join_group::response.is_flexible(to));
-  out.integer(load<ResponseHead>(response).correlation_id.value()).no_tags();
-  out.integer(static_cast<std::int32_t>(fields["ThrottleTimeMs"].number));
-  out.integer(static_cast<std::int16_t>(fields["ErrorCode"].number));
-  out.integer(static_cast<std::int32_t>(fields["GenerationId"].number));
-  if (to >= 7) out.null_string();  // ProtocolType
-  out.string(fields["ProtocolName"].text()).string(fields["Leader"].text());
-  if (to >= 9) out.integer(std::int8_t{0});  // SkipAssignment
-  out.string(fields["MemberId"].text()).array(fields["Members"].elements.size());
-  for (const auto& member : fields["Members"].elements) {
-    out.string(member["MemberId"].text());
-    if (to >= 5) out.null_string();  // GroupInstanceId
-    out.bytes(member["Metadata"].bytes).no_tags();
+std::vector<std::byte> rebalance_error_response(std::int16_t api_key, Version version, std::int32_t correlation_id,
+                                                Code error) {
+  const bool is_join = api_key == join_group::response.api_key;
+  Writer out((is_join ? join_group::response : sync_group::response).is_flexible(version));
+  out.integer(correlation_id).no_tags();
+  if (version >= (is_join ? 2 : 1)) out.integer(std::int32_t{0});  // ThrottleTimeMs
+  out.integer(to_wire(error));
+  if (!is_join) {
+    if (version >= 5) out.null_string().null_string();  // ProtocolType, ProtocolName
+    return out.bytes({}).no_tags().frame();
   }
-  return out.no_tags().frame();
-}
-
-std::optional<std::vector<std::byte>> commit_without_member(std::span<std::byte> request) {
-  constexpr std::size_t producer_size = 10;
-  constexpr std::int32_t no_generation = -1;
-  auto in = behind_head<RequestHead>(request);
-  read_string(in, false);
-  skip_tags(in, true);
-  read_string(in, true);  // TransactionalId
-  read_string(in, true);  // GroupId
-  in.take(producer_size);
-  const auto begin = in.position();
-  in.integer<std::int32_t>();
-  read_string(in, true);  // MemberId
-  read_string(in, true);  // GroupInstanceId
-  if (!in.good()) return std::nullopt;
-  const Splice nobody{begin, in.position() - begin,
-                      Writer(true).integer(no_generation).string("").null_string().data()};
-  return apply_splices(request, std::span(&nobody, 1));
+  out.integer(std::int32_t{-1});        // GenerationId
+  if (version >= 7) out.null_string();  // ProtocolType
+  out.string("").string("");            // ProtocolName, Leader
+  if (version >= 9) out.integer(std::int8_t{0});
+  return out.string("").array(0).no_tags().frame();
 }
 
 HeartbeatRequest read_heartbeat_request(std::span<std::byte> request) {

@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include <string_view>
 #include "codec/error.hpp"
 #include "codec/error_codes.hpp"
 #include "codec/schema.hpp"
@@ -14,18 +15,20 @@ namespace codec {
 
 // ---- The classic protocol
 
-// The last version of JoinGroup with which a new member is admitted at once, without MEMBER_ID_REQUIRED.
-inline constexpr Version immediate_join_version = 3;
+// A JoinGroup or LeaveGroup request with another member id. Nothing if it is malformed.
+std::optional<std::vector<std::byte>> with_member_id(std::span<std::byte> request, std::string_view member_id);
 
-// The JoinGroup request of a new member with the same protocols. Unless that is a static one, the version is at most
-// immediate_join_version. Nothing if the request is malformed.
-std::optional<std::vector<std::byte>> join_as_new_member(std::span<std::byte> request);
-// The two bytes of its ErrorCode.
+// An OffsetCommit or TxnOffsetCommit request of a member, as another one would send it that names no instance id.
+// Nothing if it is malformed.
+std::optional<std::vector<std::byte>> commit_as(std::span<std::byte> request, std::string_view member_id,
+                                                std::int32_t generation);
+
+// The two bytes of a JoinGroup response's ErrorCode.
 Result<std::span<std::byte>> join_error_field(std::span<std::byte> response, Version version);
-// From immediate_join_version to a later one.
-Result<std::vector<std::byte>> convert_join_response(std::span<std::byte> response, Version to);
-// A TxnOffsetCommit request of version 3 or later, without its generation and member. Nothing if it is malformed.
-std::optional<std::vector<std::byte>> commit_without_member(std::span<std::byte> request);
+
+// A response to JoinGroup or SyncGroup that has only an error.
+std::vector<std::byte> rebalance_error_response(std::int16_t api_key, Version version, std::int32_t correlation_id,
+                                                Code error);
 
 // ---- The consumer and streams protocols
 

@@ -8,7 +8,8 @@
 
 namespace codec {
 
-Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, Version version, std::string_view prefix) {
+Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, Version version,
+                                             const std::function<bool(std::string_view)>& is_hidden) {
   const auto& api = *find_api(metadata::response.api_key);
   using Kind = Walker::Step::Kind;
   const auto offset_of = [&](std::span<std::byte> part) {
@@ -19,8 +20,7 @@ Result<std::vector<std::byte>> remove_topics(std::span<std::byte> frame, Version
   bool hides_element = false;
   const auto see = [&](const Walker::Step& step, std::span<std::byte> behind) {
     if (step.kind == Kind::field) {
-      hides_element =
-          std::string_view(reinterpret_cast<const char*>(step.value.data()), step.value.size()).starts_with(prefix);
+      hides_element = is_hidden({reinterpret_cast<const char*>(step.value.data()), step.value.size()});
       return ErrorCode{};
     }
     if (step.kind == Kind::array) {

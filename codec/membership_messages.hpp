@@ -55,8 +55,11 @@ inline constexpr Message response{"LeaveGroupResponse", {0, 5}, 4, response_fiel
 namespace sync_group {  // 14
 
 inline constexpr Field response_fields[] = {
-    {"ThrottleTimeMs", Type::int32, since(1)}, {"ErrorCode", Type::int16},  {"ProtocolType", Type::string, since(5)},
-    {"ProtocolName", Type::string, since(5)},  {"Assignment", Type::bytes},
+    {"ThrottleTimeMs", Type::int32, since(1)},
+    {"ErrorCode", Type::int16, {}, Role::error_code},
+    {"ProtocolType", Type::string, since(5)},
+    {"ProtocolName", Type::string, since(5)},
+    {"Assignment", Type::bytes},
 };
 inline constexpr Message response{"SyncGroupResponse", {0, 5}, 4, response_fields};
 

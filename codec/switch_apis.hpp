@@ -41,6 +41,7 @@ inline constexpr std::array translated_apis = {
 inline constexpr std::array membership_apis = {
     Api{"JoinGroup", {0, 9}, nullptr, &join_group::response, {0, 9}, 6},
     Api{"Heartbeat", {0, 4}, nullptr, &heartbeat::response, no_version, 4},
+    Api{"SyncGroup", {0, 5}, nullptr, &sync_group::response, no_version, 4},
     Api{"StreamsGroupHeartbeat", {0, 1}, nullptr, &streams_group_heartbeat::response, {0, 1}, 0},
 };
 

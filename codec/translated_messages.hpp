@@ -177,7 +177,7 @@ namespace txn_offset_commit {  // 28
 
 inline constexpr Field response_partition[] = {
     {"PartitionIndex", Type::int32},
-    {"ErrorCode", Type::int16},
+    {"ErrorCode", Type::int16, {}, Role::error_code},
 };
 inline constexpr Field response_topic[] = {
     {"Name", Type::string, until(5)},

@@ -226,6 +226,8 @@ struct Merge final : Copy {
 struct Switch {
   std::optional<Destination> peer;  // none: only what earlier switches need is kept up
   Mirror mirror;                    // from the active cluster to the other, without its source
+  // The standby's copy of a topic that was deleted at the active cluster is deleted this much later. None: it stays.
+  std::optional<std::chrono::milliseconds> delete_copies_after;
 };
 
 struct Admin {

@@ -130,6 +130,7 @@ mirrors:
 # switch:
 #   peer: {bootstrap_servers: ["kafka-b:9092"]}
 #   exclude: ['scratch\..*']
+#   delete_copies_after: 24h          # of topics that were deleted at the active cluster; they stay without it
 
 # /metrics /livez /readyz /api/v1/status; without this key there is no endpoint.
 admin:

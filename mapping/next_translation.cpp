@@ -70,7 +70,7 @@ class TableBuilder {
     for (auto row : current_.tables().sequences) {
       const auto partition = renumbered(row.partition);
       const bool is_needed = row.expires_at == Translation::no_end ? writing_.contains({row.client_id, row.epoch})
-                                                                   : row.expires_at > handover_.timestamp;
+                                                                   : handover_.is_term_recent;
       if (!partition || !is_needed) continue;
       row.partition = *partition;
       sequences_.emplace(row.key(), row);

@@ -40,6 +40,7 @@ struct Handover {
   std::int64_t timestamp = 0;
   std::map<std::string, Topic> topics = {};
   std::vector<Transaction> transactions = {};
+  bool is_term_recent = false;  // the one that ends began within the retry window
 };
 
 // How long after a switch a retry of a batch that the former cluster has appended is recognised.

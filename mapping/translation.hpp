@@ -55,7 +55,8 @@ class Translation {
     ProducerId client_id;
     Partition partition;
     std::int32_t epoch = 0, next = 0;
-    std::int64_t expires_at = no_end;  // milliseconds since 1970. Sequences wrap, so retries are told only for a while
+    // `no_end` for a transactional producer. Only release 0.4 reads the time, in milliseconds since 1970.
+    std::int64_t expires_at = no_end;
 
     std::int32_t counted_from_here(std::int32_t sequence) const;
     bool is_appended(std::int32_t sequence) const;

@@ -92,10 +92,17 @@ SWITCH_BUGS = [
         "commit >= 0 &&",
     ),
     Bug(
-        "a JoinGroup that is not held",
+        "a commit without its fencing",
         "proxy/filters/switch/group_rewriter.cpp",
-        "return groups::is_rebalancing(",
-        "return false && groups::is_rebalancing(",
+        "codec::commit_as(frame, carried->placeholder_id, carried->generation)",
+        'api_key == 28 ? codec::commit_as(frame, "", -1) '
+        ": codec::commit_as(frame, carried->placeholder_id, carried->generation)",
+    ),
+    Bug(
+        "a group with a late member that is called clean",
+        "proxy/switching/handover/handover_rules.cpp",
+        "return late.empty() && has_returned &&",
+        "return has_returned &&",
     ),
     Bug(
         "a short lease between switches",

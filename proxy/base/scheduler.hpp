@@ -56,19 +56,25 @@ class Scheduler {
   // Not for secrets. A simulation draws these from its seed.
   virtual std::uint32_t random();
 
-  Waiter sleep_until(Time deadline) { return {*this, deadline, nullptr}; }
+  Waiter sleep_until(Time deadline) { return {*runner_, deadline, nullptr}; }
   Waiter sleep(Duration duration) { return sleep_until(now() + duration); }
   // Resumes at the signal's next notification or at the deadline.
-  Waiter wait(Signal& signal, Time deadline = Time::max()) { return {*this, deadline, &signal}; }
+  Waiter wait(Signal& signal, Time deadline = Time::max()) { return {*runner_, deadline, &signal}; }
   // Resumes after all coroutines that are due have run, which lets their requests accumulate.
-  Waiter yield() { return sleep_until(due_); }
+  Waiter yield() { return sleep_until(runner_->due_); }
   // The next multiple of `interval`. Periodic work that waits for it runs together and shares requests.
   Time next_tick(Duration interval) const { return Time((now().time_since_epoch() / interval + 1) * interval); }
 
   // Resumes every coroutine that is due, and returns the next deadline.
   Time run_due();
 
+ protected:
+  Scheduler() = default;
+  // Its coroutines wait in the queue of `runner`, as those of a simulated host whose date differs.
+  explicit Scheduler(Scheduler* runner) : runner_(runner) {}
+
  private:
+  Scheduler* runner_ = this;
   boost::intrusive::multiset<Waiter, boost::intrusive::constant_time_size<false>> queue_;
   Time due_{};  // when run_due() last began
 };

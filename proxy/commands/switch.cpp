@@ -77,7 +77,7 @@ void test_logins(EventLoop& loop, SwitchSites& sites, const std::vector<config::
       auto& client =
           sites.clients.emplace_back(loop, with_credentials_of(application, command.destination), "destination");
       loop.run(log_in_everywhere(client));
-      options.tested_users.insert(client.cluster().principal().substr(std::string_view("User:").size()));
+      sites.command.principals.logins[client.cluster().principal().substr(std::string_view("User:").size())] = &client;
     } catch (const kafka::Error& error) {
       options.known.add(switching::found::login_refused, Severity::problem, {application.client_file}, error.what(),
                         "Give the user the same credentials there");
@@ -100,10 +100,9 @@ int run_switch(SwitchCommand command) {
   }
   return run_with_journals("switch", command, [&](EventLoop& loop, SwitchSites& sites) {
     auto& target = sites.journals.at(command.target);
-    if (command.is_failover) return switching::make_switch_failover(sites.command, target);
+    if (command.is_failover) return switching::make_switch_failover(sites.command, target, command.options.accepted);
     test_logins(loop, sites, applications, command);
-    return switching::make_switch(sites.command, target, command.options,
-                                  std::bind_front(start_mirror, command.destination));
+    return switching::make_switch(sites.command, target, command.options);
   });
 }
 

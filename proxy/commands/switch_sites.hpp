@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <list>
 #include <vector>
 
@@ -13,13 +14,20 @@ namespace proxy {
 // A command's connections to the clusters of a file with `switch`. Throws kafka::Error if their settings are invalid.
 struct SwitchSites {
   SwitchSites(EventLoop& loop, cutover::Run& run, const config::Config& file)
-      : journals(connect(loop, file)), command{run, journals, process_name()} {}
+      : journals(connect(loop, file)),
+        command{run, journals, process_name(), {.has_other_certificates = has_other_certificates(file)}} {}
 
   std::list<kafka::WireClient> clients;
   switching::Journals journals;
   switching::Command command;
 
  private:
+  // Whether a forwarded connection can have another certificate than mirrorpid's own connections.
+  static bool has_other_certificates(const config::Config& file) {
+    const auto has_own = [](const config::Source& source) { return source.destination_certificate.has_value(); };
+    return std::ranges::any_of(file.sources, has_own);
+  }
+
   std::vector<switching::Site> connect(EventLoop& loop, const config::Config& file) {
     std::vector<switching::Site> sites;
     for (const auto* cluster : config::clusters_of(file)) {

@@ -30,7 +30,8 @@ void print_switch_text(const switching::Overview& view) {
   line("phase", std::string(to_string(state.phase)) + (view.activity.empty() ? "" : ": " + view.activity));
   if (!state.attempt.cancelled.empty()) line("last", "the switch was cancelled: " + state.attempt.cancelled);
   for (const auto& instance : view.instances)
-    line("instance", instance.name + (instance.confirmed < state.rank ? ", has not confirmed this phase" : ""));
+    line("instance", instance.name + (instance.is_retired ? ", with its file from before a reload" : "") +
+                         (instance.confirmed < state.rank ? ", has not confirmed this phase" : ""));
   for (const auto& problem : view.problems.all()) line("problem", problem.text());
   for (const auto& note : view.notes) line("note", note.text());
 }

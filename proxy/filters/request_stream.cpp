@@ -136,15 +136,15 @@ RequestStream::Status RequestStream::read_head(Bytes rest) {
   if (setup_.in_flight.full()) return Status::full;
   head_ = codec::load<RequestHead>(rest);
   const auto frame_size = static_cast<std::size_t>(head_.size) + codec::frame_prefix_size;
-  if (groups_ != nullptr && head_.api_key == codec::api("JoinGroup")) {
-    if (rest.size() < std::min(frame_size, GroupRewriter::join_prefix_size)) return Status::more;
-    groups_->note_join(rest);
+  if (groups_ != nullptr && GroupRewriter::needs_prefix(head_.api_key)) {
+    if (rest.size() < std::min(frame_size, GroupRewriter::prefix_size)) return Status::more;
+    groups_->note_prefix(rest);
   }
   obstacle_ = find_obstacle();
   if (obstacle_ != Obstacle::none) return Status::full;
   if (is_id_query(head_) && rest.size() < frame_size) return Status::more;
   frame_left_ = frame_size;
-  if (groups_ != nullptr && groups_->edits_request(head_.api_key)) {
+  if (groups_ != nullptr && groups_->edits_request(head_.api_key) && !is_answered_locally()) {
     request_ = {};
     part_ = Part::whole;
   } else if (route() == Status::fault) {
@@ -191,6 +191,17 @@ bool RequestStream::is_held() const {
   return obstacle_ == Obstacle::gate && is_gated();
 }
 
+std::optional<PendingResponse> RequestStream::held_request() const {
+  if (obstacle_ != Obstacle::gate) return std::nullopt;
+  return PendingResponse{
+      .correlation_id = head_.correlation_id, .api_key = head_.api_key, .version = head_.api_version};
+}
+
+bool RequestStream::is_answered_locally() const {
+  return gate::empties_fetch(setup_.gate, head_.api_key) ||
+         (refuses_joins_ && head_.api_key == codec::api("JoinGroup"));
+}
+
 RequestStream::Obstacle RequestStream::find_obstacle() {
   if (is_gated()) return Obstacle::gate;
   // By its id the state topic can only be told from others once that is known, which takes one request a session.
@@ -232,7 +243,7 @@ RequestStream::Status RequestStream::route() {
   request_ = {api, head_.api_version};
   is_authenticating_ = is_sasl(head_.api_key);
   // An ApiVersions request of a later version has a body that nobody knows yet; the response says what to use instead.
-  if (api != nullptr && (!api->served.contain(request_.version) || gate::empties_fetch(setup_.gate, api->key))) {
+  if (api != nullptr && (!api->served.contain(request_.version) || is_answered_locally())) {
     expect_response(true);
     part_ = Part::drop;
     return Status::none;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <optional>
 #include "codec/frame.hpp"
 #include "proxy/filters/fault.hpp"
 #include "proxy/filters/message_walk.hpp"
@@ -36,6 +37,8 @@ class RequestStream final : private RequestRewriter {
 
   // No further frame is begun.
   void end_after_frame() { is_ending_ = true; }
+  // JoinGroup gets NOT_COORDINATOR from now on.
+  void refuse_joins() { refuses_joins_ = true; }
   // No more bytes will come: a request that is not complete gets no response.
   void forget_incomplete();
 
@@ -48,6 +51,8 @@ class RequestStream final : private RequestRewriter {
   bool awaits_state_topic() const { return obstacle_ == Obstacle::state_topic; }
   // The next frame waits for the gate.
   bool is_held() const;
+  // The request that has met the gate last, unless it has passed since.
+  std::optional<PendingResponse> held_request() const;
   // The last request in flight has not been read to its end.
   bool is_last_incomplete() const { return part_ != Part::head && request_.expects_response; }
   // Bytes for a request that is being buffered.
@@ -67,6 +72,7 @@ class RequestStream final : private RequestRewriter {
 
   bool is_sane(std::span<const std::byte> bytes);
   bool is_gated() const;
+  bool is_answered_locally() const;
   Obstacle find_obstacle();
   Status route();
   void consume(std::size_t size);
@@ -85,6 +91,7 @@ class RequestStream final : private RequestRewriter {
   Obstacle obstacle_ = Obstacle::none;
   bool is_authenticating_ = false;  // the last frame belongs to a login
   bool is_ending_ = false;
+  bool refuses_joins_ = false;
   bool has_sent_unanswered_ = false;
   codec::RequestHead head_{};
   CurrentRequest request_;

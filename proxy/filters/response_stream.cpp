@@ -6,6 +6,7 @@
 
 #include "codec/api_names.hpp"
 #include "codec/api_versions.hpp"
+#include "codec/group_frames.hpp"
 #include "codec/listener_query.hpp"
 #include "codec/writer.hpp"
 #include "proxy/filters/switch/gate_rules.hpp"
@@ -17,6 +18,10 @@ using codec::ResponseHead;
 
 bool is_fetch(const codec::Api& api) {
   return api.response == &codec::fetch::response || api.response == &codec::share_fetch::response;
+}
+
+bool is_of_rebalance(const PendingResponse& request) {
+  return request.api_key == codec::api("JoinGroup") || request.api_key == codec::api("SyncGroup");
 }
 
 // What a broker sends while it throttles a client. With a throttle time, Java clients do not log it.
@@ -64,8 +69,18 @@ void ResponseStream::answer_local(Sink& out, EmptyFetches fetches) {
   if (!responses.empty()) out.add_copy(responses);
 }
 
+void ResponseStream::end_rebalance(Sink& out, const std::optional<PendingResponse>& held) {
+  if (part_ != Part::head) return;
+  auto& in_flight = setup_.in_flight;
+  while (!in_flight.empty() && is_of_rebalance(in_flight.front())) out.add_copy(local_response(in_flight.pop()));
+  if (in_flight.empty() && held && is_of_rebalance(*held)) out.add_copy(local_response(*held));
+}
+
 std::vector<std::byte> ResponseStream::local_response(const PendingResponse& request) const {
   if (request.api_key == codec::api("Fetch")) return empty_fetch_response(request);
+  if (is_of_rebalance(request))
+    return codec::rebalance_error_response(request.api_key, request.version, request.correlation_id,
+                                           codec::Code::not_coordinator);
   if (request.version == codec::listener_query::version)
     return codec::listener_query::response_frame(request.correlation_id, setup_.source_cluster_id);
   if (!request.stored_ids.empty()) return codec::id_query::response_frame(request.correlation_id, request.stored_ids);

@@ -40,6 +40,9 @@ class ResponseStream {
   // Sends the proxy's own responses, as far as it is their turn. Call it whenever a request was taken.
   void answer_local(Sink& out, EmptyFetches fetches = EmptyFetches::delayed);
 
+  // Before a switch closes the connection: answers JoinGroup and SyncGroup with NOT_COORDINATOR, because sarama gives
+  // up its group if they get no response. `held` follows the requests in flight.
+  void end_rebalance(Sink& out, const std::optional<PendingResponse>& held);
   // Whether the gate keeps the next response back.
   bool is_withholding() const;
   // Bytes for a response that is being buffered.

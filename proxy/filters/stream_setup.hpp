@@ -31,7 +31,7 @@ struct StreamSetup {
   const Gate& gate = no_gate;
   const PausedProducers* paused = nullptr;
   const GroupOrders* groups = nullptr;
-  const Scheduler* clock = nullptr;  // by which the rows of a switch's tables expire; null: the system's
+  const Scheduler* clock = nullptr;  // by which FirstBatches waits; null: the system's
 };
 
 }  // namespace proxy

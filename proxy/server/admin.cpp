@@ -66,6 +66,13 @@ void answer_to_drain(const Request& request, Response& response, const tcp::endp
   response.body() = "stopping: requests in flight are answered before\n";
 }
 
+std::string reason_not_ready(const Server& server) {
+  const auto* instance = server.switch_instance();
+  if (instance != nullptr && !instance->has_lease()) return "the switch's journal has not given this instance a lease";
+  if (instance != nullptr && !instance->outage().empty()) return log::printable(instance->outage());
+  return "the destination's nodes or the state topic are not loaded yet, or the proxy is stopping";
+}
+
 // Each condition on a line of its own, as Kubernetes' own endpoints have it.
 std::string explain(const Server& server) {
   std::string text;
@@ -122,11 +129,7 @@ Response answer(const Request& request, const tcp::endpoint& peer, const Shown& 
   } else if (path == "/livez") {
     response.body() = "ok\n";
   } else if (path == "/readyz") {
-    response.body() =
-        service.server().is_ready() ? "ok\n"
-        : service.server().switch_instance() != nullptr && !service.server().switch_instance()->has_lease()
-            ? "not ready: the switch's journal has not given this instance a lease\n"
-            : "not ready: the destination's nodes or the state topic are not loaded yet, or the proxy is stopping\n";
+    response.body() = service.server().is_ready() ? "ok\n" : "not ready: " + reason_not_ready(service.server()) + "\n";
     if (!service.server().is_ready()) response.result(http::status::service_unavailable);
     if (request.target().find("?verbose") != std::string_view::npos) response.body() = explain(service.server());
   } else if (path == "/metrics") {

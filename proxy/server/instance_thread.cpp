@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <list>
+#include <map>
 #include <system_error>
 
 #include "proxy/clusters/wire/transport.hpp"
@@ -13,6 +14,27 @@
 #include "proxy/switching/instance/instance.hpp"
 
 namespace proxy {
+namespace {
+
+// A mirror outlives the server that was the latest when it started, so the instances of all servers share this.
+struct CopyLeases {
+  std::mutex mutex;
+  std::map<std::string, std::chrono::nanoseconds> ends;  // by the cluster that is written to
+};
+
+CopyLeases& copy_leases() {
+  static CopyLeases leases;
+  return leases;
+}
+
+}  // namespace
+
+bool may_mirror_to(const std::string& cluster_id) {
+  auto& leases = copy_leases();
+  const std::lock_guard lock(leases.mutex);
+  const auto end = leases.ends.find(cluster_id);
+  return end != leases.ends.end() && uptime() < end->second;
+}
 
 std::string process_name() {
   std::array<char, 256> host{};
@@ -35,7 +57,7 @@ class InstanceThread::Runner final : private switching::Host {
     const auto& cluster = *config::clusters_of(config).at(site);
     auto& client = clients_.emplace_back(loop_, cluster, site == 0 ? "destination" : "peer");
     current_.at(site) = &client;
-    return {client, config::switch_mirror(config, cluster)};
+    return {client, config::switch_mirror(config, cluster), config.switching->delete_copies_after};
   }
 
   switching::Site reconnect(std::size_t site) override {
@@ -54,6 +76,7 @@ class InstanceThread::Runner final : private switching::Host {
     switching::Instance instance(sites_, *this, thread_.server_.usage, process_name());
     instance_ = &instance;
     while (!thread_.is_stopping_) {
+      if (thread_.is_retired_) instance.retire();
       publish();
       co_await loop_.sleep(std::chrono::milliseconds(100));
     }
@@ -78,8 +101,16 @@ class InstanceThread::Runner final : private switching::Host {
     orders_.paused = orders.paused;
     orders_.groups = orders.groups;
     thread_.site_ = orders.site;
+    if (!thread_.is_stopping_) lease_to_mirror(orders);
     publish();  // the lease makes /readyz pass, and the status must not be older than that
     tell_workers(orders.lease_end);
+  }
+
+  void lease_to_mirror(const switching::Orders& orders) {
+    auto& leases = copy_leases();
+    const std::lock_guard lock(leases.mutex);
+    leases.ends.erase(std::exchange(copy_target_, orders.copy_target));
+    if (!copy_target_.empty()) leases.ends[copy_target_] = orders.lease_end;
   }
 
   void tell_workers(std::chrono::nanoseconds lease_end) {
@@ -94,11 +125,14 @@ class InstanceThread::Runner final : private switching::Host {
                                [this](const auto& worker) { return worker->obeyed() == orders_.serial; });
   }
 
-  Async<std::vector<std::string>> check_route(std::size_t site) override {
+  Async<std::vector<switching::RouteFault>> check_route(std::size_t site, switching::SiteRole role) override {
     auto& upstream = thread_.upstreams_[site];
     const auto& brokers = current_.at(site)->metadata().brokers;
     upstream.nodes.update(brokers);
-    return check_forwarding_to(loop_, upstream, thread_.sources_, brokers, thread_.server_.usage.mechanisms());
+    // The active cluster may have dropped a mechanism that no client uses any more.
+    const auto mechanisms =
+        role == switching::SiteRole::standby ? thread_.server_.usage.mechanisms() : std::set<std::string>();
+    return check_forwarding_to(loop_, upstream, role, thread_.sources_, brokers, mechanisms);
   }
 
   InstanceThread& thread_;
@@ -108,6 +142,7 @@ class InstanceThread::Runner final : private switching::Host {
   std::array<int, 2> changes_{};             // of the cluster id, by site
   std::vector<switching::Site> sites_;       // as at the start
   Worker::Orders orders_{};
+  std::string copy_target_;
   switching::Instance* instance_ = nullptr;  // while follow() runs
 };
 
@@ -134,6 +169,11 @@ Result<> InstanceThread::start() {
 void InstanceThread::stop() {
   is_stopping_ = true;
   if (thread_.joinable()) thread_.join();
+}
+
+std::string InstanceThread::outage() const {
+  const std::lock_guard lock(mutex_);
+  return status_.outage;
 }
 
 switching::InstanceStatus InstanceThread::status() const {

@@ -16,6 +16,8 @@ namespace proxy {
 
 // The host and the process, as a switch lists them.
 std::string process_name();
+// Whether the switch's mirror may write to this cluster now. On any thread.
+bool may_mirror_to(const std::string& cluster_id);
 
 // Runs a server's switching::Instance on sockets, and passes its orders to the workers.
 class InstanceThread {
@@ -34,8 +36,10 @@ class InstanceThread {
   void stop();
 
   // On any thread.
+  void retire() { is_retired_ = true; }  // see switching::Instance
   bool has_lease() const { return uptime() < lease_end_.load(); }
   std::size_t active_site() const { return site_; }
+  std::string outage() const;  // see InstanceStatus
   switching::InstanceStatus status() const;
 
  private:
@@ -48,7 +52,7 @@ class InstanceThread {
 
   std::atomic<std::chrono::nanoseconds> lease_end_{std::chrono::nanoseconds::min()};
   std::atomic<std::size_t> site_ = 0;
-  std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> is_stopping_ = false, is_retired_ = false;
   mutable std::mutex mutex_;
   switching::InstanceStatus status_;
   std::unique_ptr<Runner> runner_;

@@ -12,7 +12,7 @@ namespace proxy {
 namespace {
 
 // It waits for a response, because with TLS 1.3 a broker rejects a client certificate only after the handshake.
-Async<std::string> check_broker(EventLoop& loop, std::int32_t node, config::HostPort address, ClientOptions options,
+Async<std::string> check_broker(EventLoop& loop, std::string node, config::HostPort address, ClientOptions options,
                                 std::set<std::string> mechanisms) {
   static constexpr Call handshake{"SaslHandshake", {1, 1}, &codec::sasl_handshake::response};
   const std::string any_cluster;
@@ -27,37 +27,40 @@ Async<std::string> check_broker(EventLoop& loop, std::int32_t node, config::Host
     for (const auto& offered : response->fields["Mechanisms"].elements)
       mechanisms.erase(std::string(offered.elements.front().text()));
   } catch (const kafka::Error& error) {
-    co_return fmt::format("cannot forward clients to node {} of the standby: {}. Check its `tls`", node, error.what());
+    co_return fmt::format("cannot forward clients to {}: {}. Check the network and its `tls`", node, error.what());
   }
   if (mechanisms.empty()) co_return "";
-  co_return fmt::format(
-      "its clients authenticate with {}, which node {} of the standby does not offer. Enable it there",
-      fmt::join(mechanisms, ", "), node);
+  co_return fmt::format("its clients authenticate with {}, which {} does not offer. Enable it there",
+                        fmt::join(mechanisms, ", "), node);
 }
 
 }  // namespace
 
-Async<std::vector<std::string>> check_forwarding_to(EventLoop& loop, const Upstream& upstream,
-                                                    const std::deque<SourceContext>& sources,
-                                                    std::map<std::int32_t, config::HostPort> brokers,
-                                                    std::set<std::string> mechanisms) {
-  std::vector<std::string> problems;
-  std::vector<Async<std::string>> pending;
+Async<std::vector<switching::RouteFault>> check_forwarding_to(EventLoop& loop, const Upstream& upstream,
+                                                              switching::SiteRole role,
+                                                              const std::deque<SourceContext>& sources,
+                                                              std::map<std::int32_t, config::HostPort> brokers,
+                                                              std::set<std::string> mechanisms) {
+  std::vector<switching::RouteFault> faults;
+  std::vector<std::pair<std::int32_t, Async<std::string>>> pending;
   bool has_usual_certificate = false;
   for (const auto& source : sources) {
     const bool is_new = source.config.destination_certificate || !std::exchange(has_usual_certificate, true);
     ClientOptions options{std::string(own_client_id), std::chrono::seconds(5), upstream.tls[source.index].get()};
     if (upstream.config.tls) options.server_name = upstream.config.tls->server_name;
     for (const auto& [node, address] : brokers) {
+      const auto name =
+          fmt::format("node {} of the {}", node, role == switching::SiteRole::active ? "active cluster" : "standby");
       if (!source.endpoints.contains(node))
-        problems.push_back(
-            fmt::format("node {} of the standby has no port. Widen `nodes` of source {}", node, source.name));
-      if (is_new) pending.push_back(check_broker(loop, node, address, options, mechanisms));
+        faults.push_back({node, fmt::format("{} has no port. Widen `nodes` of source {}", name, source.name), true});
+      if (is_new) pending.emplace_back(node, check_broker(loop, name, address, options, mechanisms));
     }
   }
-  const auto failures = co_await gather(std::move(pending));
-  std::ranges::copy_if(failures, std::back_inserter(problems), [](const std::string& one) { return !one.empty(); });
-  co_return problems;
+  for (auto& check : pending) {
+    auto failure = co_await check.second;
+    if (!failure.empty()) faults.push_back({check.first, std::move(failure)});
+  }
+  co_return faults;
 }
 
 }  // namespace proxy

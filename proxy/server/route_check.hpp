@@ -7,14 +7,16 @@
 
 #include "proxy/net/event_loop.hpp"
 #include "proxy/session/context.hpp"
+#include "proxy/switching/instance/host.hpp"
 
 namespace proxy {
 
 // Why the sources' clients could not be forwarded to these brokers: a node without a port, a failed connection with
 // the forwarded connections' TLS settings, or a SASL mechanism that is not offered.
-Async<std::vector<std::string>> check_forwarding_to(EventLoop& loop, const Upstream& upstream,
-                                                    const std::deque<SourceContext>& sources,
-                                                    std::map<std::int32_t, config::HostPort> brokers,
-                                                    std::set<std::string> mechanisms);
+Async<std::vector<switching::RouteFault>> check_forwarding_to(EventLoop& loop, const Upstream& upstream,
+                                                              switching::SiteRole role,
+                                                              const std::deque<SourceContext>& sources,
+                                                              std::map<std::int32_t, config::HostPort> brokers,
+                                                              std::set<std::string> mechanisms);
 
 }  // namespace proxy

@@ -425,6 +425,7 @@ void Server::stop_accepting(const Endpoints& shared) {
 }
 
 void Server::retire(std::set<std::string> sources, const Server& successor) {
+  if (switch_instance_) switch_instance_->retire();
   stop_accepting(successor.context_.listeners);
   for (auto& worker : workers_) worker->drain(sources);
 }
@@ -456,8 +457,11 @@ bool Server::stop(const Endpoints& shared) {
 std::vector<Condition> Server::conditions() const {
   std::vector<Condition> all{
       {"destination-nodes", "no bootstrap server has told the destination's nodes yet", !cluster().nodes().empty()}};
-  if (switch_instance_)
+  if (switch_instance_) {
     all.push_back({"switch-lease", "the journal has not given this instance a lease", switch_instance_->has_lease()});
+    const auto outage = switch_instance_->outage();
+    all.push_back({"switch-route", log::printable(outage), outage.empty()});
+  }
   if (store_) all.push_back({"state-topic", "it is not loaded yet", is_serving_ || store_->status().is_ready});
   all.push_back({"listeners", "they do not accept connections yet", is_serving_});
   all.push_back({"not-stopping", "the proxy is stopping", !is_stopping_});

@@ -33,7 +33,7 @@ struct Totals {
 // What must be so that traffic can be served.
 struct Condition {
   std::string_view name;
-  std::string_view otherwise;  // what it says where it is not
+  std::string otherwise;  // what it says where it is not
   bool is_met;
 };
 
@@ -89,7 +89,7 @@ class Server {
   // Serves, and knows the destination's nodes.
   bool is_ready() const {
     return is_serving_ && !is_stopping_ && !cluster().nodes().empty() &&
-           (!switch_instance_ || switch_instance_->has_lease());
+           (!switch_instance_ || (switch_instance_->has_lease() && switch_instance_->outage().empty()));
   }
   std::vector<Condition> conditions() const;                                         // for that, one by one
   const std::vector<CertificateEnd>& certificates() const { return certificates_; }  // as they were at start

@@ -244,13 +244,18 @@ void Service::follow_switch() {
   std::vector<config::Mirror> wanted;
   if (site) wanted.push_back(config::switch_mirror(config(), *clusters[*site]));
   if (site) wanted.back().fingerprint += *site + std::hash<std::string>()(status.standby);
+  for (const auto& pattern : status.unmirrored) {
+    wanted.back().exclude.push_back(pattern);
+    wanted.back().fingerprint += std::hash<std::string>()(pattern);
+  }
   // `start` is about the history from before the deployment. A topic that was created since a switch is copied whole.
   if (site && status.state && status.state->rank.term.value > 0) wanted.back().start = {};
   if (fingerprints_of(wanted) == fingerprints_of(switch_mirror_)) return;
 
   Runners begun;
+  const auto may_write = [standby = status.standby] { return may_mirror_to(standby); };
   if (const auto started =
-          site ? begun.emplace_back(std::make_unique<MirrorJob>(wanted.back()), *clusters[1 - *site]).start()
+          site ? begun.emplace_back(std::make_unique<MirrorJob>(wanted.back(), may_write), *clusters[1 - *site]).start()
                : Result<>();
       !started)
     return log::error(started.error().reason, {{"mirror", wanted.back().name}});

@@ -46,7 +46,8 @@ void add_switch(std::vector<prometheus::MetricFamily>& families, const switching
   };
   const auto state = status.state.value_or(switching::State());
   add("lease", "1 while this instance may forward.", status.has_lease ? 1 : 0);
-  add("problem", "1 while a journal is unavailable, damaged or foreign.", status.problem.empty() ? 0 : 1);
+  add("problem", "1 while a journal is unavailable, damaged or foreign, or a broker has no route.",
+      status.problem.empty() ? 0 : 1);
   add("term", "How many switches the clients have been through.", state.rank.term.value);
   add("busy_seconds", "How long the current switch has been going on; 0 without one.", busy_seconds(status));
   add("replicas", "Instances that send heartbeats.", static_cast<double>(instance_names(status).size()));

@@ -7,6 +7,10 @@ namespace proxy {
 // Its client reconnects, and retries what has no response.
 void Session::close(Cause cause) {
   note_cause(cause);
+  if (to_broker_ && !is_over() && to_client_.is_empty()) {
+    responses_.end_rebalance(to_client_, requests_.held_request());
+    to_client_.end_turn();
+  }
   end();
   client_.close();
 }

@@ -137,6 +137,8 @@ asio::awaitable<bool> Session::dial_broker() {
   broker_->set_user_timeout(thread_.server.config.limits.tcp_user_timeout);
   broker_address_ = dialled.address;
   is_stand_in_ = dialled.is_stand_in;
+  // franz-go drops this connection with its next metadata, and the member that it has joined would linger.
+  if (is_stand_in_) requests_.refuse_joins();
   log::debug("connected to a broker",
              {{"source", listener_.source.name}, {"peer", peer()}, {"address", to_string(broker_address_)}});
   to_broker_.emplace(*broker_);

@@ -18,7 +18,7 @@ bool is_up(const Cluster& cluster) {
 }
 
 std::unique_ptr<proxy::Job> job_of(const Route& route) {
-  if (!route.merge) return std::make_unique<proxy::MirrorJob>(route.config);
+  if (!route.merge) return std::make_unique<proxy::MirrorJob>(route.config, route.may_write);
   return std::make_unique<proxy::MergeJob>(*route.merge, [ids = route.ids](const std::string&, const std::string&) {
     return std::make_unique<ModelMapper>(ids);
   });

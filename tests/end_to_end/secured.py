@@ -16,7 +16,7 @@ AUTHORIZER = {  # of a cluster that asks for permissions, but not at its plain l
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
 }
-TOPIC, GROUP, CLUSTER = 2, 3, 4  # types of resources
+TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID = 2, 3, 4, 5  # types of resources
 DENY, ALLOW = 2, 3
 READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS = 3, 4, 5, 6, 7, 8, 10, 11
 _MODULES = "org.apache.kafka.common.security"

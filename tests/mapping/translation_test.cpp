@@ -6,7 +6,6 @@
 namespace mapping {
 namespace {
 
-constexpr std::int64_t minute = 60'000;
 constexpr Translation::Partition first_partition{0, 0};
 
 TopicId topic_id(int number) {
@@ -17,9 +16,9 @@ TopicId topic_id(int number) {
 
 // The topic `orders` has the id 1 + TERM in each term.
 Translation after_switch(const Translation& current, std::vector<Handover::Writer> writers,
-                         std::vector<Handover::Transaction> transactions = {}, std::int64_t timestamp = 0) {
+                         std::vector<Handover::Transaction> transactions = {}, bool is_term_recent = false) {
   const Term term{current.term().value + 1};
-  Handover handover{term, timestamp, {}, std::move(transactions)};
+  Handover handover{term, 0, {}, std::move(transactions), is_term_recent};
   handover.topics["orders"] = {topic_id(term.value), topic_id(term.value + 1), std::move(writers)};
   return {term, next_tables(current, handover)};
 }
@@ -68,10 +67,10 @@ TEST_CASE("an idempotent producer's appended sequences are recognised, also acro
   CHECK_FALSE(row->is_appended(plus(1'000'000)));
 }
 
-TEST_CASE("an idle idempotent producer's row survives another switch for ten minutes") {
+TEST_CASE("an idle idempotent producer's row survives another switch within the retry window") {
   const auto first = after_switch({}, {{0, {{5}, 0}, 41}});
-  CHECK(after_switch(first, {}, {}, 9 * minute).tables().sequences.size() == 1);
-  CHECK(after_switch(first, {}, {}, 11 * minute).tables().sequences.empty());
+  CHECK(after_switch(first, {}, {}, true).tables().sequences.size() == 1);
+  CHECK(after_switch(first, {}, {}, false).tables().sequences.empty());
   const auto written = after_switch(first, {{0, {term::broker_id(producer_5, {1}), 0}, 50}});
   CHECK(written.find_producer(producer_5).find(first_partition, 0)->next == 51);
 }
@@ -89,7 +88,7 @@ TEST_CASE("a transactional producer continues at the new id, and its zombies sta
 
 TEST_CASE("a transactional producer's sequences add up across switches, however long they are apart") {
   const auto first = after_switch({}, {{0, {{5}, 7}, 41}}, {{{{5}, 7}, {{90}, 1}}});
-  const auto second = after_switch(first, {{0, {{90}, 1}, 9}}, {{{{90}, 1}, {{5}, 9}}}, 1000 * minute);
+  const auto second = after_switch(first, {{0, {{90}, 1}, 9}}, {{{{90}, 1}, {{5}, 9}}});
   const auto rows = second.find_producer(producer_5);
   REQUIRE(rows.transaction != nullptr);
   CHECK(rows.transaction->to_broker(7) == 9);

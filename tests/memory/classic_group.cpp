@@ -149,8 +149,13 @@ void ClassicGroup::remove_if(const std::function<bool(const Member&)>& condition
   if (removed > 0 || phase_ == Phase::preparing) rebalance(now);
 }
 
-void ClassicGroup::leave(const std::string& instance_id, Time now) {
-  remove_if([&](const Member& member) { return member.instance_id() == instance_id; }, now);
+void ClassicGroup::leave(const std::string& instance_id, const std::vector<std::string>& member_ids, Time now) {
+  for (const auto& id : member_ids) pending_.erase(id);
+  const auto is_named = [&](const Member& member) {
+    return (!instance_id.empty() && member.instance_id() == instance_id) ||
+           std::ranges::count(member_ids, member.id()) > 0;
+  };
+  remove_if(is_named, now);
 }
 
 void ClassicGroup::expire(Time now) {
@@ -182,6 +187,7 @@ kafka::GroupDescription ClassicGroup::describe() const {
   for (const auto& member : members_) {
     auto& one =
         described.members.emplace_back(kafka::GroupMember{member.request.client_id, member_host, {}, member.id()});
+    one.instance_id = member.instance_id();
     if (described.is_stable) one.topics = std::set{Subscription::parse(member.request.protocol.metadata).topic};
   }
   return described;

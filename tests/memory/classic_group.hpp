@@ -30,8 +30,8 @@ class ClassicGroup {
   proxy::Promise<std::string> sync(const kafka::Membership& sender, const ByMember& assignments, Time now);
   void heartbeat(const kafka::Membership& sender, Time now);
   kafka::Code commit_error(const kafka::Membership& sender) const;
-  // LeaveGroup for a static member, if it is there.
-  void leave(const std::string& instance_id, Time now);
+  // LeaveGroup for a static member unless `instance_id` is empty, and for members or pending ids.
+  void leave(const std::string& instance_id, const std::vector<std::string>& member_ids, Time now);
 
   // Ends the sessions and the rebalance that are due.
   void expire(Time now);

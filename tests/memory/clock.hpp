@@ -41,4 +41,18 @@ class Clock : public proxy::Scheduler {
   Duration skipped_ = {};
 };
 
+// The same time on a host whose date is wrong.
+class SkewedClock final : public proxy::Scheduler {
+ public:
+  SkewedClock(Clock& clock, Duration skew) : Scheduler(&clock), clock_(clock), skew_(skew) {}
+
+  Time now() const override { return clock_.now(); }
+  std::int64_t timestamp() const override { return clock_.timestamp() + skew_ / std::chrono::milliseconds(1); }
+  std::uint32_t random() override { return clock_.random(); }
+
+ private:
+  Clock& clock_;
+  Duration skew_;
+};
+
 }  // namespace memory

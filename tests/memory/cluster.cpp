@@ -27,7 +27,7 @@ State::Located writable(State& cluster, const std::string& principal, const kafk
 
 std::optional<std::int64_t> append(State& cluster, State::Located at, const Bytes& batch) {
   const auto appended =
-      at.partition->log.append(batch, cluster.settings(*at.topic, at.partition->leader), cluster.clock.timestamp());
+      at.partition->log.append(batch, cluster.settings(*at.topic, at.partition->leader), cluster.timestamp());
   if (appended.error != kafka::Code::none) return std::nullopt;
   cluster.replicate(at);
   return appended.produced.base_offset;

@@ -10,6 +10,7 @@ struct Process {
   std::string principal;
   std::shared_ptr<Faults> faults;
   std::shared_ptr<IdListener> listener = {};  // null: it connects to the brokers themselves
+  Duration skew = {};
 };
 
 // One run of a broker, from its start to its stop.

@@ -80,7 +80,7 @@ Transactions::Transaction* Transactions::open(const std::string& id) {
   if (transaction.phase == Phase::complete) {
     transaction.phase = Phase::ongoing;
     transaction.outcome = kafka::TransactionOutcome::none;
-    transaction.start_time = cluster_.clock.timestamp();
+    transaction.start_time = cluster_.timestamp();
     transaction.deadline = cluster_.clock.now() + cluster_.options.transaction_timeout;
     if (transaction.deadline < wakes_at_) changed_.notify();
   }

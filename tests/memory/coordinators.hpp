@@ -63,6 +63,7 @@ class Transactions {
   // The id's ongoing transaction, which begins now if there is none. Null if the coordinator refuses.
   Transaction* open(const std::string& id);
   bool end(const std::string& id, bool commits);
+  bool is_ongoing(const std::string& id) const { return by_id.contains(id) && by_id.at(id).phase == Phase::ongoing; }
 
   // ---- Requests of producers, once they are authorized and at the coordinator. These throw Kafka's errors
 

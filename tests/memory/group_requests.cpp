@@ -159,10 +159,29 @@ void Handler::heartbeat(const std::string& group, const kafka::Membership& sende
   if (found->scripted.empty()) found->classic.heartbeat(sender, cluster_.clock.now());
 }
 
-kafka::Nothing Handler::remove_placeholder(const std::string& group) const {
+kafka::Nothing Handler::remove_placeholder(const std::string& group, const std::vector<std::string>& member_ids) const {
   if (auto* found = joined_group(group))
-    found->classic.leave(std::string(kafka::placeholder_instance_id), cluster_.clock.now());
+    found->classic.leave(std::string(kafka::placeholder_instance_id), member_ids, cluster_.clock.now());
   return {};
+}
+
+void Handler::leave_group(const std::string& group, const std::string& member_id) const {
+  if (auto* found = joined_group(group)) found->classic.leave("", {member_id}, cluster_.clock.now());
+}
+
+// Kafka fences only a commit that names a member or a generation, and accepts one while a generation is completing.
+void Handler::commit_in_transaction(const std::string& id, kafka::ProducerEpoch producer, const kafka::Group& group,
+                                    const kafka::GroupOffsets& offsets, bool adds_group) const {
+  require(Permission::write, Resource::transactional_id, id);
+  const auto* found = joined_group(group.id);
+  if (group.committer.generation >= 0 || !group.committer.member_id.empty()) {
+    const auto error = found != nullptr ? found->commit_error(group.committer) : Code::illegal_generation;
+    if (error != Code::none && error != Code::rebalance_in_progress) refuse(error);
+  }
+  if (cluster_.coordinator(transactions_topic, id).partition == nullptr) refuse(Code::coordinator_not_available);
+  if (!adds_group && !cluster_.transactions.is_ongoing(id)) refuse(Code::invalid_txn_state);
+  auto& pending = cluster_.transactions.extend(id, producer).offsets[group.id];
+  for (const auto& [partition, offset] : offsets) pending[partition] = offset;
 }
 
 ConsumerGroup& Handler::consumer_group(const std::string& group, bool is_joining) const {
@@ -177,6 +196,7 @@ std::vector<std::string> Handler::list_transactions(const kafka::TransactionFilt
   std::vector<std::string> ids;
   for (const auto& [id, transaction] : cluster_.transactions.by_id)
     if ((!filter.is_unfinished || transaction.phase != Transactions::Phase::complete) &&
+        (filter.older_than_ms < 0 || cluster_.timestamp() - transaction.start_time > filter.older_than_ms) &&
         (filter.producer_ids.empty() || filter.producer_ids.contains(transaction.producer_id)) &&
         coordinates(transactions_topic, id) && may(Permission::describe, Resource::transactional_id, id))
       ids.push_back(id);

@@ -67,7 +67,10 @@ class Handler {
   proxy::Promise<std::string> sync_group(const std::string& group, const kafka::Membership& sender,
                                          const ClassicGroup::ByMember& assignments) const;
   void heartbeat(const std::string& group, const kafka::Membership& sender) const;
-  Nothing remove_placeholder(const std::string& group) const;
+  Nothing remove_placeholder(const std::string& group, const std::vector<std::string>& member_ids) const;
+  void leave_group(const std::string& group, const std::string& member_id) const;
+  void commit_in_transaction(const std::string& id, kafka::ProducerEpoch producer, const kafka::Group& group,
+                             const kafka::GroupOffsets& offsets, bool adds_group) const;
   // The group for a ConsumerGroupHeartbeat.
   ConsumerGroup& consumer_group(const std::string& group, bool is_joining) const;
   std::vector<std::string> list_transactions(const kafka::TransactionFilter& filter) const;

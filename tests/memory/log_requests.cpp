@@ -142,8 +142,7 @@ kafka::Produced Handler::write(State::Located at, const Bytes& batch, MinIsr min
   require_api("Produce", true);
   if (cluster_.policies.checks_crc_first && !has_valid_crc(batch)) refuse(Code::corrupt_message);
   if (min_isr == MinIsr::required && !cluster_.has_min_isr(at)) refuse(Code::not_enough_replicas);
-  const auto appended =
-      at.partition->log.append(batch, cluster_.settings(*at.topic, node_), cluster_.clock.timestamp());
+  const auto appended = at.partition->log.append(batch, cluster_.settings(*at.topic, node_), cluster_.timestamp());
   check(appended.error);
   cluster_.replicate(at);
   return appended.produced;

@@ -108,6 +108,12 @@ Async<kafka::Membership> sync_alone(Async<proxy::Promise<ClassicGroup::Joined>> 
   co_return placeholder;
 }
 
+Async<std::string> reserved_id(Async<proxy::Promise<ClassicGroup::Joined>> joining, Link link) {
+  const auto accepted = co_await joining;
+  const auto joined = co_await accepted.get(link->network().clock());
+  co_return joined.member_id;
+}
+
 class MemoryBroker final : public kafka::Broker {
  public:
   MemoryBroker(std::shared_ptr<const Process> process, config::HostPort address, const std::string& cluster_id)
@@ -240,8 +246,14 @@ class MemoryBroker final : public kafka::Broker {
     return sync_alone(write("JoinGroup", std::move(guard), &Handler::join_group, group, request), link("SyncGroup"),
                       group);
   }
-  Async<Nothing> remove_placeholder(const std::string& group) override {
-    return write("LeaveGroup", nullptr, &Handler::remove_placeholder, group);
+  Async<std::string> reserve_member_id(const std::string& group, kafka::GroupProtocol protocol,
+                                       std::int32_t lifetime_ms, SendGuard guard) override {
+    const std::chrono::milliseconds lifetime(lifetime_ms);
+    const ClassicGroup::Join request{"mirrorpid", "", "", std::move(protocol), lifetime, lifetime};
+    return reserved_id(write("JoinGroup", std::move(guard), &Handler::join_group, group, request), link("JoinGroup"));
+  }
+  Async<Nothing> remove_placeholder(const std::string& group, std::vector<std::string> member_ids) override {
+    return write("LeaveGroup", nullptr, &Handler::remove_placeholder, group, std::move(member_ids));
   }
   Async<std::vector<std::string>> list_transactions(kafka::TransactionFilter filter) override {
     return read("ListTransactions", &Handler::list_transactions, std::move(filter));
@@ -317,7 +329,7 @@ class MemoryTransport final : public kafka::Transport {
  public:
   explicit MemoryTransport(Process process) : process_(std::make_shared<const Process>(std::move(process))) {}
 
-  proxy::Scheduler& scheduler() const override { return process_->network.clock(); }
+  proxy::Scheduler& scheduler() const override { return process_->network.clock(process_->skew); }
   std::shared_ptr<kafka::Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
     return std::make_shared<MemoryBroker>(process_, address, cluster_id);
   }
@@ -332,9 +344,14 @@ class MemoryTransport final : public kafka::Transport {
 }  // namespace
 
 std::unique_ptr<kafka::Transport> Network::transport(std::string principal, std::shared_ptr<Faults> faults,
-                                                     std::shared_ptr<IdListener> listener) {
+                                                     std::shared_ptr<IdListener> listener, Duration skew) {
   return std::make_unique<MemoryTransport>(
-      Process{*this, std::move(principal), std::move(faults), std::move(listener)});
+      Process{*this, std::move(principal), std::move(faults), std::move(listener), skew});
+}
+
+proxy::Scheduler& Network::clock(Duration skew) {
+  if (skew == Duration()) return clock_;
+  return skewed_clocks_.try_emplace(skew, clock_, skew).first->second;
 }
 
 void Network::listen(const config::HostPort& address, Listener listener) {

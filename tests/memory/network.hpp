@@ -60,9 +60,11 @@ class Network {
 
   // `principal` has the form "User:name". A request that was sent takes effect even if its caller is destroyed.
   std::unique_ptr<kafka::Transport> transport(std::string principal, std::shared_ptr<Faults> faults = {},
-                                              std::shared_ptr<IdListener> listener = {});
+                                              std::shared_ptr<IdListener> listener = {}, Duration skew = {});
 
   Clock& clock() const { return clock_; }
+  // That of the hosts whose date is this far ahead.
+  proxy::Scheduler& clock(Duration skew);
 
   Duration latency_min = std::chrono::milliseconds(1), latency_max = std::chrono::milliseconds(3);  // each way
   std::uint64_t requests = 0;                                                                       // sent so far
@@ -78,6 +80,7 @@ class Network {
 
  private:
   Clock& clock_;
+  std::map<Duration, SkewedClock> skewed_clocks_;
   std::map<std::pair<std::string, std::uint16_t>, Listener> listeners_;
   std::list<proxy::Async<>> orphans_;
 };

@@ -153,7 +153,7 @@ void State::add_partitions(Topic& topic, std::int32_t total, std::size_t replica
     std::ranges::copy_if(replicas, std::back_inserter(isr), is_running);
     const auto leader = isr.empty() ? -1 : isr.front();
     if (isr.empty()) isr = {replicas.front()};
-    topic.partitions.push_back({std::move(replicas), std::move(isr), leader, Log(clock.timestamp())});
+    topic.partitions.push_back({std::move(replicas), std::move(isr), leader, Log(timestamp())});
   }
 }
 
@@ -252,7 +252,7 @@ void State::replicate(Located at) {
 
 Code State::append_marker(Located at, const Marker& marker) {
   if (!has_min_isr(at)) return Code::not_enough_replicas;
-  const auto error = at.partition->log.append(marker, settings(*at.topic, at.partition->leader), clock.timestamp());
+  const auto error = at.partition->log.append(marker, settings(*at.topic, at.partition->leader), timestamp());
   replicate(at);
   return error;
 }
@@ -267,7 +267,7 @@ State::Located State::coordinator(const std::string& internal_topic, std::string
 }
 
 void State::apply_retention() {
-  const auto now = clock.timestamp();
+  const auto now = timestamp();
   for (auto& entry : topics) {
     for (auto& partition : entry.second.partitions) {
       auto& log = partition.log;
@@ -287,7 +287,7 @@ void State::clean_logs() {
       const auto& defaults = node(partition.leader).defaults;
       if (const auto enable = defaults.find("log.cleaner.enable");
           enable == defaults.end() || enable->second != "false")
-        partition.log.clean(settings(entry.second, partition.leader), options.is_kafka_3, clock.timestamp());
+        partition.log.clean(settings(entry.second, partition.leader), options.is_kafka_3, timestamp());
     }
   }
 }

@@ -61,6 +61,8 @@ struct State {
 
   State(Clock& simulated, Options given, const Policies& hooks);
 
+  // By the brokers' clocks.
+  std::int64_t timestamp() const { return clock.timestamp() + options.skew / std::chrono::milliseconds(1); }
   // The broker, with the changes that are due.
   Node& node(std::int32_t id);
   Located find(const kafka::TopicPartition& partition);

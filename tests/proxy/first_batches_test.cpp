@@ -5,7 +5,7 @@
 namespace proxy {
 
 TEST_CASE("only a producer's first batch is admitted until the leader knows it") {
-  FirstBatches batches(FirstBatches::Start::planned_switch);
+  FirstBatches batches;
   const auto admits = [&](std::int32_t sequence) { return batches.admits({{7}, {0, 0}, 0, sequence, 40, 1000}); };
   CHECK_FALSE(admits(41));
   CHECK(admits(40));
@@ -15,18 +15,16 @@ TEST_CASE("only a producer's first batch is admitted until the leader knows it")
   CHECK(admits(41));
 }
 
-TEST_CASE("a producer without a known first sequence waits, after a failover only once") {
-  const auto start = GENERATE(FirstBatches::Start::planned_switch, FirstBatches::Start::failover);
-  FirstBatches batches(start);
-  const auto admits = [&](std::int32_t partition, std::int32_t sequence, std::int64_t at) {
-    return batches.admits({{7}, {0, partition}, 0, sequence, std::nullopt, at});
+TEST_CASE("a producer that a partition had forgotten spends one retry, and its batches keep their order") {
+  FirstBatches batches;
+  const auto admits = [&](std::int32_t sequence, std::int64_t at) {
+    return batches.admits({{7}, {0, 0}, 0, sequence, std::nullopt, at});
   };
-  CHECK_FALSE(admits(0, 41, 1000));
-  CHECK_FALSE(admits(0, 40, 5999));
-  CHECK_FALSE(admits(0, 41, 6000));
-  CHECK(admits(0, 40, 6000));
-  CHECK(admits(1, 90, 6001) == (start == FirstBatches::Start::failover));
-  CHECK_FALSE(admits(1, 91, 6002));
+  CHECK_FALSE(admits(41, 1000));
+  CHECK_FALSE(admits(40, 1001));
+  CHECK_FALSE(admits(41, 1100));
+  CHECK(admits(40, 1101));
+  CHECK_FALSE(admits(41, 1102));
 }
 
 }  // namespace proxy

@@ -19,8 +19,8 @@ using support::to_hex;
 // As they are on the wire, independent of the program's table.
 namespace code {
 constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinator = 16, unknown_member_id = 25,
-                       rebalance_in_progress = 27, group_id_not_found = 69, fenced_instance_id = 82,
-                       fenced_member_epoch = 110;
+                       illegal_generation = 22, rebalance_in_progress = 27, group_id_not_found = 69,
+                       fenced_instance_id = 82, fenced_member_epoch = 110;
 }
 
 const std::set<std::uint64_t> only_m{member_hash("m")};
@@ -32,6 +32,11 @@ struct Member : ClientView, support::Connection {
                    "first"},
         Connection({.view = this}) {}
 
+  void carry(const std::string& reserved_id) {
+    const GroupOrders::Carried carried{{member_hash("billing"), {"placeholder", 1, {{member_hash("m"), reserved_id}}}}};
+    groups.carried_groups = std::make_shared<const GroupOrders::Carried>(carried);
+  }
+
   Bytes exchange(const Bytes& request, const Bytes& response) {
     REQUIRE(send(request, 1).undecided == 0);
     return receive(response, 1).bytes;
@@ -39,7 +44,8 @@ struct Member : ClientView, support::Connection {
 };
 
 Writer request_head(std::int16_t key, Version version) {
-  Writer out(version >= codec::switch_apis.find(key)->flexible_since);
+  const auto* api = codec::switch_apis.find(key);  // LeaveGroup has no table
+  Writer out(version >= (api != nullptr ? api->flexible_since : 4));
   out.integer(key).integer(version).integer(7).classic_string("app").no_tags();
   return out;
 }
@@ -134,61 +140,92 @@ TEST_CASE("a late static member that has joined without knowing it is told to jo
         heartbeat_response(code::unknown_member_id));
 }
 
-TEST_CASE("from settle on, a classic member is told to rebalance, and its JoinGroup is held") {
+TEST_CASE("from settle on, a classic member without a placeholder is told to rebalance, and its JoinGroup is held") {
   Member member;
+  member.groups.revoking_groups = {member_hash("billing")};
   member.gate = Gate::quiet;
   CHECK(member.exchange(heartbeat(), heartbeat_response(0)) == heartbeat_response(0));
   member.gate = Gate::settling;
   CHECK(member.exchange(heartbeat(), heartbeat_response(0)) == heartbeat_response(code::rebalance_in_progress));
   CHECK(member.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(25));
-  CHECK(member.usage.held_members().empty());
+  CHECK(member.usage.take_news().held.empty());
 
   CHECK(member.send(join(9, "m"), 1).bytes.empty());
   CHECK(member.requests.is_held());
-  CHECK(member.usage.held_members() == only_m);
+  CHECK(member.usage.take_news().held == only_m);
   member.gate = Gate::open;
   CHECK(member.send(join(9, "m")).bytes == join(9, "m"));
   member.receive(random_response(codec::join_group::response, 9, 1));
-  CHECK(member.usage.held_members().empty());
+  CHECK(member.usage.take_news().held.empty());
 }
 
-TEST_CASE("a deferred group rebalances only at the new cluster") {
+TEST_CASE("a group with a placeholder runs on at the old cluster, where only a new member waits") {
   Member member;
   member.gate = Gate::draining;
-  member.groups.deferred_groups = {member_hash("billing")};
   CHECK(member.exchange(heartbeat(), heartbeat_response(0)) == heartbeat_response(0));
-  CHECK(member.exchange(heartbeat("audit"), heartbeat_response(0)) == heartbeat_response(code::rebalance_in_progress));
+  CHECK(member.usage.take_news().heard == only_m);
   CHECK(member.send(join(9, "m")).bytes == join(9, "m"));
+  CHECK(member.send(join(9, "")).bytes.empty());
+}
 
-  Member carried;
-  carried.groups.carried_members = only_m;
-  CHECK(carried.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(code::rebalance_in_progress));
+TEST_CASE("a carried member commits as the placeholder, so the coordinator can still fence it") {
   const auto commit = [](std::int32_t generation, std::string_view id) {
     auto out = request_head(28, 4).string("billing-1").string("billing").integer(std::int64_t{-1});
     return out.integer<std::int16_t>(0).integer(generation).string(id).null_string().array(0).no_tags().frame();
   };
-  CHECK(carried.send(commit(3, "m"), 1).bytes == commit(-1, ""));
-  CHECK(carried.send(commit(3, "zombie"), 1).bytes == commit(3, "zombie"));
+  const auto response = [](std::int16_t error) {
+    auto out = Writer(true).integer(7).no_tags().integer(0).array(1).string("orders").array(1).integer(0);
+    return out.integer(error).no_tags().no_tags().no_tags().frame();
+  };
+  Member member;
+  member.carry("reserved");
+  CHECK(member.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(code::rebalance_in_progress));
+  CHECK(member.send(commit(3, "m"), 1).bytes == commit(1, "placeholder"));
+  CHECK(member.receive(response(code::unknown_member_id), 1).bytes == response(code::illegal_generation));
+  CHECK(member.send(commit(3, "zombie"), 1).bytes == commit(3, "zombie"));
 }
 
-TEST_CASE("a carried member joins the new cluster with one request, in every version") {
-  const auto& message = codec::join_group::response;
+TEST_CASE("a carried member joins and leaves the new cluster with its reserved id, in every version") {
   const auto version = GENERATE(range<Version>(0, 10));
   CAPTURE(version);
   Member member;
-  member.groups.carried_members = only_m;
-  const auto forwarded = std::min(version, codec::immediate_join_version);
-  CHECK(to_hex(member.send(join(version, "m"), 1).bytes) == to_hex(join(forwarded, "")));
-  auto sent = random_response(message, forwarded, 3);
-  auto received = member.receive(sent, 1).bytes;
-  const auto before = fields_of(sent, message, forwarded), after = fields_of(received, message, version);
-  for (const auto* name : {"ErrorCode", "GenerationId", "ProtocolName", "Leader", "MemberId"})
-    CHECK((before[name].number == after[name].number && before[name].text() == after[name].text()));
-  const auto metadata = [](const codec::MessageValue& one) { return one["Metadata"].text(); };
-  CHECK(std::ranges::equal(before["Members"].elements, after["Members"].elements, {}, metadata, metadata));
-
+  member.gate = Gate::alert;
+  member.carry("reserved");
+  CHECK(to_hex(member.send(join(version, "m"), 1).bytes) == to_hex(join(version, "reserved")));
   CHECK(member.send(join(version, "late")).bytes == join(version, "late"));
+
+  const auto leave = [version = std::min<Version>(version, 5)](std::string_view id) {
+    auto out = request_head(13, version).string("billing");
+    if (version < 3) return out.string(id).frame();
+    out.array(1).string(id).null_string();
+    if (version >= 5) out.null_string();
+    return out.no_tags().no_tags().frame();
+  };
+  CHECK(to_hex(member.send(leave("m"), 1).bytes) == to_hex(leave("reserved")));
+  CHECK(member.usage.take_news().left == only_m);
+  member.carry("");
   if (version >= 5) CHECK(member.send(join(version, "m", true)).bytes == join(version, "", true));
+}
+
+TEST_CASE("a JoinGroup on a stand-in connection gets NOT_COORDINATOR, in every version") {
+  const auto version = GENERATE(range<Version>(0, 10));
+  Member member;
+  member.requests.refuse_joins();
+  CHECK(member.send(join(version, "m"), 1).bytes.empty());
+  support::CollectingSink out;
+  member.responses.answer_local(out);
+  out.end_turn();
+  CHECK(fields_of(out.bytes, codec::join_group::response, version)["ErrorCode"].number == code::not_coordinator);
+}
+
+TEST_CASE("a JoinGroup that is held or in flight gets NOT_COORDINATOR before its connection is closed") {
+  Member member;
+  member.gate = GENERATE(Gate::open, Gate::holding);
+  member.send(join(9, "m"));
+  support::CollectingSink out;
+  member.responses.end_rebalance(out, member.requests.held_request());
+  out.end_turn();
+  CHECK(fields_of(out.bytes, codec::join_group::response, 9)["ErrorCode"].number == code::not_coordinator);
 }
 
 TEST_CASE("a member of the consumer protocol gives up its partitions, and gets them back after a cancellation") {
@@ -198,22 +235,22 @@ TEST_CASE("a member of the consumer protocol gives up its partitions, and gets t
   CHECK(member.exchange(consumer_heartbeat(unstated), consumer_response(unstated)) == consumer_response(none));
   CHECK(member.exchange(consumer_heartbeat(unstated), consumer_response(some)) == consumer_response(some));
   CHECK(member.exchange(consumer_heartbeat(some, true), consumer_response(some)) == consumer_response(none));
-  CHECK(member.usage.held_members().empty());
+  CHECK(member.usage.take_news().held.empty());
 
   member.send(consumer_heartbeat(none));
   CHECK(member.receive(consumer_response(unstated)).bytes.empty());
-  CHECK(member.usage.held_members() == only_m);
+  CHECK(member.usage.take_news().held == only_m);
   CHECK(gate::traffic_of(member.in_flight) == gate::Traffic::quiet);
   SECTION("a request behind the withheld response is not blocked") {
     CHECK(member.send(heartbeat()).bytes == heartbeat());
     CHECK(member.receive(consumer_response(unstated)).bytes == consumer_response(unstated, code::coordinator_loading));
-    CHECK(member.usage.held_members() == only_m);
+    CHECK(member.usage.take_news().held == only_m);
   }
   SECTION("cancelled") {
     member.gate = Gate::open;
     CHECK(member.receive(consumer_response(unstated)).bytes == consumer_response(unstated, code::not_coordinator));
     CHECK(member.exchange(consumer_heartbeat(none, true), consumer_response(some)) == consumer_response(some));
-    CHECK(member.usage.held_members().empty());
+    CHECK(member.usage.take_news().held.empty());
   }
 }
 
@@ -238,7 +275,7 @@ TEST_CASE("a streams member gives up its tasks, and after a cancellation rejoins
   const auto mark = static_cast<std::int32_t>(fields["EndpointInformationEpoch"].number);
   for (const auto ownership : {none, unstated}) {
     member.exchange(streams_heartbeat(version, ownership, mark), response);
-    CHECK(member.usage.held_members() == only_m);
+    CHECK(member.usage.take_news().held == only_m);
   }
 
   member.gate = Gate::open;

@@ -142,7 +142,8 @@ TEST_CASE("a former cluster's leader epoch has no end, unless a failover has cut
 }
 
 TEST_CASE("a retry of what the former cluster has appended is refused, and reported as a duplicate") {
-  const auto view = view_with();
+  auto view = view_with();
+  view.first_batches = std::make_shared<FirstBatches>();
   const auto adopted = mapping::term::broker_id(idempotent, current_term).value;
   for (const auto piece : support::piece_sizes()) {
     Connection connection({.view = &view});
@@ -193,7 +194,7 @@ TEST_CASE("a commit to a group that the new cluster does not know makes the memb
 TEST_CASE("the gate empties Fetch, then withholds the response to EndTxn, then holds requests") {
   const auto view = view_with();
   Connection connection({.view = &view});
-  connection.gate = Gate::settling;
+  connection.gate = Gate::quiet;
   CHECK(connection.send(framed_request(1, 12, draw_with(codec::fetch::request, 12, 1, -1, {}))).bytes.empty());
   CHECK(connection.answer_local().empty());
   support::CollectingSink empty_fetch;
@@ -250,8 +251,8 @@ TEST_CASE("an instance reports members and producers for a while, and the lowest
          {member(11, 9, true, 2), member(11, 0, false, 1), member(11, 5, false, 2), member(12, 3, false, 1),
           member(12, 4, true, 1), member(68, 1, true, 0), member(88, 0, true, 0)}) {
       for (auto size = sizeof(codec::RequestHead); size < frame.size(); ++size)
-        ConnectionUsage(usage).note_request(std::span(frame).first(size));
-      connection.note_request(frame);
+        ConnectionUsage(usage).note_request(std::span(frame).first(size), "");
+      connection.note_request(frame, "");
     }
     connection.note_producer({5});
     const decltype(ClientReport::versions) versions{
@@ -262,7 +263,9 @@ TEST_CASE("an instance reports members and producers for a while, and the lowest
   ClientReport expected{.producers = {5}};
   for (const auto* id : {"11-9", "11-0", "11-5", "12-3", "12-4", "68-1", "88-0"})
     expected.members.insert(member_hash(std::string("member-") + id));
-  CHECK(usage.report() == expected);
+  const auto report = usage.report();
+  CHECK((report.members == expected.members && report.producers == expected.producers && report.versions.empty()));
+  CHECK(report.uses.contains({"", ClientUse::Kind::read_group, "billing"}));
   usage.age();
   CHECK(usage.report() == ClientReport());
 }

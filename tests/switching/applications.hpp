@@ -12,6 +12,8 @@ struct Workload {
   bool has_zombies = false;         // their producers are replaced now and then, and the former ones wake up later
   bool has_groups = false;          // see start_groups()
   bool has_pinned_members = false;  // the two members of each group connect to different instances
+  bool has_churn = false;           // further members come and go
+  bool has_skew = false;            // each process has another date
 };
 
 // Applications are busy around a switch, and slow otherwise, which keeps a run cheap.
@@ -44,7 +46,7 @@ struct Environment {
   std::function<Dial(std::size_t number)> dial_of_member = {};
   bool has_consumer_protocol = false;               // at both clusters
   std::map<std::string, GroupLedger> ledgers = {};  // by group
-  std::set<std::string> stalled = {};               // the client ids of members that send heartbeats, and do not poll
+  std::set<std::string> stalled = {};               // the names of members that send heartbeats, and do not poll
   Pace pace{world.clock};
 };
 
@@ -55,6 +57,9 @@ class Application {
 
   // The transactional id, while a transaction has its records and is not being ended.
   virtual std::optional<std::string> open_transaction() const { return std::nullopt; }
+
+  // Kills a process of it, if it has one to spare.
+  virtual void crash() {}
 
   bool has_progressed = false;  // set whenever a write succeeds, or a member's group is stable
 };

@@ -41,10 +41,27 @@ class ClassicMember final : public Consumer {
   Async<> run() {
     for (;;) {
       while (must_join_ && polls()) co_await rebalance();
-      co_await clock_.sleep(3s);
+      co_await clock_.sleep(clock_.between(2s, 3s));
+      if (is_closing_ && polls()) break;
       co_await heartbeat();
       if (!must_join_ && is_commit_due()) co_await commit_and_handle();
     }
+    co_await leave();
+  }
+
+  // It does not wait long for the response to LeaveGroup, and does not retry that.
+  Async<> leave() {
+    pause_all_but({});
+    if (sender_.member.generation >= 0) co_await commit_and_handle();
+    own({});
+    environment_.world.note(name_ + " leaves");
+    co_await finishes_within(clock_, 5s, send_leave());
+    is_closed_ = true;
+  }
+
+  Async<> send_leave() {
+    auto calling = to_coordinator(wire::leave_group_request(sender_));
+    co_await calling;
   }
 
   Async<> heartbeat() {
@@ -56,7 +73,7 @@ class ClassicMember final : public Consumer {
 
   Async<> commit_and_handle() {
     const auto error = co_await commit();
-    if (!handle(error)) environment_.oracle.report(client_.client_id + " cannot commit");
+    if (!handle(error)) environment_.oracle.report(name_ + " cannot commit");
   }
 
   // False if the error reaches the application.
@@ -114,8 +131,8 @@ class ClassicMember final : public Consumer {
 
 }  // namespace
 
-std::unique_ptr<Application> start_classic_member(Environment& environment, GroupLedger& ledger,
-                                                  Consumer::Settings settings, Assignor assignor) {
+std::unique_ptr<Consumer> start_classic_member(Environment& environment, GroupLedger& ledger,
+                                               Consumer::Settings settings, Assignor assignor) {
   return std::make_unique<ClassicMember>(environment, ledger, settings, assignor);
 }
 

@@ -14,7 +14,10 @@ SwitchProcess::SwitchProcess(World& world, SwitchFile file, SwitchVerb verb, std
     : SiteProcess(world, std::move(file)),
       run_(world.clock, 90s, [] { return false; }),
       journals_(sites_),
-      command_{run_, journals_, fmt::format("command-{}", ++world.processes)},
+      command_{run_,
+               journals_,
+               fmt::format("command-{}", ++world.processes),
+               {.has_other_certificates = file_.has_other_certificates}},
       operation_(make_operation(verb, target, options)),
       task_(run()) {}
 
@@ -37,8 +40,8 @@ std::unique_ptr<proxy::cutover::Operation> SwitchProcess::make_operation(SwitchV
                                                                          const switching::SwitchOptions& options) {
   auto& journal = journals_.at(target);
   switch (verb) {
-    case SwitchVerb::move: return make_switch(command_, journal, options, mirror_starter(1 - target));
-    case SwitchVerb::failover: return make_switch_failover(command_, journal);
+    case SwitchVerb::move: return make_switch(command_, journal, options);
+    case SwitchVerb::failover: return make_switch_failover(command_, journal, options.accepted);
     case SwitchVerb::cancel: return make_switch_cancellation(command_);
     case SwitchVerb::end: return make_deployment_end(command_);
     case SwitchVerb::status: return nullptr;
@@ -54,6 +57,7 @@ std::unique_ptr<proxy::cutover::Operation> SwitchProcess::make_operation(SwitchV
 Async<> SwitchProcess::show_status() {
   const auto overview = co_await look_at_switch(command_);
   run_.report.findings = overview.problems;
+  for (const auto& note : overview.notes) run_.report.findings.add(note);
 }
 
 Async<> SwitchProcess::run() {

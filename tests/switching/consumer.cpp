@@ -18,10 +18,10 @@ Consumer::Consumer(Environment& environment, GroupLedger& ledger, Settings setti
     : environment_(environment),
       clock_(environment.world.clock),
       ledger_(ledger),
-      client_(clock_, environment.dial_of_member(settings.number), ledger.topic,
-              fmt::format("{}-{}", ledger.group, settings.number)),
-      sender_{ledger.group, {}, settings.is_static ? client_.client_id : ""},
-      commits_only_after_records_(settings.commits_only_after_records),
+      name_(fmt::format("{}-{}", ledger.group, settings.number)),
+      client_(clock_, environment.dial_of_member(settings.number), ledger.topic),
+      sender_{ledger.group, {}, settings.is_static ? name_ : ""},
+      settings_(settings),
       renewed_at_(clock_.now()),
       polling_(keep_polling()) {}
 
@@ -58,14 +58,46 @@ Async<Code> Consumer::commit() {
     for (const auto& [partition, position] : positions_)
       if (!position.is_committed) offsets[partition] = *position.offset;
     if (offsets.empty()) co_return Code::none;
-    auto calling = to_coordinator(wire::offset_commit_request(sender_, ledger_.topic, offsets));
-    const auto response = co_await calling;
-    if (!response) continue;
+    const bool is_zombie = std::ranges::any_of(offsets, [this](const auto& entry) {
+      return ledger_.has_later_owner(entry.first, positions_.at(entry.first).owner);
+    });
+    auto sending = settings_.commits_in_transactions ? commit_in_transaction(offsets) : send_commit(offsets);
+    const auto error = co_await sending;
+    if (!error) continue;
+    if (error == Code::none && is_zombie)
+      environment_.oracle.report_unless_failed_over(name_ + " has committed a partition that has a later owner");
     for (const auto& [partition, offset] : offsets)
-      positions_.at(partition).is_committed =
-          response->error() == Code::none && positions_.at(partition).offset == offset;
-    co_return response->error();
+      positions_.at(partition).is_committed = error == Code::none && positions_.at(partition).offset == offset;
+    co_return *error;
   }
+}
+
+Async<std::optional<Code>> Consumer::send_commit(Offsets offsets) {
+  auto calling = to_coordinator(wire::offset_commit_request(sender_, ledger_.topic, offsets));
+  const auto response = co_await calling;
+  if (!response) co_return std::nullopt;
+  co_return response->error();
+}
+
+// The member does not learn from a failed transaction that it has lost its generation, so it only rejoins.
+Async<std::optional<Code>> Consumer::commit_in_transaction(Offsets offsets) {
+  using Release = TransactionalProducer::Release;
+  if (!producer_ || producer_->has_fatal_error()) {
+    producer_.emplace(clock_, environment_.dial, environment_.oracle, name_, name_,
+                      settings_.number == 1 ? Release::java_3_9 : Release::java_4);
+    co_await producer_->initialise();
+    co_return std::nullopt;
+  }
+  const auto began_at = clock_.now();
+  const auto error = co_await producer_->send_offsets(sender_, ledger_.topic, offsets);
+  const bool has_committed = co_await producer_->end();
+  ++environment_.oracle.counts[has_committed ? "offsets committed in transactions" : "offsets aborted in transactions"];
+  if (has_committed) co_return Code::none;
+  if (error == Code::illegal_generation || error == Code::unknown_member_id) co_return Code::rebalance_in_progress;
+  if (producer_->has_fatal_error() && clock_.now() - began_at < memory::Options().transaction_timeout)
+    environment_.oracle.report_unless_failed_over("the producer of " + name_ + " has got a fatal error");
+  co_await clock_.sleep(NetworkClient::retry_backoff);
+  co_return std::nullopt;
 }
 
 memory::Partitions Consumer::owned() const {
@@ -80,18 +112,24 @@ void Consumer::pause_all_but(const memory::Partitions& kept) {
 
 void Consumer::own(const memory::Partitions& partitions) {
   if (partitions == owned()) return;
-  environment_.world.note(fmt::format("{} owns [{}]", client_.client_id, fmt::join(partitions, " ")));
+  environment_.world.note(fmt::format("{} owns [{}]", name_, fmt::join(partitions, " ")));
   for (const auto partition : owned()) {
     if (partitions.contains(partition)) continue;
     positions_.erase(partition);
     ledger_.revoke(partition);
   }
   for (const auto partition : partitions)
-    if (positions_.try_emplace(partition).second) ledger_.assign(partition);
+    if (!positions_.contains(partition)) positions_[partition].owner = ledger_.assign(partition);
+}
+
+void Consumer::die() {
+  environment_.world.note(name_ + " dies");
+  for (const auto partition : owned()) ledger_.orphan(partition);
+  own({});
 }
 
 void Consumer::lose_partitions() {
-  if (!positions_.empty()) ledger_.disturb(client_.client_id + " has lost its partitions");
+  if (!positions_.empty()) ledger_.disturb(name_ + " has lost its partitions");
   own({});
 }
 
@@ -101,8 +139,8 @@ void Consumer::note_stable() {
 }
 
 void Consumer::report(const wire::Message& response) {
-  environment_.oracle.report(fmt::format("{} has got error {} for API {}", client_.client_id,
-                                         static_cast<int>(response.error()), static_cast<int>(response.key)));
+  environment_.oracle.report(fmt::format("{} has got error {} for API {}", name_, static_cast<int>(response.error()),
+                                         static_cast<int>(response.key)));
 }
 
 Async<> Consumer::keep_polling() {
@@ -125,11 +163,11 @@ void Consumer::fetch(const Service& service, std::int32_t index, Position& posit
   const bool is_reset = start < cluster.log_start(partition) || start > cluster.log_end(partition);
   if (is_reset || !position.offset) {
     position.offset = is_reset ? end : start;
-    position.is_committed = !is_reset || commits_only_after_records_;
+    position.is_committed = !is_reset || settings_.commits_only_after_records;
     ledger_.resume(cluster, index, *position.offset, is_reset);
   }
-  if (service.gate >= proxy::Gate::quiet || *position.offset >= end) return;
-  if (!commits_only_after_records_ || has_records(cluster, partition, *position.offset, end))
+  if (service.gate == proxy::Gate::quiet || *position.offset >= end) return;
+  if (!settings_.commits_only_after_records || has_records(cluster, partition, *position.offset, end))
     position.is_committed = false;
   position.offset = end;
   ledger_.advance(cluster, index, end);

@@ -1,7 +1,7 @@
 #pragma once
 #include "tests/memory/wire/group_messages.hpp"
 #include "tests/switching/applications.hpp"
-#include "tests/switching/client.hpp"
+#include "tests/switching/transactional_producer.hpp"
 
 namespace switch_simulation {
 
@@ -16,7 +16,14 @@ class Consumer : public Application {
     std::size_t number;  // in its group, from 1 on
     bool is_static = false;
     bool commits_only_after_records = false;
+    bool commits_in_transactions = false;
   };
+
+  // It commits and leaves its group. Only a classic member can.
+  void close() { is_closing_ = true; }
+  bool is_closed() const { return is_closed_; }
+  // To be called before it is destroyed without close().
+  void die();
 
  protected:
   Consumer(Environment& environment, GroupLedger& ledger, Settings settings);
@@ -26,7 +33,7 @@ class Consumer : public Application {
   // Retries while the coordinator is away.
   proxy::Async<kafka::Code> commit();
   bool is_commit_due() const { return polls() && clock_.now() >= next_commit_; }
-  bool polls() const { return !environment_.stalled.contains(client_.client_id); }
+  bool polls() const { return !environment_.stalled.contains(name_); }
 
   memory::Partitions owned() const;
   // Stops fetching the other partitions, which it is about to give up.
@@ -40,19 +47,28 @@ class Consumer : public Application {
   Environment& environment_;
   memory::Clock& clock_;
   GroupLedger& ledger_;
+  const std::string name_;  // GROUP-NUMBER. All have the same client id
   NetworkClient client_;
   wire::GroupSender sender_;
+  bool is_closing_ = false, is_closed_ = false;
 
  private:
   struct Position {
-    std::optional<std::int64_t> offset;
+    int owner = 0;  // see GroupLedger::assign()
+    std::optional<std::int64_t> offset = {};
     bool is_committed = true, is_paused = false;
   };
 
+  using Offsets = std::map<std::int32_t, std::int64_t>;
+
+  // Nothing: it is to be retried.
+  proxy::Async<std::optional<kafka::Code>> send_commit(Offsets offsets);
+  proxy::Async<std::optional<kafka::Code>> commit_in_transaction(Offsets offsets);
   proxy::Async<> keep_polling();
   void fetch(const Service& service, std::int32_t index, Position& position);
 
-  bool commits_only_after_records_;
+  const Settings settings_;
+  std::optional<TransactionalProducer> producer_;
   std::map<std::int32_t, Position> positions_;  // of the partitions that it owns
   std::optional<std::uint16_t> coordinator_;
   int failures_ = 0;  // in a row
@@ -62,8 +78,8 @@ class Consumer : public Application {
 
 enum class Assignor { eager, cooperative };
 
-std::unique_ptr<Application> start_classic_member(Environment& environment, GroupLedger& ledger,
-                                                  Consumer::Settings settings, Assignor assignor);
+std::unique_ptr<Consumer> start_classic_member(Environment& environment, GroupLedger& ledger,
+                                               Consumer::Settings settings, Assignor assignor);
 std::unique_ptr<Application> start_consumer_protocol_member(Environment& environment, GroupLedger& ledger,
                                                             Consumer::Settings settings);
 

@@ -11,7 +11,7 @@ class ConsumerProtocolMember final : public Consumer {
  public:
   ConsumerProtocolMember(Environment& environment, GroupLedger& ledger, Settings settings)
       : Consumer(environment, ledger, settings) {
-    sender_.member = {client_.client_id + "-id", 0};
+    sender_.member = {name_ + "-id", 0};
     running_ = run();
   }
 

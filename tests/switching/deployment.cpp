@@ -24,7 +24,10 @@ void allow_moving_transactions(Cluster& cluster) {
 }
 
 Deployment::Deployment(std::uint64_t seed, memory::Options at_a, memory::Options at_b, const Workload& workload)
-    : World(seed), a(add(with_name("a", std::move(at_a)))), b(add(with_name("b", std::move(at_b)))) {
+    : World(seed),
+      a(add(with_name("a", std::move(at_a)))),
+      b(add(with_name("b", std::move(at_b)))),
+      has_skew_(workload.has_skew) {
   const auto factor = static_cast<std::int16_t>(a.options().brokers);
   a.create_topic(topic_name, workload.partitions, factor, {{"retention.ms", "-1"}});
   if (workload.has_groups) a.create_topic(quiet_topic, 1, factor, {{"retention.ms", "-1"}});
@@ -58,9 +61,19 @@ Deployment::~Deployment() {
   for (const auto& line : log()) std::puts(line.c_str());
 }
 
+SwitchFile Deployment::file_of_host() {
+  auto own = file;
+  if (has_skew_) own.skew = 11min * (static_cast<int>(clock.random() % 3) - 1);
+  return own;
+}
+
+void Deployment::crash_members() {
+  for (const auto& application : applications_) application->crash();
+}
+
 void Deployment::start_instance(std::size_t index) {
   kill_instance(index);
-  instances.at(index) = std::make_unique<SimulatedInstance>(*this, file, oracle);
+  instances.at(index) = std::make_unique<SimulatedInstance>(*this, file_of_host(), oracle);
 }
 
 void Deployment::kill_instance(std::size_t index) {
@@ -119,7 +132,7 @@ std::optional<Service> Deployment::service() {
 }
 
 std::unique_ptr<SwitchProcess> Deployment::begin(SwitchVerb verb, std::size_t target) {
-  return std::make_unique<SwitchProcess>(*this, file, verb, target, options);
+  return std::make_unique<SwitchProcess>(*this, file_of_host(), verb, target, options);
 }
 
 Outcome Deployment::finish(const SwitchProcess& command) {
@@ -169,7 +182,8 @@ Async<> Deployment::watch() {
       const auto* orders = instance ? instance->forwarding() : nullptr;
       if (orders == nullptr) continue;
       if (orders->gate < proxy::Gate::holding) is_served.at(orders->site) = true;
-      is_switching |= orders->gate >= proxy::Gate::quiet || !orders->groups.carried_members.empty();
+      is_switching |=
+          orders->gate >= proxy::Gate::quiet || (orders->gate == proxy::Gate::alert && orders->groups.carried_groups);
       if (orders->view.translation->term() > term_) begin_term(*orders);
     }
     if (is_served[0] && is_served[1]) oracle.report_unless_failed_over("both clusters are active");

@@ -41,6 +41,10 @@ class Deployment : public World {
   // See Environment::stalled.
   std::set<std::string>& stalled() { return environment_.stalled; }
 
+  // Kills the members that come and go.
+  void crash_members();
+  Environment& environment() { return environment_; }
+
   Cluster &a, &b;
   const Sites sites{&a, &b};
   SwitchFile file{sites};  // of the instances and commands that start from now on
@@ -51,12 +55,14 @@ class Deployment : public World {
 
  private:
   std::unique_ptr<wire::Socket> connect(std::size_t first_instance, std::uint16_t port);
+  SwitchFile file_of_host();
   Async<> watch();
   void begin_term(const switching::Orders& orders);
   void check_service();
   void check_groups();
   std::optional<Service> service();
 
+  const bool has_skew_;
   Environment environment_{*this, dial, oracle, std::bind_front(&Deployment::service, this)};
   std::map<const Cluster*, std::vector<memory::Network::Listener>> listeners_;  // of those that are misnamed
   std::optional<std::map<const SimulatedInstance*, int>> cut_connections_;      // while service is expected

@@ -132,9 +132,8 @@ TEST_CASE("after switch end, a new deployment has to begin at the active cluster
   CHECK_THAT(expect_command(world, 0, SwitchVerb::end), mentions("needs b-1:9092 as its `destination`"));
   world.start_instance(0);
   world.run_for(20s);
-  CHECK_THAT(expect_problem(world, "promoted", SwitchVerb::status), mentions("refuses all writes"));
-  stop_instances(world);
-  expect_command(world, 0, SwitchVerb::end);
+  CHECK_THAT(world.instances[0]->status().problem, mentions("Name b-1:9092 as `destination`"));
+  world.kill_instance(0);
 
   world.file.clusters = {&world.b, &world.a};
   const SimulatedInstance instance(world, world.file, world.oracle);

@@ -42,6 +42,41 @@ class QuietTopic final : public Application {
   proxy::Async<> running_;
 };
 
+// A member that an autoscaler starts and stops.
+class Replica final : public Application {
+ public:
+  Replica(Environment& environment, GroupLedger& ledger, Consumer::Settings settings, Assignor assignor)
+      : environment_(environment), ledger_(ledger), settings_(settings), assignor_(assignor), running_(run()) {}
+
+  void crash() override {
+    if (!member_) return;
+    member_->die();
+    member_.reset();
+    ++environment_.oracle.counts["members killed"];
+  }
+
+ private:
+  proxy::Async<> run() {
+    auto& clock = environment_.world.clock;
+    for (;;) {
+      co_await clock.sleep(clock.between(5s, 30s));
+      has_progressed = true;
+      member_ = start_classic_member(environment_, ledger_, settings_, assignor_);
+      co_await clock.sleep(clock.between(2s, 30s));
+      if (member_) member_->close();
+      while (member_ && !member_->is_closed()) co_await clock.sleep(250ms);
+      member_.reset();
+    }
+  }
+
+  Environment& environment_;
+  GroupLedger& ledger_;
+  Consumer::Settings settings_;
+  Assignor assignor_;
+  std::unique_ptr<Consumer> member_;
+  proxy::Async<> running_;
+};
+
 }  // namespace
 
 std::vector<std::unique_ptr<Application>> start_groups(Environment& environment, const Workload& workload) {
@@ -55,8 +90,20 @@ std::vector<std::unique_ptr<Application>> start_groups(Environment& environment,
     all.push_back(
         start_classic_member(environment, ledger_of("billing", topic_name), {number, number == 2}, Assignor::eager));
     all.push_back(start_classic_member(environment, ledger_of("search", topic_name), {number}, Assignor::cooperative));
+    if (workload.has_transactions)
+      all.push_back(start_classic_member(environment, ledger_of("books", topic_name),
+                                         {.number = number, .commits_in_transactions = true}, Assignor::cooperative));
     if (environment.has_consumer_protocol)
       all.push_back(start_consumer_protocol_member(environment, ledger_of("alerts", topic_name), {number}));
+  }
+  const auto add_replica = [&](const char* group, Consumer::Settings settings, Assignor assignor) {
+    all.push_back(std::make_unique<Replica>(environment, ledger_of(group, topic_name), settings, assignor));
+  };
+  if (workload.has_churn) {
+    add_replica("billing", {3}, Assignor::eager);
+    add_replica("search", {3}, Assignor::cooperative);
+    if (workload.has_transactions)
+      add_replica("books", {.number = 3, .commits_in_transactions = true}, Assignor::cooperative);
   }
   auto& audit = ledger_of("audit", quiet_topic);
   all.push_back(

@@ -10,14 +10,15 @@ bool has_records(const memory::Cluster& cluster, const proxy::kafka::TopicPartit
   return from < to && std::ranges::any_of(cluster.read(partition), is_between);
 }
 
-void GroupLedger::assign(std::int32_t partition) {
+int GroupLedger::assign(std::int32_t partition) {
   if (++entries_[partition].owners > 1) disturb(fmt::format("partition {} has two owners", partition));
+  return ++entries_[partition].last_owner;
 }
 
 void GroupLedger::resume(const memory::Cluster& cluster, std::int32_t partition, std::int64_t position, bool is_reset) {
-  const auto& entry = entries_[partition];
+  auto& entry = entries_[partition];
   const auto reached = entry.position.value_or(position);
-  if (has_records(cluster, {topic, partition}, position, reached))
+  if (!std::exchange(entry.is_orphaned, false) && has_records(cluster, {topic, partition}, position, reached))
     disturb(fmt::format("partition {} is read again from {} to {}", partition, position, reached));
   if (has_records(cluster, {topic, partition}, reached, position)) {
     // Any rebalance within a cluster does that to a group without a commit, and so does a cancelled switch.

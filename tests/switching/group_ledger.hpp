@@ -10,7 +10,11 @@ class GroupLedger {
   GroupLedger(standby::World& world, Oracle& oracle, std::string group, std::string topic, std::int32_t partitions)
       : group(std::move(group)), topic(std::move(topic)), partitions(partitions), world_(world), oracle_(oracle) {}
 
-  void assign(std::int32_t partition);
+  // Returns the new owner's number, which rises.
+  int assign(std::int32_t partition);
+  bool has_later_owner(std::int32_t partition, int owner) { return entries_[partition].last_owner > owner; }
+  // Its owner has died, so the next one reads what that had not committed, with or without a switch.
+  void orphan(std::int32_t partition) { entries_[partition].is_orphaned = true; }
   void revoke(std::int32_t partition) { --entries_[partition].owners; }
   // An owner begins to read at `position`. `is_reset`: the group has no usable commit.
   void resume(const memory::Cluster& cluster, std::int32_t partition, std::int64_t position, bool is_reset);
@@ -29,7 +33,8 @@ class GroupLedger {
 
  private:
   struct Entry {
-    int owners = 0;
+    int owners = 0, last_owner = 0;
+    bool is_orphaned = false;
     std::optional<std::int64_t> position;
     const memory::Cluster* cluster = nullptr;  // where it was reached
   };

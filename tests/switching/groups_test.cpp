@@ -1,4 +1,5 @@
 // A switch as a rebalance of the groups in group_application.hpp.
+#include "tests/switching/consumer.hpp"
 #include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {
@@ -9,8 +10,21 @@ using namespace std::chrono_literals;
 // Each group has a member at each instance.
 class GroupDeployment : public Deployment {
  public:
-  GroupDeployment()
-      : Deployment(1, {}, {}, {.has_transactions = false, .has_groups = true, .has_pinned_members = true}) {}
+  GroupDeployment() : Deployment(1, {}, {}, {.partitions = 6, .has_groups = true, .has_pinned_members = true}) {}
+
+  std::unique_ptr<Consumer> start_member(const std::string& group, std::size_t number) {
+    const Consumer::Settings settings{.number = number, .commits_in_transactions = group == "books"};
+    return start_classic_member(environment(), environment().ledgers.at(group), settings,
+                                group == "billing" ? Assignor::eager : Assignor::cooperative);
+  }
+
+  void expect_all_clean(const SwitchProcess& command) {
+    const auto outcome = finish(command);
+    INFO(outcome.text());
+    REQUIRE(outcome.exit_code == 0);
+    CHECK(latest().attempt.handover == switching::GroupTally{5, 0});
+    expect_undisturbed_at(1);
+  }
 
   void expect_undisturbed_at(std::size_t site) {
     expect_clients_at(*this, site);
@@ -32,32 +46,115 @@ TEST_CASE_METHOD(GroupDeployment, "members at both instances are handed over, an
   REQUIRE(outcome.exit_code == 0);
   CHECK(clock.now() - began_at < 10s);
   REQUIRE(outcome.report.group_handover);
-  CHECK((outcome.report.group_handover->clean == 4 && outcome.report.group_handover->unclean == 0));
+  CHECK((outcome.report.group_handover->clean == 5 && outcome.report.group_handover->unclean == 0));
   expect_undisturbed_at(1);
 }
 
 TEST_CASE_METHOD(GroupDeployment, "a member that does not poll is named, and the other groups are handed over") {
-  const std::string group = GENERATE("billing", "search", "alerts");
+  const std::string group = GENERATE("billing", "search", "books", "alerts");
   stalled() = {group + "-1"};
   const auto outcome = command(SwitchVerb::move, 1);
   INFO(outcome.text());
   REQUIRE(outcome.exit_code == 0);
   CHECK(codes_of(outcome, proxy::Severity::warning).contains("member_late"));
-  CHECK_THAT(outcome.text(), mentions(group + "-1 at /10.0.0.1 in group " + group) && !mentions(group + "-2 at"));
-  CHECK(latest().attempt.handover == switching::GroupTally{3, 1, {group}});
+  CHECK_THAT(outcome.text(), mentions("client app at /10.0.0.1 in group " + group));
+  CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {group}});
   stalled() = {};
   expect_clients_at(*this, 1);
-  CHECK(has_logged(group + "-1 has lost its partitions"));
+  if (group != "billing") CHECK(has_logged(group + "-1 has lost its partitions"));  // an eager one gives them up
   CHECK_FALSE(has_logged(group + "-2 has lost its partitions"));
 }
 
-TEST_CASE_METHOD(GroupDeployment, "a cancelled switch is a rebalance at the old cluster") {
+TEST_CASE_METHOD(GroupDeployment, "members with the same client id may start in any phase") {
+  const auto phase = GENERATE(SwitchPhase::prepare, SwitchPhase::settle, SwitchPhase::hold, SwitchPhase::open);
+  CAPTURE(phase);
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(phase));
+  std::vector<std::unique_ptr<Consumer>> newcomers;
+  for (const auto* group : {"billing", "search", "books"})
+    for (const std::size_t number : {3U, 4U}) newcomers.push_back(start_member(group, number));
+  expect_all_clean(*moving);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "a member that stops in any phase commits, and its group does not wait for it") {
+  const auto phase = GENERATE(SwitchPhase::prepare, SwitchPhase::settle, SwitchPhase::drain, SwitchPhase::open);
+  CAPTURE(phase);
+  const auto search = start_member("search", 3), books = start_member("books", 3);
+  run_for(30s);
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(phase));
+  search->close();
+  books->close();
+  REQUIRE(reach(SwitchPhase::open));
+  const auto opened_at = clock.now();
+  REQUIRE(reach(SwitchPhase::idle));
+  CHECK(clock.now() - opened_at < 9s);
+  expect_all_clean(*moving);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "the time to rejoin follows --settle, and no other group waits for a slow member") {
+  options.settle = 20s;
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::hold));
+  stalled() = {"search-1"};
+  run_for(10s);
+  CHECK(std::ranges::any_of(b.members("search"), kafka::is_placeholder));
+  for (const auto* group : {"billing", "books", "audit"})
+    CHECK(std::ranges::none_of(b.members(group), kafka::is_placeholder));
+  CHECK(instances[0]->forwarding()->gate < proxy::Gate::quiet);
+  run_for(20s);
+  stalled() = {};
+  expect_all_clean(*moving);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "a member that was killed before the command holds up no client") {
+  auto member = start_member("search", 3);
+  run_for(30s);
+  member->die();
+  member.reset();
+  run_for(5s);
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::settle));
+  const auto began_at = clock.now();
+  REQUIRE(reach(SwitchPhase::idle));
+  CHECK(clock.now() - began_at < 9s);
+  CHECK(finish(*moving).exit_code == 0);
+  CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {"search"}});
+  expect_undisturbed_at(1);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "members whose sessions expire while the clients are held are not called clean") {
+  options.timeout = 1min;
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::hold));
+  moving->faults->decide = [](const auto&, std::string_view api) {
+    return api == "DescribeGroups" ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  run_for(50s);
+  moving->cut_off({});
+  REQUIRE(finish(*moving).exit_code == 0);
+  CHECK(latest().attempt.handover.value().unclean_names ==
+        std::set<std::string>{"audit", "billing", "books", "search"});
+  expect_clients_at(*this, 1);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "members keep their partitions although the new coordinator moves before the hold") {
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::settle));
+  for (const auto node : b.nodes()) {
+    b.stop_broker(node);
+    b.start_broker(node);
+  }
+  expect_all_clean(*moving);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "after a cancelled switch the groups go on at the old cluster") {
   const auto phase = GENERATE(SwitchPhase::settle, SwitchPhase::drain, SwitchPhase::hold);
   CAPTURE(phase);
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(SwitchPhase::settle));
   // Each phase is made to last: by a member that does not poll, an open transaction, or a slow destination.
-  if (phase == SwitchPhase::settle) stalled() = {"search-1"};
+  if (phase == SwitchPhase::settle) stalled() = {"alerts-1"};
   if (phase == SwitchPhase::drain) REQUIRE(a.add_to_transaction(proxied_user, "open", {topic_name, 0}));
   REQUIRE(reach(phase));
   if (phase == SwitchPhase::hold) moving->cut_off({&b});

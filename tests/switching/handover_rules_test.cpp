@@ -15,30 +15,52 @@ kafka::GroupMember member_of(const std::string& client_id, const std::string& id
 MovingGroup with_placeholder(const std::string& id) {
   return {.group = {id},
           .old = {{member_of("app", id + "-1"), member_of("app", id + "-2")}, true},
-          .has_placeholder = true,
-          .obstacle = ""};
+          .placeholder = kafka::Membership{"placeholder", 1},
+          .reserved_ids = {"r-1", "r-2", "r-3"}};
+}
+
+MemberHistory history_with_heard(MemberHashes heard) {
+  MemberHistory history;
+  history.first = {member_hash("g-1"), member_hash("g-2")};
+  history.heard = std::move(heard);
+  return history;
 }
 
 }  // namespace
 
 TEST_CASE("only a Streams group with transactional ids of its own is exactly-once") {
-  ActiveGroup group{{"orders"}, {.protocol = {"consumer", "stream", ""}}};
+  MovingGroup group{.group = {"orders"}, .protocol = {"consumer", "stream", ""}};
   CHECK(is_exactly_once_streams(group, {"billing-1", "orders-5f1c-1"}));
   CHECK_FALSE(is_exactly_once_streams(group, {"orders", "orders2-1", "payments-1"}));
-  group.description.protocol.name = "range";
+  group.protocol.name = "range";
   CHECK_FALSE(is_exactly_once_streams(group, {"orders-5f1c-1"}));
 }
 
-TEST_CASE("a member is late unless it is held, deferred, or has nothing to give up") {
+TEST_CASE("a silent member is not carried, and one that has joined since the switch began is") {
   auto group = with_placeholder("g");
-  const std::set held{member_hash("g-1")};
-  CHECK(late_members(group, held) == std::set<std::string>{"g-2"});
+  group.old.members.push_back(member_of("app", "g-3"));
+  const auto history = history_with_heard({member_hash("g-1")});
+  CHECK(late_members(group, history) == std::map<std::string, std::string>{{"g-2", "app at /10.0.0.1 in group g"}});
+  const auto carried = prepared(group, history);
+  CHECK(carried.members == std::vector<CarriedMember>{{member_hash("g-1"), "r-3"}, {member_hash("g-3"), "r-2"}});
+  CHECK(carried.spare_ids == std::vector<std::string>{"r-1"});
+}
+
+TEST_CASE("without a placeholder, a member is late unless it is held, has left, or has nothing to give up") {
+  auto group = with_placeholder("g");
+  group.placeholder.reset();
+  auto history = history_with_heard({member_hash("g-1"), member_hash("g-2")});
+  history.held = {member_hash("g-1")};
+  CHECK(late_members(group, history).contains("g-2"));
   group.old.members[1].has_assignment = false;
-  CHECK(late_members(group, held).size() == 1);  // a classic member rejoins all the same
-  group.old.members[1].is_classic = false;
-  CHECK(late_members(group, held).empty());
-  group.is_deferred = true;
-  CHECK(late_members(group, {}).empty());
+  CHECK(late_members(group, history).size() == 1);  // a classic member rejoins all the same
+  SECTION("the consumer protocol") {
+    group.old.members[1].is_classic = false;
+  }
+  SECTION("LeaveGroup") {
+    history.left = {member_hash("g-2")};
+  }
+  CHECK(late_members(group, history).empty());
 }
 
 TEST_CASE("a member of the consumer protocol stays held while it has no connection") {
@@ -48,40 +70,46 @@ TEST_CASE("a member of the consumer protocol stays held while it has no connecti
   CHECK(still_held(groups, {}).empty());
 }
 
-TEST_CASE("the placeholder waits for each carried member, also of the same client id") {
-  auto group = with_placeholder("g");
-  const auto placeholder = member_of("app", std::string(kafka::placeholder_instance_id) + "-1");
-  kafka::GroupDescription there{{placeholder, member_of("app", "new-1")}};
-  CHECK_FALSE(have_carried_members_joined(group, there));
-  group.late = {"g-2"};
-  CHECK(have_carried_members_joined(group, there));
-  there.is_stable = true;
-  CHECK_FALSE(has_rebalanced(group, there));
-  there.members.front() = member_of("app", "new-2");
-  CHECK(has_rebalanced(group, there));
+TEST_CASE("new members with the same client id do not stand for carried ones") {
+  const PreparedGroup group{"g", {}, {{1, "r-1"}, {2, "r-2"}, {3, "", "pod-3"}}, {"r-4"}};
+  kafka::GroupDescription there{{member_of("app", "new-1"), member_of("app", "new-2"), member_of("app", "r-1")}};
+  CHECK(absent_members(group, there, {}).size() == 2);
+  CHECK(unused_ids(group, there) == std::vector<std::string>{"r-4", "r-2"});
+  there.members.front().instance_id = "pod-3";
+  CHECK(absent_members(group, there, {2}).empty());
 }
 
-TEST_CASE("late members and groups beyond the limit are not carried, and count as unclean") {
+TEST_CASE("a group is clean only if it was carried, has no late member and has returned") {
   MovingGroups groups;
-  for (const auto* id : {"a", "b", "c"}) groups[id] = with_placeholder(id);
+  for (const auto* id : {"a", "b", "c", "d"}) groups[id] = with_placeholder(id);
   groups["empty"] = {.group = {"empty"}};
-  groups["b"].late = {"b-1"};
-  limit_carried_members(groups, 5);
-  CHECK(orders_for(groups).carried_members == std::set{member_hash("a-1"), member_hash("a-2"), member_hash("b-2")});
-  CHECK(tally_of(groups) == GroupTally{1, 2, {"b", "c"}});
+  groups["b"].late = {{"b-1", "app"}};
+  groups["c"].obstacle = "refused";
+  groups["d"].has_returned = false;
+  CHECK(tally_of(groups) == GroupTally{1, 3, {"b", "c", "d"}});
 }
 
-TEST_CASE("the journal keeps the groups of a switch and the members that an instance holds") {
+TEST_CASE("the journal keeps the groups of a switch and the instances' news of their members") {
   State state;
   state.first_cluster = state.active = "a";
   CHECK(parse_switch_state(serialize(state)) == state);
-  state.attempt.groups = GroupOrders{{1}, {2, UINT64_MAX}};
+  state.attempt.groups = GroupPlan{{1, UINT64_MAX}, std::chrono::seconds(20)};
   state.attempt.handover = GroupTally{3, 1, {"a \"group\""}};
+  state.attempt.members = state.attempt.standby_transactions = Blob{{1}, "name", 1, 7};
+  state.attempt.fenced_topics = {"orders"};
+  state.attempt.stops_copying = state.is_recent = true;
+  state.obsolete["gone"] = {"b", {{std::byte{1}}}, std::chrono::hours(1)};
   CHECK(parse_switch_state(serialize(state)) == state);
 
   Member instance;
-  instance.held = {7, UINT64_MAX};
-  CHECK(parse_member(serialize(instance)).value().held == instance.held);
+  instance.news = {{7, UINT64_MAX}, {8}, {9}};
+  instance.faults = {"no port"};
+  CHECK(parse_member(serialize(instance)) == instance);
+
+  const PreparedGroups groups{{"g", {"placeholder", 3}, {{UINT64_MAX, "r-1"}, {2, "", "pod"}}, {"r-2"}}};
+  const auto read = parse_prepared_groups(serialize(groups)).value().at(0);
+  CHECK(
+      (read.members == groups[0].members && read.spare_ids == groups[0].spare_ids && read.placeholder.generation == 3));
 }
 
 }  // namespace proxy::switching

@@ -8,7 +8,12 @@ using namespace std::chrono_literals;
 
 SimulatedInstance::SimulatedInstance(World& world, SwitchFile file, Oracle& oracle)
     : SiteProcess(world, std::move(file)),
-      context_{world, clusters_, oracle, *faults, std::bind_front(&SimulatedInstance::advertise, this)},
+      context_{world,
+               clusters_,
+               oracle,
+               *faults,
+               std::bind_front(&SimulatedInstance::advertise, this),
+               world.network.clock(file_.skew)},
       instance_(sites_, *this, context_.usage, fmt::format("instance-{}", ++world.processes)),
       mirroring_(run_mirror()) {}
 
@@ -72,15 +77,21 @@ const codec::Endpoint* SimulatedInstance::advertise(std::int32_t node) {
 }
 
 Async<> SimulatedInstance::run_mirror() {
-  for (std::pair<std::optional<std::size_t>, std::string> running;;) {
+  for (std::tuple<std::optional<std::size_t>, std::string, std::vector<std::string>> running;;) {
     co_await world_.clock.sleep(250ms);
     // The model of the mirror's group has no faults, so a frozen instance leaves it like a dead one.
     const auto status = context_.is_frozen ? switching::InstanceStatus() : instance_.status();
     const auto source = status.mirrored_site;
-    if (const std::pair wanted(source, status.standby); std::exchange(running, wanted) == wanted) continue;
+    if (const std::tuple wanted(source, status.standby, status.unmirrored); std::exchange(running, wanted) == wanted)
+      continue;
     mirror_.reset();
     if (!source) continue;
-    mirror_ = start_mirror(world_, route_from(*source));
+    auto route = route_from(*source);
+    std::ranges::copy(status.unmirrored, std::back_inserter(route.config.exclude));
+    route.may_write = [this, standby = status.standby] {
+      return context_.has_lease() && context_.orders->copy_target == standby;
+    };
+    mirror_ = start_mirror(world_, route);
     mirror_->faults->decide = [this](const config::HostPort& address, std::string_view api) {
       return faults->decide ? faults->decide(address, api) : memory::Fault::none;
     };

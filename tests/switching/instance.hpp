@@ -21,12 +21,17 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
   int cut_connections() const { return context_.cut_connections; }
   // As on SIGTERM. It is to be destroyed afterwards.
   Async<> stop();
+  void retire() { instance_.retire(); }
   switching::InstanceStatus status() { return instance_.status(); }
+
+  std::array<std::vector<switching::RouteFault>, 2> route_faults;  // by site
 
  private:
   void apply(const switching::Orders& orders) override;
   bool has_obeyed() const override { return !context_.is_frozen && obeying_.is_done(); }
-  Async<std::vector<std::string>> check_route(std::size_t) override { co_return std::vector<std::string>(); }
+  Async<std::vector<switching::RouteFault>> check_route(std::size_t site, switching::SiteRole) override {
+    co_return route_faults.at(site);
+  }
   switching::Site reconnect(std::size_t site) override { return connect(site); }
   const codec::Endpoint* advertise(std::int32_t node);
   Async<> await_quiet();

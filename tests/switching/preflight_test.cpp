@@ -131,16 +131,10 @@ TEST_CASE("the remedy of each refusal leads to a switch") {
     expected = "group readers in orders-1: has no committed offset";
     remedy = [&] { world.a.commit("readers", {topic_name, 1}, 1); };
   }
-  SECTION("a group in a rebalance") {
-    group.emplace(world, "none");
-    world.a.set_members("readers", {{"app", "/10.0.0.1", std::nullopt, "member-1"}});
-    code = "unchecked";
-    remedy = [&] { group.emplace(world, "none"); };
-  }
-  SECTION("a deleted group") {
+  SECTION("a group that is ahead at the destination") {
     world.a.commit("billing", orders, 1);
     world.run_for(20s);
-    world.a.delete_group("billing");
+    world.b.commit("billing", orders, 5);
     code = "group_ahead";
     expected = "group billing: has offsets at the destination";
     remedy = [&] { world.b.delete_group("billing"); };
@@ -176,6 +170,21 @@ TEST_CASE("the remedy of each refusal leads to a switch") {
   remedy();
   world.run_for(70s);
   expect_command(world, 0, SwitchVerb::move, 1);
+}
+
+TEST_CASE("a switch waits in prepare for a group's rebalance to end, and not for ever") {
+  Deployment world;
+  std::optional<ProxiedGroup> group(std::in_place, world, "none");
+  world.a.set_members("readers", {{"app", "/10.0.0.1", std::nullopt, "member-1"}});
+  world.run_for(10s);
+  const auto command = world.begin(SwitchVerb::move, 1);
+  world.run_for(40s);
+  REQUIRE(world.latest().phase == SwitchPhase::prepare);
+  const bool ends = GENERATE(false, true);
+  if (ends) group.emplace(world, "none");
+  const auto outcome = world.finish(*command);
+  CHECK(outcome.exit_code == (ends ? 0 : 1));
+  if (!ends) CHECK_THAT(outcome.error, mentions("group readers: its coordinator does not tell its topics"));
 }
 
 TEST_CASE("a question that a broker does not answer is a finding") {
@@ -215,11 +224,11 @@ TEST_CASE("an idempotent producer that bypasses the proxy stops the switch, what
   world.a.create_topic("direct", 1, 3, {{"retention.ms", "-1"}});
   auto writing = write_directly(world, has_old_timestamps);
   world.run_for(30s);
-  CHECK_THAT(expect_command(world, has_old_timestamps ? 1 : 3, SwitchVerb::move, 1),
+  CHECK_THAT(expect_command(world, 3, SwitchVerb::move, 1),
              mentions("topic direct: has a producer that does not connect through the proxy"));
   REQUIRE_FALSE(writing.is_done());
   writing = {};
-  world.run_for(61s);
+  world.run_for(125s);
   expect_command(world, 0, SwitchVerb::move, 1);
 }
 

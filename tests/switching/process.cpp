@@ -8,9 +8,9 @@ SiteProcess::SiteProcess(World& world, SwitchFile file) : world_(world), file_(s
 }
 
 switching::Site SiteProcess::connect(std::size_t site) {
-  auto& client = clients_.emplace_back(world_.network.transport(standby::mirror_user, faults),
+  auto& client = clients_.emplace_back(world_.network.transport(standby::mirror_user, faults, nullptr, file_.skew),
                                        clusters_[site]->config(), "cluster " + clusters_[site]->options().name);
-  return {client, route_from(site).config};
+  return {client, route_from(site).config, file_.delete_copies_after};
 }
 
 standby::Route SiteProcess::route_from(std::size_t site) const {
@@ -21,6 +21,8 @@ standby::Route SiteProcess::route_from(std::size_t site) const {
   path.config.topics = file_.topics;
   path.config.exclude = file_.exclude;
   path.config.start = file_.start;
+  path.config.backfill = file_.backfill;
+  path.skew = file_.skew;
   return path;
 }
 

@@ -17,6 +17,10 @@ struct SwitchFile {
   Sites clusters;
   std::vector<std::string> topics = {".*"}, exclude = {};
   config::Start start = {};
+  config::Backfill backfill = config::Backfill::automatic;
+  std::optional<std::chrono::milliseconds> delete_copies_after = {};
+  bool has_other_certificates = false;  // see Principals
+  memory::Duration skew = {};           // of the date of the host that has the file
 };
 
 // A process with connections to both clusters.

@@ -64,7 +64,11 @@ struct ScriptedProducer : Deployment {
 TEST_CASE_METHOD(ScriptedProducer, "a retry of a batch that the former cluster has appended is not appended again") {
   const auto producer = call({}, wire::init_producer_id_request("")).producer();
   REQUIRE(produce(1, producer, 0, "first") == Code::none);
+  file.skew = GENERATE(0min, -11min, 11min);  // of the command's host
   move_to_b();
+  file.skew = -file.skew;
+  if (GENERATE(false, true))
+    for (const std::size_t index : {0U, 1U}) restart_instance(index);
   CHECK(produce(2, producer, 0, "first") == Code::duplicate_sequence_number);
   CHECK(produce(2, producer, 1, "second") == Code::none);
   CHECK(values_at_b() == "first second");
@@ -105,7 +109,7 @@ TEST_CASE_METHOD(ScriptedProducer, "a producer that the former cluster did not k
 TEST_CASE_METHOD(ScriptedProducer, "long after a switch, no batch waits") {
   const auto producer = call({}, wire::init_producer_id_request("")).producer();
   move_to_b();
-  clock.skip_dates(11min);
+  run_for(11min);
   restart_instance(0);
   CHECK(produce(2, producer, 40, "late") == Code::none);
 }

@@ -88,7 +88,7 @@ class RandomSwitches {
     const auto instance = world_.instances.at(index).get();
     SiteProcess* victim = below(2) == 0 ? static_cast<SiteProcess*>(command_.get()) : instance;
     auto* cluster = world_.sites.at(below(2));
-    const auto kind = below(10);
+    const auto kind = below(12);
     world_.note("fault " + std::to_string(kind) + (victim == instance ? " at an instance" : " at the command"));
     if (kind <= 1) command_.reset();
     if (kind == 2) world_.kill_instance(index);
@@ -103,6 +103,15 @@ class RandomSwitches {
     if (kind == 8 && below(2) == 0) cluster->stop();
     if (kind == 8) cluster->stop_broker(cluster->nodes().at(below(3) % cluster->nodes().size()));
     if (kind == 9) canceller_ = world_.begin(SwitchVerb::cancel);
+    if (kind == 10) world_.crash_members();
+    if (kind == 11) stalling_ = stall(std::array{"books-1", "books-2", "search-1", "billing-2"}.at(below(4)));
+  }
+
+  // As in a long batch of records.
+  Async<> stall(std::string member) {
+    world_.stalled() = {member};
+    co_await world_.clock.sleep(world_.clock.between(5s, 60s));
+    world_.stalled().clear();
   }
 
   void repair() {
@@ -125,7 +134,8 @@ class RandomSwitches {
     const auto violation = world_.violation();
     expect(violation.empty(), violation);
     if (!has_moved) return;
-    expect(!world_.sites.at(1 - target)->accepts_writes(proxied_user, {topic_name, 0}),
+    const auto is_fenced = [&] { return !world_.sites.at(1 - target)->accepts_writes(proxied_user, {topic_name, 0}); };
+    expect(is_fenced() || (outcome.exit_code != 0 && world_.run_until(is_fenced, 1min)),
            "the former cluster takes writes");
     make_standby(*world_.sites.at(1 - target));
   }
@@ -148,6 +158,7 @@ class RandomSwitches {
   Deployment& world_;
   std::map<std::string, int>& counts_;
   std::unique_ptr<SwitchProcess> command_, canceller_;
+  Async<> stalling_;
 };
 
 // A cluster has one broker or three. The second one's node ids are the same, overlap or are disjoint.
@@ -158,6 +169,7 @@ std::array<memory::Options, 2> clusters_of(std::uint64_t seed) {
   at_a.brokers = at_b.brokers = seed % 11 == 0 ? 1 : 3;
   at_b.first_node = std::array{1, 2, 11}.at(seed % 3);
   at_b.leader_shift = 1;
+  at_b.skew = 11min * (static_cast<int>(seed / 2 % 3) - 1);
   return {at_a, at_b};
 }
 
@@ -166,7 +178,12 @@ std::array<memory::Options, 2> clusters_of(std::uint64_t seed) {
 standby::RunResult run_random(std::uint64_t seed) {
   const auto [at_a, at_b] = clusters_of(seed);
   Deployment world(seed, at_a, at_b,
-                   {.partitions = 4, .idempotent_producers = 4, .has_zombies = true, .has_groups = true});
+                   {.partitions = 4,
+                    .idempotent_producers = 4,
+                    .has_zombies = true,
+                    .has_groups = true,
+                    .has_churn = true,
+                    .has_skew = true});
   standby::RunResult result;
   try {
     RandomSwitches(world, result.counts).run();

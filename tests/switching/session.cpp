@@ -26,7 +26,7 @@ SimulatedSession::SimulatedSession(SessionContext& context, std::unique_ptr<wire
                  .gate = context.gate,
                  .paused = &context.paused,
                  .groups = &context.groups,
-                 .clock = &clock_},
+                 .clock = &context.host_clock},
                 &view_, &context.usage),
       running_(run()) {}
 
@@ -40,7 +40,7 @@ void SimulatedSession::follow_context() {
 bool SimulatedSession::become_quiet(bool may_wait) {
   if (is_closed() || !broker_) return true;
   const auto step = proxy::gate::hold_step(in_flight_, !pipeline_.requests.is_at_frame_boundary(), may_wait);
-  if (step == proxy::gate::HoldStep::close) close();
+  if (step == proxy::gate::HoldStep::close) dismiss();
   return step != proxy::gate::HoldStep::wait;
 }
 
@@ -65,7 +65,7 @@ memory::Time SimulatedSession::next_event() const {
 void SimulatedSession::relay() {
   if (context_.has_lost_lease() || context_.orders->tenure != tenure_) {
     ++context_.cut_connections;
-    return close();
+    return dismiss();
   }
   if (!context_.has_lease()) return;
   if (!broker_ && client_->input().empty() && !client_->has_ended()) return;
@@ -90,6 +90,8 @@ bool SimulatedSession::dial_broker() {
     nodes = {node};
   else if (port_ != bootstrap_port && view_.translation->term() == mapping::Term())
     return false;
+  else if (port_ != bootstrap_port)
+    pipeline_.requests.refuse_joins();
   for (const auto node : nodes) {
     broker_address_ = cluster_.address(node);
     broker_ = wire::connect(context_.world.network, broker_address_, proxied_user);
@@ -125,6 +127,11 @@ memory::Fault SimulatedSession::draw_fault(std::int16_t api_key) const {
 void SimulatedSession::check(proxy::StreamTurn turn, const proxy::Fault& fault) {
   if (turn.status == proxy::StreamStatus::fault)
     context_.oracle.report("a stream has refused a frame: " + fault.reason);
+}
+
+void SimulatedSession::dismiss() {
+  if (broker_) pipeline_.responses.end_rebalance(*client_, pipeline_.requests.held_request());
+  close();
 }
 
 void SimulatedSession::close() {

@@ -15,6 +15,7 @@ struct SessionContext {
   Oracle& oracle;
   const memory::Faults& faults;
   codec::Advertise advertise;
+  proxy::Scheduler& host_clock;
   std::optional<switching::Orders> orders = {};
   // Those of the orders, at addresses that the streams can keep.
   proxy::Gate gate = proxy::Gate::open;
@@ -54,6 +55,8 @@ class SimulatedSession final : private proxy::TrafficObserver {
   void relay_requests();
   memory::Fault draw_fault(std::int16_t api_key) const;
   void check(proxy::StreamTurn turn, const proxy::Fault& fault);
+  // As proxy::Session::close(), which answers a rebalance first.
+  void dismiss();
   void close();
   void on_answer(const proxy::PendingResponse& request) override;
 

@@ -47,18 +47,30 @@ TEST_CASE("records that a client deletes during a switch stay deleted, so revers
   CHECK_THAT(expect_command(world, 0, SwitchVerb::reverse), mentions("without recopying"));
 }
 
-TEST_CASE("a topic that is altered or deleted during a switch cancels it before the fence") {
+TEST_CASE("a topic that is altered or deleted during a switch cancels it, or is named") {
   Deployment world;
   world.a.create_topic("other", 1, 3);
   world.run_for(30s);
   const auto command = world.begin(SwitchVerb::move, 1);
-  REQUIRE(world.reach(SwitchPhase::settle));
-  if (GENERATE(false, true))
+  const auto alter = [&] { world.a.alter_config("other", {{{"retention.ms", "-1"}}}); };
+  SECTION("altered while it is prepared") {
+    REQUIRE(world.run_until([&] { return world.has_logged("waiting for all instances to report"); }));
+    alter();
+    CHECK_THAT(world.finish(*command).error, mentions("topic other was altered or deleted"));
+    expect_clients_at(world, 0);
+  }
+  SECTION("deleted") {
+    REQUIRE(world.reach(SwitchPhase::settle));
     world.a.delete_topic("other");
-  else
-    world.a.alter_config("other", {{{"retention.ms", "-1"}}});
-  CHECK_THAT(world.finish(*command).error, mentions("topic other was altered or deleted"));
-  expect_clients_at(world, 0);
+    CHECK_THAT(world.finish(*command).error, mentions("deleted meanwhile"));
+    expect_clients_at(world, 0);
+  }
+  SECTION("altered later") {
+    REQUIRE(world.reach(SwitchPhase::settle));
+    alter();
+    CHECK_THAT(world.finish(*command).text(), mentions("topic other: was altered or deleted at a-1:9092"));
+    expect_clients_at(world, 1);
+  }
 }
 
 TEST_CASE("a topic that is deleted before reverse does not come back with the next switch") {
@@ -112,7 +124,7 @@ TEST_CASE("the instances cancel a switch whose command is killed before the deci
   auto command = world.begin(SwitchVerb::move, 1);
   REQUIRE(world.reach(phase));
   if (phase == SwitchPhase::hold)
-    while (world.a.accepts_writes(app, orders)) world.run_for(2ms);
+    while (!world.latest().attempt.stops_copying) world.run_for(1ms);
   command.reset();
   expect_clients_at(world, phase >= SwitchPhase::commit ? 1 : 0);
 }
@@ -185,6 +197,9 @@ TEST_CASE("the journal's values are read back as written, and damaged ones are r
   const switching::Pairing pairing{{{"a", {"a-1:9092", "a-2:9092"}}, {"b", {"b-1:9092"}}}};
   CHECK(switching::parse_pairing(switching::serialize(pairing)) == pairing);
   proxy::ClientReport report{{1, UINT64_MAX}, {INT64_MAX}, false, {{{0, 2}, {"old"}}}};
+  report.uses = {{"zoë", proxy::ClientUse::Kind::read_group, "billing"}};
+  report.sessions_ms = {{UINT64_MAX, 45'000}};
+  report.writers = {{"orders", {7}}};
   CHECK(switching::parse_client_report(switching::serialize(report)) == report);
   report.versions.begin()->second = {"\xff"};
   CHECK(switching::parse_client_report(switching::serialize(report)).value().versions.at({0, 2}).contains("?"));

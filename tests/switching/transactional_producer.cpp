@@ -39,6 +39,24 @@ Async<> TransactionalProducer::send(std::vector<std::int32_t> partitions) {
   must_abort_ = !is_before_commit_;
 }
 
+Async<Code> TransactionalProducer::send_offsets(wire::GroupSender member, std::string topic,
+                                                std::map<std::int32_t, std::int64_t> offsets) {
+  if (!has_version_2()) {
+    auto calling = to_coordinator(wire::add_offsets_request(id_, sender_.producer(), member.group));
+    const auto response = co_await calling;
+    handle(response.error());
+    if (response.error() != Code::none) co_return response.error();
+  }
+  is_started_ = true;
+  auto calling = to_coordinator(
+      wire::txn_offset_commit_request(id_, sender_.producer(), has_version_2(), member, topic, offsets), member.group);
+  const auto response = co_await calling;
+  const auto error = response.error();
+  must_abort_ = error == Code::illegal_generation || error == Code::unknown_member_id;
+  if (!must_abort_) handle(error);
+  co_return error;
+}
+
 // With version 1, an abort after an error is followed by InitProducerId with the producer's epoch. That is the only
 // request if the transaction had not started, so nothing else tells a zombie that it is fenced.
 Async<bool> TransactionalProducer::end() {
@@ -70,20 +88,23 @@ void TransactionalProducer::handle(Code error) {
 }
 
 // Retries until the response is final.
-Async<wire::Message> TransactionalProducer::to_coordinator(wire::Request request) {
+Async<wire::Message> TransactionalProducer::to_coordinator(wire::Request request, std::string group) {
+  auto& coordinator = coordinators_[group];
+  const auto lookup = group.empty() ? wire::find_coordinator_request(id_)
+                                    : wire::find_coordinator_request(group, kafka::CoordinatorType::group);
   auto& client = sender_.client;
   for (;; co_await client.clock.sleep(NetworkClient::retry_backoff)) {
-    if (!coordinator_) {
-      auto finding = client.call(std::nullopt, wire::find_coordinator_request(id_));
+    if (!coordinator) {
+      auto finding = client.call(std::nullopt, lookup);
       const auto found = co_await finding;
       if (!found || found->error() != Code::none) continue;
-      coordinator_ = static_cast<std::uint16_t>((*found)["Port"].number);
+      coordinator = static_cast<std::uint16_t>((*found)["Port"].number);
     }
-    auto calling = client.call(coordinator_, request);
+    auto calling = client.call(coordinator, request);
     auto response = co_await calling;
     const auto error = response ? response->error() : Code::not_coordinator;
     if (error == Code::not_coordinator || error == Code::coordinator_not_available)
-      coordinator_.reset();
+      coordinator.reset();
     else if (error != Code::concurrent_transactions && error != Code::unknown_topic_or_partition)
       co_return std::move(*response);
   }

@@ -1,4 +1,5 @@
 #pragma once
+#include "tests/memory/wire/group_messages.hpp"
 #include "tests/switching/sender.hpp"
 
 namespace switch_simulation {
@@ -16,6 +17,9 @@ class TransactionalProducer {
   proxy::Async<> initialise();
   // Begins a transaction, sends a record to each of the partitions, and flushes.
   proxy::Async<> send(std::vector<std::int32_t> partitions);
+  // Begins a transaction with a group's offsets. Returns the coordinator's error, after which it can only abort.
+  proxy::Async<kafka::Code> send_offsets(wire::GroupSender member, std::string topic,
+                                         std::map<std::int32_t, std::int64_t> offsets);
   // A record that the producer refuses itself, such as one that is too large.
   void fail_record() { must_abort_ = true; }
   // Commits, or aborts if a record has failed. Returns whether it has committed.
@@ -26,7 +30,7 @@ class TransactionalProducer {
   bool is_before_commit() const { return is_before_commit_; }
 
  private:
-  proxy::Async<wire::Message> to_coordinator(wire::Request request);
+  proxy::Async<wire::Message> to_coordinator(wire::Request request, std::string group = {});
   proxy::Async<> init_producer_id(kafka::ProducerEpoch current);
   void handle(kafka::Code error);
   bool has_version_2() const { return sender_.adds_partitions; }
@@ -35,9 +39,9 @@ class TransactionalProducer {
   std::string id_;
   Release release_;
   Sender sender_;
-  std::optional<std::uint16_t> coordinator_;
-  std::vector<RecordId> records_;  // of the transaction
-  bool is_started_ = false;        // the coordinator may know of the transaction
+  std::map<std::string, std::optional<std::uint16_t>> coordinators_;  // by group; the transactions' has none
+  std::vector<RecordId> records_;                                     // of the transaction
+  bool is_started_ = false;                                           // the coordinator may know of the transaction
   bool is_before_commit_ = false, must_abort_ = false, has_fatal_error_ = false;
 };
 

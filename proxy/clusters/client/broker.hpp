@@ -91,8 +91,11 @@ class Broker {
   // JoinGroup and SyncGroup, which take the initial rebalance delay. Code::non_empty_group: it is not the only member.
   virtual Async<Membership> add_placeholder(const std::string& group, GroupProtocol protocol,
                                             std::int32_t session_timeout_ms, SendGuard guard) = 0;
-  // Succeeds if there is none.
-  virtual Async<Nothing> remove_placeholder(const std::string& group) = 0;
+  // An id with which a new dynamic member can join for `lifetime_ms`. Until then, no rebalance ends without it.
+  virtual Async<std::string> reserve_member_id(const std::string& group, GroupProtocol protocol,
+                                               std::int32_t lifetime_ms, SendGuard guard) = 0;
+  // Removes it together with these members or reserved ids. Succeeds if they are gone.
+  virtual Async<Nothing> remove_placeholder(const std::string& group, std::vector<std::string> member_ids) = 0;
   // Omits the transactional ids that the principal may not describe.
   virtual Async<std::vector<std::string>> list_transactions(TransactionFilter filter) = 0;
   virtual Async<Transaction> describe_transaction(const std::string& id) = 0;

@@ -124,9 +124,11 @@ class Client {
   Async<Subscription> subscription(Group group);
   // Broker describes these. While this client has a placeholder in a group, it commits as that member.
   Async<GroupDescription> describe_group(const Group& group);
-  Async<> add_placeholder(std::string group, GroupProtocol protocol, std::chrono::milliseconds session_timeout,
-                          SendGuard guard);
-  Async<Nothing> remove_placeholder(const std::string& group);
+  Async<Membership> add_placeholder(std::string group, GroupProtocol protocol,
+                                    std::chrono::milliseconds session_timeout, SendGuard guard);
+  Async<std::string> reserve_member_id(const std::string& group, GroupProtocol protocol,
+                                       std::chrono::milliseconds lifetime, SendGuard guard);
+  Async<Nothing> remove_placeholder(const std::string& group, std::vector<std::string> member_ids = {});
   // One attempt at each broker. They omit the ids that the principal may not describe, and list none before Kafka 3.0.
   Async<std::vector<Transaction>> transactions(TransactionFilter filter);
   // Broker describes these.

@@ -111,18 +111,27 @@ Async<GroupDescription> Client::describe_group(const Group& group) {
                                           [group](Broker& to) { return to.describe_group(group); });
 }
 
-Async<> Client::add_placeholder(std::string group, GroupProtocol protocol, std::chrono::milliseconds session_timeout,
-                                SendGuard guard) {
+Async<Membership> Client::add_placeholder(std::string group, GroupProtocol protocol,
+                                          std::chrono::milliseconds session_timeout, SendGuard guard) {
   auto joining = to_coordinator<Membership>(group, "JoinGroup", [&](Broker& to) {
     return to.add_placeholder(group, protocol, static_cast<std::int32_t>(session_timeout.count()), guard);
   });
   auto membership = co_await joining;
-  placeholders_[group] = std::move(membership);
+  placeholders_[group] = membership;
+  co_return membership;
 }
 
-Async<Nothing> Client::remove_placeholder(const std::string& group) {
+Async<std::string> Client::reserve_member_id(const std::string& group, GroupProtocol protocol,
+                                             std::chrono::milliseconds lifetime, SendGuard guard) {
+  return to_coordinator<std::string>(group, "JoinGroup", [=](Broker& to) {
+    return to.reserve_member_id(group, protocol, static_cast<std::int32_t>(lifetime.count()), guard);
+  });
+}
+
+Async<Nothing> Client::remove_placeholder(const std::string& group, std::vector<std::string> member_ids) {
   placeholders_.erase(group);
-  return to_coordinator<Nothing>(group, "LeaveGroup", [group](Broker& to) { return to.remove_placeholder(group); });
+  return to_coordinator<Nothing>(group, "LeaveGroup",
+                                 [=](Broker& to) { return to.remove_placeholder(group, member_ids); });
 }
 
 Async<std::set<std::string>> Client::topics_with_pending_offsets(const Group& group) {

@@ -19,6 +19,8 @@
 // The values in the client's requests and responses, independent of protocol versions and sockets.
 namespace proxy::kafka {
 
+inline constexpr const char* switch_journal_name = "__mirrorpid_switch";
+
 struct TopicPartition {
   std::string topic;
   std::int32_t partition = 0;
@@ -225,8 +227,9 @@ struct GroupMember {
   std::string host;
   std::optional<std::set<std::string>> topics;  // unknown during a rebalance
   std::string id = {};
-  bool has_assignment = true;  // false: known to have no partitions or tasks
-  bool is_classic = true;      // a group of the consumer protocol can have such members too
+  bool has_assignment = true;    // false: known to have no partitions or tasks
+  bool is_classic = true;        // a group of the consumer protocol can have such members too
+  std::string instance_id = {};  // of a static member of a classic group
 };
 
 // What the members of a classic group have agreed on, with the metadata of one of them.
@@ -270,6 +273,7 @@ enum class TransactionOutcome { none, commit, abort };
 struct TransactionFilter {
   bool is_unfinished = true;                 // only those that will write markers
   std::set<std::int64_t> producer_ids = {};  // empty: any
+  std::int64_t older_than_ms = -1;           // by the coordinator's clock. One before Kafka 3.8 then lists none
   bool operator==(const TransactionFilter&) const = default;
 };
 

@@ -304,6 +304,7 @@ struct DescribeGroup : DescribeApi<GroupDescription> {
   static GroupMember read_member(const MessageValue& fields) {
     GroupMember member{string_of(fields["ClientId"]), string_of(fields["ClientHost"]), std::nullopt,
                        string_of(fields["MemberId"])};
+    if (fields.declares("GroupInstanceId")) member.instance_id = string_of(fields["GroupInstanceId"]);
     if (!fields.declares("Assignment")) return member;
     member.has_assignment = has_partitions(fields["Assignment"]);
     member.is_classic =

@@ -144,7 +144,7 @@ void WireBroker::add_log_apis(std::vector<const Call*>& apis, Use use) {
 }
 
 Async<std::int64_t> WireBroker::list_offset(const TopicPartition& partition, Leader leader, OffsetSpec spec) {
-  return submit<ListOffsets>(partition, {leader.epoch, spec}, static_cast<int>(spec));
+  return submit_for<ListOffsets>(partition, {leader.epoch, spec}, static_cast<int>(spec));
 }
 
 Async<std::int64_t> WireBroker::offset_at(const TopicPartition& partition, Leader leader, std::int64_t timestamp) {

@@ -13,16 +13,19 @@ ProducerEpoch producer_in(const MessageValue& fields) {
 }
 
 struct ListTransactions : Api<Lane::groups, std::string, TransactionFilter, std::vector<std::string>> {
-  static constexpr Call call{"ListTransactions", {0, 0}, &codec::list_transactions::response};
+  static constexpr Call call{"ListTransactions", {0, 1}, &codec::list_transactions::response};
 
-  static void write(Writer& body, Version, const Items& items) {
+  static void write(Writer& body, Version version, const Items& items) {
     const auto& filter = items.begin()->second;
-    if (filter.is_unfinished)
+    if (filter.older_than_ms >= 0 && version < 1)
+      body.array(1).string("Dead");  // which no broker lists
+    else if (filter.is_unfinished)
       body.array(3).string("Ongoing").string("PrepareCommit").string("PrepareAbort");
     else
       body.array(0);
     body.array(filter.producer_ids.size());
     for (const auto id : filter.producer_ids) body.integer(id);
+    if (version >= 1) body.integer(filter.older_than_ms);
     body.no_tags();
   }
   static Results read(const MessageValue& response, const Items& items) {

@@ -62,7 +62,9 @@ class WireBroker final : public Broker {
   Async<GroupDescription> describe_group(const Group& group) override;
   Async<Membership> add_placeholder(const std::string& group, GroupProtocol protocol, std::int32_t session_timeout_ms,
                                     SendGuard guard) override;
-  Async<Nothing> remove_placeholder(const std::string& group) override;
+  Async<std::string> reserve_member_id(const std::string& group, GroupProtocol protocol, std::int32_t lifetime_ms,
+                                       SendGuard guard) override;
+  Async<Nothing> remove_placeholder(const std::string& group, std::vector<std::string> member_ids) override;
   Async<std::vector<std::string>> list_transactions(TransactionFilter filter) override;
   Async<Transaction> describe_transaction(const std::string& id) override;
   Async<ProducerEpoch> init_producer_id(const std::string& id, std::int32_t timeout_ms, SendGuard guard) override;
@@ -109,6 +111,14 @@ class WireBroker final : public Broker {
   template <typename Api>
   Async<typename Api::Value> submit(typename Api::Key key, typename Api::Item item, int queue = 0) {
     return batcher<Api>(static_cast<std::size_t>(queue)).submit(std::move(key), std::move(item));
+  }
+
+  // Leases depend on the switch's journal, so its requests have connections of their own and wait for no others.
+  template <typename Api>
+  Async<typename Api::Value> submit_for(const TopicPartition& partition, typename Api::Item item, int queue = 0) {
+    constexpr std::size_t first_own_queue = 100;
+    if (partition.topic != switch_journal_name) return submit<Api>(partition, std::move(item), queue);
+    return batcher<Api>(first_own_queue + static_cast<std::size_t>(queue), 1).submit(partition, std::move(item));
   }
 
   Async<Fetched> submit_fetch(FetchItem item) {

@@ -259,7 +259,7 @@ Async<Produced> WireBroker::produce(const TopicPartition& partition, Leader lead
                                     BatchKind kind, SendGuard guard) {
   ProduceItem item{leader.topic_id, batch, std::move(guard)};
   return kind == BatchKind::padding ? submit<ProducePadding>(partition, std::move(item))
-                                    : submit<Produce>(partition, std::move(item));
+                                    : submit_for<Produce>(partition, std::move(item));
 }
 
 Async<Produced> WireBroker::produce_run(const TopicPartition& partition, Leader leader, BatchRun batches,

@@ -61,8 +61,8 @@ int run_switch_command(const Arguments& arguments) {
     throw UsageError("--failover loses the records that were not copied: add --accept-data-loss");
   if (!command.is_failover && arguments.has("--accept-data-loss"))
     throw UsageError("--accept-data-loss belongs to --failover");
-  for (const auto* name : {"--replicas", "--settle", "--timeout", "--client-config", "--accept",
-                           "--accept-untested-logins", "--accept-uncommitted"})
+  for (const auto* name :
+       {"--replicas", "--settle", "--timeout", "--client-config", "--accept-untested-logins", "--accept-uncommitted"})
     if (command.is_failover && arguments.has(name))
       throw UsageError(fmt::format("{} has no effect with --failover", name));
 
@@ -128,7 +128,7 @@ Command switch_command() {
                   dry_run,
                   yes,
                   {"--replicas", "N", "Refuse unless exactly this many instances report"},
-                  {"--settle", "DURATION", "Longest wait for group members to commit and rebalance (default: 6s)"},
+                  {"--settle", "DURATION", "Longest that a group member takes between two polls (default: 6s)"},
                   {"--timeout", "DURATION", "Cancel if clients are held for longer, after --settle (default: 30s)"},
                   {"--client-config", "FILE,...", "Client properties of applications, to test their logins at --to"},
                   {"--accept", "CODE,...", "Proceed despite the refusals with these codes"},

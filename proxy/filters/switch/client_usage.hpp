@@ -9,7 +9,9 @@
 #include <span>
 #include <string>
 
+#include <vector>
 #include "mapping/producer_id.hpp"
+#include "mapping/topic_id.hpp"
 #include "proxy/filters/switch/client_report.hpp"
 
 namespace proxy {
@@ -23,9 +25,6 @@ class ClientUsage {
   // request.
   static constexpr std::chrono::minutes period{5};
 
-  // So many hashes fit into one record of the journal.
-  static constexpr std::size_t held_max = 30'000;
-
   // One that the broker has accepted, so there are few.
   void note_mechanism(const std::string& mechanism);
   std::set<std::string> mechanisms() const;
@@ -35,18 +34,21 @@ class ClientUsage {
 
   void age();
   ClientReport report() const;
-  // Those that wait for a rebalance to end, by member_hash(). At most `held_max`.
-  std::set<std::uint64_t> held_members() const;
+  // Who is held now, and who was heard or has left since the last call.
+  MemberNews take_news();
 
  private:
   friend class ConnectionUsage;
 
   template <typename Id>
   void note(std::set<Id> ClientReport::* ids, Id id);
+  void note_member(std::uint64_t member, std::int32_t session_ms);
+  void note_news(std::set<std::uint64_t> MemberNews::* members, std::uint64_t member);
 
   mutable std::mutex mutex_;
   std::set<std::string> mechanisms_;
-  ClientReport current_, previous_;  // without versions
+  ClientReport current_, previous_;  // without what the connections have
+  MemberNews news_;
   std::list<const ConnectionUsage*> connections_;
   std::atomic<std::int64_t> period_ = 0, version_2_period_ = -3;
 };
@@ -59,23 +61,37 @@ class ConnectionUsage {
   ConnectionUsage& operator=(const ConnectionUsage&) = delete;
   ~ConnectionUsage();
 
-  // The first bytes of a frame, at least its head.
-  void note_request(std::span<std::byte> bytes);
+  // The first bytes of a frame, at least its head. `mechanism` is that of the last SaslHandshake request.
+  void note_request(std::span<std::byte> bytes, std::string_view mechanism);
+  void note_written_topic(std::string_view name);
+  void note_written_topic(const mapping::TopicId& client_id);
   void note_producer(mapping::ProducerId broker_id);
   static constexpr std::uint64_t nobody = 0;
   void note_held(std::uint64_t member) { held_member_.store(member, std::memory_order_relaxed); }
+  void note_heard(std::uint64_t member) { usage_.note_news(&MemberNews::heard, member); }
+  void note_left(std::uint64_t member) { usage_.note_news(&MemberNews::left, member); }
 
  private:
   friend class ClientUsage;
   static constexpr std::int8_t unused = INT8_MAX;
 
+  void note_login(std::span<std::byte> bytes, std::string_view mechanism);
+  // Whether this connection has not noted it in this period.
+  bool is_new_use(ClientUse::Kind kind, std::string_view name);
+  void note_use(ClientUse::Kind kind, std::string_view name);
+
   ClientUsage& usage_;
   std::list<const ConnectionUsage*>::iterator place_;
-  // Other threads read these two under the lock.
+  // Other threads read these three under the lock.
   std::array<std::int8_t, 96> lowest_versions_;  // by API key
   std::string client_id_;
+  std::int32_t request_size_max_ = 0;
   std::atomic<std::uint64_t> held_member_ = nobody;
-  std::pair<mapping::ProducerId, std::int64_t> last_producer_{mapping::no_producer_id, -1};  // and the period
+  std::atomic<std::int64_t> producer_ = mapping::no_producer_id.value;  // the last one
+  std::int64_t producer_period_ = -1, uses_period_ = -1;                // in which these were noted
+  std::vector<std::uint64_t> uses_;                                     // hashes, sorted
+  std::string user_{ClientUse::no_login};
+  std::int32_t session_ms_ = 0;  // of the last JoinGroup request, whose member id may follow in the next request
 };
 
 }  // namespace proxy

@@ -5,12 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include <set>
 #include "mapping/translation.hpp"
+#include "proxy/clusters/client/types.hpp"
 #include "proxy/filters/switch/first_batches.hpp"
 
 namespace proxy {
 
-inline constexpr const char* switch_journal_name = "__mirrorpid_switch";
+using kafka::switch_journal_name;
 // Clients are not told of these topics, so that a subscription to all topics does not include them.
 inline constexpr std::string_view own_topic_prefix = "__mirrorpid_";
 
@@ -20,7 +22,10 @@ struct ClientView {
   std::string cluster_id;                                // that of term 0
   std::optional<std::int16_t> transaction_version = {};  // the highest that the peer could continue
   mapping::TopicId journal_id = {};
-  std::shared_ptr<FirstBatches> first_batches = {};  // null: no batch waits
+  std::shared_ptr<FirstBatches> first_batches = {};  // null: the last switch is too long ago to matter to a batch
+  std::set<std::string, std::less<>> obsolete_topics = {};  // they hold records that were deleted before the switch
+
+  bool is_recent() const { return first_batches && !first_batches->has_ended(); }
 
   bool operator==(const ClientView&) const = default;
 };

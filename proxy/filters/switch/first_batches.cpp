@@ -5,9 +5,9 @@
 namespace proxy {
 namespace {
 
-// A cluster forgets a producer that is idle, or whose timestamps are old. Then its first sequence is not the expected
-// one, and the lowest that it keeps retrying counts. That is usual where the former cluster did not know it.
-constexpr std::int64_t unknown_first_wait_ms = 5'000, known_first_wait_ms = 30'000;
+// A producer may never send the batch that the former cluster was to get next. Then the lowest that it keeps retrying
+// counts.
+constexpr std::int64_t expected_first_wait_ms = 30'000;
 // After this, the producer has given up the batch with the lowest sequence.
 constexpr std::int64_t retry_wait_ms = 10'000;
 // A batch that was admitted is appended within this time.
@@ -20,22 +20,20 @@ bool FirstBatches::admits(const Batch& batch) {
   if (has_ended()) return true;
   const std::pair key(batch.partition, batch.producer_id);
   // What is forgotten is learnt again, at the price of a retry.
-  if (producers_.size() >= mapping::Translation::rows_max && !producers_.contains(key)) {
-    producers_.clear();
-    first_seen_at_.clear();
-  }
-  const auto first_seen_at = first_seen_at_.try_emplace(batch.producer_id, batch.arrived_at).first->second;
+  if (producers_.size() >= mapping::Translation::rows_max && !producers_.contains(key)) producers_.clear();
   auto& producer = producers_[key];
   if (producer.is_known) return true;
-  asked_until_[batch.partition] = batch.arrived_at + question_time_ms;
 
-  const auto wait_ms = batch.first_sequence ? known_first_wait_ms : unknown_first_wait_ms;
-  if (batch.epoch != producer.epoch || batch.arrived_at > producer.since + wait_ms + retry_wait_ms)
-    producer = {.epoch = batch.epoch, .lowest = batch.sequence, .since = batch.arrived_at};
+  asked_until_[batch.partition] = batch.arrived_at + question_time_ms;
+  const auto wait_ms = batch.first_sequence ? expected_first_wait_ms : 0;
+  const bool is_new = batch.epoch != producer.epoch || batch.arrived_at > producer.since + wait_ms + retry_wait_ms;
+  if (is_new) producer = {.epoch = batch.epoch, .lowest = batch.sequence, .since = batch.arrived_at};
+  // A cluster forgets a producer that is idle or whose timestamps are old, and a failover knows of none. Producers
+  // retry a batch only when no earlier one is outstanding, so one refusal shows which is the first.
+  const bool is_retry = !is_new && batch.sequence == producer.lowest;
   producer.lowest = std::min(producer.lowest, batch.sequence);
-  const auto waits_since = start_ == Start::failover ? first_seen_at : producer.since;
   return batch.sequence == batch.first_sequence.value_or(0) ||
-         (batch.sequence == producer.lowest && batch.arrived_at >= waits_since + wait_ms);
+         (is_retry && batch.arrived_at >= producer.since + wait_ms);
 }
 
 std::vector<FirstBatches::Partition> FirstBatches::questions(std::int64_t now) {
@@ -57,7 +55,6 @@ void FirstBatches::end() {
   const std::lock_guard lock(mutex_);
   has_ended_ = true;
   producers_.clear();
-  first_seen_at_.clear();
   asked_until_.clear();
 }
 

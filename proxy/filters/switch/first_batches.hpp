@@ -29,12 +29,6 @@ class FirstBatches {
     std::int64_t arrived_at = 0;
   };
 
-  // After a failover no first sequence is known, so a producer waits once, and not in each partition. Its metadata is
-  // fresh by then.
-  enum class Start { planned_switch, failover };
-
-  explicit FirstBatches(Start start) : start_(start) {}
-
   // False: the batch is to be refused with a retriable error.
   bool admits(const Batch& batch);
 
@@ -42,7 +36,7 @@ class FirstBatches {
   std::vector<Partition> questions(std::int64_t now);
   void note_known(Partition partition, mapping::ProducerId producer_id);
 
-  // Admits everything from now on.
+  // Admits everything from now on, and no batch is taken for a retry of what the former cluster has appended.
   void end();
   bool has_ended() const { return has_ended_.load(std::memory_order_relaxed); }
 
@@ -54,11 +48,9 @@ class FirstBatches {
     std::int64_t since = 0;
   };
 
-  Start start_;
   std::atomic<bool> has_ended_ = false;
   std::mutex mutex_;
   std::map<std::pair<Partition, mapping::ProducerId>, Producer> producers_;
-  std::map<mapping::ProducerId, std::int64_t> first_seen_at_;
   std::map<Partition, std::int64_t> asked_until_;
 };
 

@@ -37,7 +37,7 @@ inline bool holds_request(const StreamSetup& setup, std::int16_t api_key) {
 
 // The proxy responds itself, because a Fetch that is held would block the commits behind it.
 constexpr bool empties_fetch(Gate gate, std::int16_t api_key) {
-  return gate >= Gate::quiet && api_key == codec::api("Fetch");
+  return gate == Gate::quiet && api_key == codec::api("Fetch");
 }
 
 // Whether a held connection still has a request in flight that could change the cluster.

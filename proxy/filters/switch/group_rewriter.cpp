@@ -14,59 +14,93 @@ bool is_modern_heartbeat(std::int16_t api_key) {
   return api_key == codec::api("ConsumerGroupHeartbeat") || api_key == codec::api("StreamsGroupHeartbeat");
 }
 
+bool is_commit(std::int16_t api_key) {
+  return api_key == codec::api("OffsetCommit") || api_key == codec::api("TxnOffsetCommit");
+}
+
+codec::Code error_for_member(Gate gate, const PendingResponse& pending, codec::Code code) {
+  switch (pending.api_key) {
+    case codec::api("Heartbeat"): return groups::heartbeat_error(gate, pending.group.standing, code);
+    case codec::api("OffsetCommit"): return groups::commit_error(pending.group.standing, code);
+    case codec::api("TxnOffsetCommit"): return groups::transactional_commit_error(code);
+    default: return groups::member_error(pending.group.standing, code);
+  }
+}
+
 }  // namespace
+
+const CarriedGroup* GroupRewriter::find_carried(std::uint64_t group, std::uint64_t member) const {
+  const auto* all = setup_.groups != nullptr ? setup_.groups->carried_groups.get() : nullptr;
+  if (all == nullptr) return nullptr;
+  const auto found = all->find(group);
+  return found != all->end() && found->second.members.contains(member) ? &found->second : nullptr;
+}
 
 groups::Standing GroupRewriter::standing_of(std::uint64_t group, std::uint64_t member) const {
   if (setup_.groups == nullptr) return groups::Standing::ordinary;
-  if (setup_.groups->carried_members.contains(member)) return groups::Standing::carried;
   if (setup_.groups->late_members.contains(member)) return groups::Standing::late;
-  return setup_.groups->deferred_groups.contains(group) ? groups::Standing::deferred : groups::Standing::ordinary;
+  if (find_carried(group, member) != nullptr) return groups::Standing::carried;
+  return setup_.groups->revoking_groups.contains(group) ? groups::Standing::revoking : groups::Standing::ordinary;
+}
+
+bool GroupRewriter::needs_prefix(std::int16_t api_key) {
+  return api_key == codec::api("JoinGroup") || api_key == codec::api("LeaveGroup");
 }
 
 // A member whose JoinGroup has reached the coordinator before the gate has committed too.
-void GroupRewriter::note_join(std::span<std::byte> prefix) {
+void GroupRewriter::note_prefix(std::span<std::byte> prefix) {
   const auto sender = codec::peek_sender(prefix);
+  const auto member = member_hash(sender.member_id);
+  if (codec::load<codec::RequestHead>(prefix).api_key == codec::api("LeaveGroup")) {
+    if (setup_.gate != Gate::open) usage_.note_left(member);
+    return;
+  }
   joining_group_ = member_hash(sender.group_id);
-  joining_member_ = member_hash(sender.member_id);
-  usage_.note_held(joining_member_);
+  joining_member_ = member;
+  usage_.note_held(member);
+  if (setup_.gate != Gate::open) usage_.note_heard(member);
 }
 
 bool GroupRewriter::holds_join() const {
-  return groups::is_rebalancing(setup_.gate, standing_of(joining_group_, joining_member_));
+  return groups::holds_join(setup_.gate, standing_of(joining_group_, joining_member_),
+                            joining_member_ == member_hash(""));
 }
 
 bool GroupRewriter::edits_request(std::int16_t api_key) const {
   if (api_key == codec::api("Heartbeat") || is_modern_heartbeat(api_key)) return true;
-  return setup_.groups != nullptr && !(setup_.groups->carried_members.empty() && setup_.groups->late_members.empty()) &&
-         (api_key == codec::api("JoinGroup") || api_key == codec::api("OffsetCommit") ||
-          api_key == codec::api("TxnOffsetCommit"));
+  return setup_.groups != nullptr && (setup_.groups->carried_groups || !setup_.groups->late_members.empty()) &&
+         (needs_prefix(api_key) || is_commit(api_key) || api_key == codec::api("SyncGroup"));
 }
 
-// A malformed request stays as it is, for the broker to refuse.
+// A carried member commits as the placeholder, which the coordinator accepts only until anybody else can get a
+// partition. A malformed request stays as it is, for the broker to refuse.
 groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
-  const auto head = codec::load<codec::RequestHead>(frame);
+  const std::int16_t api_key = codec::load<codec::RequestHead>(frame).api_key;
   const auto sender = codec::peek_sender(frame);
-  const auto member = member_hash(sender.member_id);
-  groups::Request request{.standing = standing_of(member_hash(sender.group_id), member)};
-  if (is_modern_heartbeat(head.api_key)) {
+  const auto group = member_hash(sender.group_id), member = member_hash(sender.member_id);
+  groups::Request request{.standing = standing_of(group, member)};
+  if (setup_.gate != Gate::open) usage_.note_heard(member);
+  if (is_modern_heartbeat(api_key)) {
     request.heartbeat = codec::read_heartbeat_request(frame);
+    if (request.heartbeat.member_epoch < 0 && setup_.gate != Gate::open) usage_.note_left(member);
     if (const auto ownership = request.heartbeat.ownership; ownership != codec::Ownership::unstated)
       usage_.note_held(ownership == codec::Ownership::none ? member : ConnectionUsage::nobody);
   }
-  if (request.standing != groups::Standing::carried) return request;
+  const auto* carried = request.standing == groups::Standing::carried ? find_carried(group, member) : nullptr;
+  if (carried == nullptr) return request;
 
-  auto edited = head.api_key == codec::api("JoinGroup")         ? codec::join_as_new_member(frame)
-                : head.api_key == codec::api("TxnOffsetCommit") ? codec::commit_without_member(frame)
-                                                                : std::nullopt;
-  if (!edited) return request;
-  frame = std::move(*edited);
-  if (codec::load<codec::RequestHead>(frame).api_version != head.api_version) request.client_version = head.api_version;
+  std::optional<std::vector<std::byte>> edited;
+  if (is_commit(api_key)) edited = codec::commit_as(frame, carried->placeholder_id, carried->generation);
+  if (needs_prefix(api_key)) edited = codec::with_member_id(frame, carried->members.at(member));
+  if (edited) frame = std::move(*edited);
   return request;
 }
 
 codec::Roles GroupRewriter::begin(const codec::Api& api, const PendingResponse& pending) {
   pending_ = &pending;
-  if (api.key == codec::api("Heartbeat") || (api.key == codec::api("OffsetCommit") && has_switched_))
+  const bool is_carried = pending.group.standing == groups::Standing::carried;
+  if (api.key == codec::api("Heartbeat") || (api.key == codec::api("OffsetCommit") && has_switched_) ||
+      (is_carried && (api.key == codec::api("SyncGroup") || api.key == codec::api("TxnOffsetCommit"))))
     return {codec::Role::error_code};
   if (is_modern_heartbeat(api.key) && setup_.gate >= Gate::alert) return {codec::Role::heartbeat_interval};
   return {};
@@ -79,11 +113,7 @@ bool GroupRewriter::on_field(const codec::Walker::Step& step, const BatchPlace&)
     codec::store(step.value, big_int32_t(std::min(interval, groups::alert_heartbeat_interval_ms)));
     return true;
   }
-  const auto code = codec::load_code(step.value);
-  const auto standing = pending_->group.standing;
-  codec::store_code(step.value, pending_->api_key == codec::api("Heartbeat")
-                                    ? groups::heartbeat_error(setup_.gate, standing, code)
-                                    : groups::commit_error(standing, code));
+  codec::store_code(step.value, error_for_member(setup_.gate, *pending_, codec::load_code(step.value)));
   return true;
 }
 
@@ -91,15 +121,9 @@ codec::ErrorCode GroupRewriter::edit(const codec::Api& api, const PendingRespons
   if (is_modern_heartbeat(api.key)) return edit_heartbeat(pending, response);
   if (api.key != codec::api("JoinGroup")) return {};
   usage_.note_held(ConnectionUsage::nobody);
-  if (pending.group.standing == groups::Standing::late) {
-    const auto field = codec::join_error_field(response.frame(), pending.version);
-    if (!field) return field.error();
-    codec::store_code(*field, groups::member_error(groups::Standing::late, codec::load_code(*field)));
-  }
-  if (pending.group.client_version < 0) return {};
-  auto converted = codec::convert_join_response(response.frame(), pending.group.client_version);
-  if (!converted) return converted.error();
-  response.replace(std::move(*converted));
+  const auto field = codec::join_error_field(response.frame(), pending.version);
+  if (!field) return field.error();
+  codec::store_code(*field, groups::join_error(pending.group.standing, codec::load_code(*field)));
   return {};
 }
 

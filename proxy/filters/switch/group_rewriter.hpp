@@ -11,17 +11,19 @@
 
 namespace proxy {
 
-// Applies group_rules.hpp to both directions of a connection, and tells the instance whether its member is held.
+// Applies group_rules.hpp to both directions of a connection, and tells the instance what its member does.
 class GroupRewriter final : public ResponseRewriter {
  public:
-  // So much of a JoinGroup request has the ids, unless they are unusually long.
-  static constexpr std::size_t join_prefix_size = 1024;
+  // So much of a JoinGroup or LeaveGroup request has the ids, unless they are unusually long.
+  static constexpr std::size_t prefix_size = 1024;
 
   GroupRewriter(const StreamSetup& setup, bool has_switched, ConnectionUsage& usage)
       : setup_(setup), has_switched_(has_switched), usage_(usage) {}
 
-  // The next request is a JoinGroup that begins with these bytes.
-  void note_join(std::span<std::byte> prefix);
+  // Whether such a request matters even if the gate holds it, so that note_prefix() is to see it before.
+  static bool needs_prefix(std::int16_t api_key);
+  void note_prefix(std::span<std::byte> prefix);
+  // Of the JoinGroup request that note_prefix() has seen last.
   bool holds_join() const;
 
   // Whether the request has to be buffered for edit_request().
@@ -33,6 +35,7 @@ class GroupRewriter final : public ResponseRewriter {
   codec::ErrorCode edit(const codec::Api& api, const PendingResponse& pending, WholeResponse& response) override;
 
  private:
+  const CarriedGroup* find_carried(std::uint64_t group, std::uint64_t member) const;
   groups::Standing standing_of(std::uint64_t group, std::uint64_t member) const;
   codec::ErrorCode edit_heartbeat(const PendingResponse& pending, WholeResponse& response);
 

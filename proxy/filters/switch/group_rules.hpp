@@ -6,9 +6,8 @@
 #include "codec/group_frames.hpp"
 #include "proxy/filters/switch/gate.hpp"
 
-// How a switch becomes a rebalance that begins at the old cluster and ends at the new one. No rule needs a memory of
-// earlier requests, so a member may change its connection or its instance at any time. docs/internals/architecture.md
-// has the reasons.
+// How groups move in a switch. No rule needs a memory of earlier requests, so a member may change its connection or its
+// instance at any time. docs/internals/architecture.md has the reasons.
 namespace proxy::groups {
 
 using codec::Code;
@@ -17,31 +16,40 @@ using codec::Code;
 inline constexpr std::int32_t emptied_endpoint_epoch = INT32_MIN;
 inline constexpr std::int32_t alert_heartbeat_interval_ms = 500;
 
-enum class Standing : std::uint8_t { ordinary, deferred, carried, late };  // see GroupOrders
+enum class Standing : std::uint8_t { ordinary, revoking, carried, late };  // see GroupOrders
 
 // What the response to a member's request depends on.
 struct Request {
   codec::HeartbeatRequest heartbeat = {};  // of the consumer and streams protocols
-  codec::Version client_version = -1;      // of a JoinGroup request that was forwarded in another one
   Standing standing = Standing::ordinary;
 };
 
 // ---- The classic protocol
 
 constexpr bool is_rebalancing(Gate gate, Standing standing) {
-  return gate >= Gate::settling && standing != Standing::deferred;
+  return gate >= Gate::settling && standing == Standing::revoking;
 }
 
-// What a coordinator says to a carried member's former id. A static member is fenced by its own JoinGroup.
+// A new member would get partitions that the switch does not know of, and begin a rebalance in which Streams cannot end
+// its transactions.
+constexpr bool holds_join(Gate gate, Standing standing, bool is_new_member) {
+  return is_rebalancing(gate, standing) || (gate >= Gate::settling && is_new_member);
+}
+
+// What a coordinator says to a member's former id, or to a placeholder that has left.
 constexpr bool is_stale(Code code) {
   return code == Code::unknown_member_id || code == Code::illegal_generation || code == Code::fenced_instance_id;
 }
 
 // A late static member may have joined without getting the response. It has to join again, and would give up at
 // FENCED_INSTANCE_ID.
+constexpr Code join_error(Standing standing, Code code) {
+  return standing == Standing::late && code == Code::fenced_instance_id ? Code::unknown_member_id : code;
+}
+
+// To Heartbeat and SyncGroup. A carried member is to join, and learns only there whether it has lost its partitions.
 constexpr Code member_error(Standing standing, Code code) {
-  if (standing == Standing::late && code == Code::fenced_instance_id) return Code::unknown_member_id;
-  return is_stale(code) && standing == Standing::carried ? Code::rebalance_in_progress : code;
+  return standing == Standing::carried && is_stale(code) ? Code::rebalance_in_progress : join_error(standing, code);
 }
 
 constexpr Code heartbeat_error(Gate gate, Standing standing, Code code) {
@@ -49,11 +57,15 @@ constexpr Code heartbeat_error(Gate gate, Standing standing, Code code) {
   return member_error(standing, code);
 }
 
-// After a switch. A carried member must not conclude that it has lost its partitions. Any other one has to rejoin, and
-// would give up at GROUP_ID_NOT_FOUND.
+// After a switch. Any member has to rejoin, and would give up at GROUP_ID_NOT_FOUND.
 constexpr Code commit_error(Standing standing, Code code) {
   if (code == Code::group_id_not_found) code = Code::unknown_member_id;
   return member_error(standing, code);
+}
+
+// For a carried member, as in any rebalance whose generation has formed: its transaction has to be aborted.
+constexpr Code transactional_commit_error(Code code) {
+  return is_stale(code) ? Code::illegal_generation : code;
 }
 
 // ---- The consumer and streams protocols

@@ -63,16 +63,22 @@ bool RequestTranslator::on_field(const codec::Walker::Step& step, const BatchPla
 // Clients must not change the journal. The name or id of a topic that does not exist takes its place.
 void RequestTranslator::enter_topic(const codec::Walker::Step& step) {
   topic_.reset();
+  const bool is_produce = request_->api->request == &codec::produce::request;
+  bool is_journal = false;
   if (step.role == codec::Role::topic_id) {
     mapping::TopicId id;
     std::ranges::copy(step.value, id.bytes.begin());
+    if (is_produce) connection_.note_written_topic(id);
     id = translation_.to_broker(id);
     std::ranges::copy(id.bytes, step.value.begin());
-    is_journal_ = id == view_.journal_id && id != mapping::TopicId{};
+    is_closed_ = is_journal = id == view_.journal_id && id != mapping::TopicId{};
   } else {
-    is_journal_ = std::ranges::equal(step.value, std::as_bytes(std::span(std::string_view(switch_journal_name))));
+    const std::string_view name(reinterpret_cast<const char*>(step.value.data()), step.value.size());
+    if (is_produce) connection_.note_written_topic(name);
+    is_journal = name == switch_journal_name;
+    is_closed_ = is_journal || view_.obsolete_topics.contains(name);
   }
-  if (is_journal_ && changes_topics(*request_->api)) std::ranges::fill(step.value, std::byte{'.'});
+  if (is_journal && changes_topics(*request_->api)) std::ranges::fill(step.value, std::byte{'.'});
 }
 
 void RequestTranslator::find_producer(mapping::ProducerId client_id) {
@@ -114,7 +120,7 @@ void RequestTranslator::translate_epoch(const codec::Walker::Step& step, const B
 }
 
 bool RequestTranslator::on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) {
-  if (is_journal_) codec::make_refusable(batch);
+  if (is_closed_) codec::make_refusable(batch);
   find_producer({batch.producer_id});
   if (mapping::mark::is_on(producer_.marked_id)) connection_.note_producer(mapping::mark::cleared(producer_.marked_id));
   if (producer_.has_moved && batch.base_sequence >= 0) continue_sequence(batch, place);
@@ -135,11 +141,11 @@ void RequestTranslator::continue_sequence(codec::RecordBatchHeader& batch, const
     }
     codec::replace_header(before, batch);
     if (before.producer_epoch < transaction->client_epoch) return;  // the broker tells a zombie that it is fenced
-  } else if (row != nullptr && row->is_appended(batch.base_sequence) && timestamp() < row->expires_at) {
+  } else if (row != nullptr && row->is_appended(batch.base_sequence) && view_.is_recent()) {
     // Clients take this error for success, which it is: the former cluster has appended the batch.
     return refuse(batch, place, codec::Code::duplicate_sequence_number);
   }
-  if (!partition || !view_.first_batches || view_.first_batches->has_ended()) return;
+  if (!partition || !view_.is_recent()) return;
   if (!view_.first_batches->admits({mapping::mark::cleared(producer_.marked_id), *partition, batch.producer_epoch,
                                     batch.base_sequence, first_sequence, timestamp()}))
     refuse(batch, place, codec::Code::not_enough_replicas);

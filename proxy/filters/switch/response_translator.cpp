@@ -95,7 +95,9 @@ codec::ErrorCode ResponseTranslator::edit(const codec::Api& api, const PendingRe
   // A coordinator that matches a pattern itself still assigns these topics, and its member then cannot fetch them.
   // Taking them out of the assignment would keep the member from acknowledging their revocation.
   if (api.response == &codec::metadata::response) {
-    auto rest = codec::remove_topics(response.frame(), pending.version, own_topic_prefix);
+    auto rest = codec::remove_topics(response.frame(), pending.version, [this](std::string_view name) {
+      return name.starts_with(own_topic_prefix) || view_.obsolete_topics.contains(name);
+    });
     if (!rest) return rest.error();
     response.replace(std::move(*rest));
   }

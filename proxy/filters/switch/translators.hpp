@@ -18,7 +18,7 @@ class RequestTranslator final : public RequestRewriter {
       : setup_(setup), view_(view), translation_(*view.translation), usage_(usage), connection_(connection) {}
 
   codec::Roles begin(const CurrentRequest& request) override;
-  void peek(std::span<std::byte> bytes) override { connection_.note_request(bytes); }
+  void peek(std::span<std::byte> bytes) override { connection_.note_request(bytes, mechanism_); }
   bool on_field(const codec::Walker::Step& step, const BatchPlace& place) override;
   bool on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) override;
 
@@ -51,7 +51,7 @@ class RequestTranslator final : public RequestRewriter {
   const CurrentRequest* request_ = nullptr;
   Producer producer_;
   std::optional<std::optional<std::uint32_t>> topic_;  // the current topic's row, once it has been looked up
-  bool is_journal_ = false;                            // the current topic
+  bool is_closed_ = false;                             // the current topic takes no records from clients
   std::string mechanism_;
 };
 

@@ -50,6 +50,7 @@ Async<SkippedAcls> release_write_access(kafka::Client& destination, TopicRecords
 struct HeldAccess {
   std::set<std::string> topics;
   bool changes_acls = false;
+  bool needs_promotion = false;  // AccessStage::unfinished would withhold some
   SkippedAcls skipped;
 };
 Async<HeldAccess> preview_release(kafka::Client& destination, std::map<std::string, TopicRecord> copies);

@@ -74,6 +74,10 @@ Async<HeldAccess> preview_release(kafka::Client& destination, Copies copies) {
   const auto unreleased = with_entries(stored.ledger(), copies, false);
   held.changes_acls = !unreleased.empty();
   if (held.topics.empty()) co_return held;
+  const auto staged = stored.ledger().acls_of(held.topics);
+  held.needs_promotion =
+      std::ranges::any_of(staged.promoted, [&](const Acl& acl) { return !acl.allows() && !staged.copy.contains(acl); });
+
   AclSupport support;
   support.features = co_await destination.features();
   auto plan = plan_acls(stored.ledger(), {}, held.topics, AccessStage::promoted, 0, support);

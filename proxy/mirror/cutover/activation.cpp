@@ -80,7 +80,13 @@ class Activation {
     Work work{topic, claim_.owned(topic)};
     if (work.record.unrestored) co_return;
     if (work.record.replicas) work.obstacle = co_await end_backfill(work);
-    work.metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
+    try {
+      work.metadata = co_await destination_.topic(topic, kafka::Freshness::refreshed);
+    } catch (const kafka::Error& error) {
+      if (error.code() != kafka::Code::unknown_topic_or_partition || applications_ == Applications::running) throw;
+    }
+    // The applications of a switch have arrived by now, and may have deleted the topic.
+    if (applications_ == Applications::held && work.metadata.id != work.record.destination_topic_id) co_return;
     work.config = co_await destination_.describe_config(topic);
     work.unavailable = unavailable_partitions(work.metadata, destination_.metadata().brokers,
                                               number_of(work.config, min_in_sync_key, 1));

@@ -75,6 +75,11 @@ Async<> Drain::catch_up() {
   for (const auto& partition : partitions)
     pending.push_back(clusters_.source.offset(partition, kafka::OffsetSpec::last_stable));
   const auto targets = co_await gather(std::move(pending));
+  co_await await_ends(targets);
+}
+
+Async<> Drain::await_ends(const Offsets& targets) {
+  const auto partitions = partitions_of(topics_);
   for (const auto deadline = clusters_.scheduler.now() + 2s;;) {
     const auto ends = co_await copy_ends();
     const auto i =
@@ -84,8 +89,17 @@ Async<> Drain::catch_up() {
       co_await stand_in_.start_if_needed(topics_);
       throw RetriableError(fmt::format("{} is {} offsets behind", to_string(partitions[i]), targets[i] - ends[i]));
     }
-    co_await clusters_.scheduler.sleep(50ms);
+    co_await clusters_.scheduler.sleep(20ms);
   }
+}
+
+Async<> Drain::inspect_copies() {
+  const auto partitions = partitions_of(topics_);
+  const auto copied = co_await copy_ends();
+  std::vector<Async<std::int64_t>> pending;
+  for (std::size_t i = 0; i < partitions.size(); ++i)
+    if (copied[i] != inspected_ends_[partitions[i]]) pending.push_back(inspect(partitions[i]));
+  co_await gather(std::move(pending));
 }
 
 Async<> Drain::require_level(const Offsets& ends) {
@@ -110,12 +124,16 @@ std::set<std::string> Drain::names() const {
 }
 
 Async<CopiedPartitions> Drain::positions() {
-  const auto partitions = partitions_of(topics_);
   const auto ends = co_await copy_ends();
+  co_return positions_at(ends);
+}
+
+CopiedPartitions Drain::positions_at(const Offsets& ends) const {
+  const auto partitions = partitions_of(topics_);
   CopiedPartitions copied;
   for (std::size_t i = 0; i < partitions.size(); ++i)
     copied[partitions[i]] = {ends[i], settings_.at(partitions[i].topic)};
-  co_return copied;
+  return copied;
 }
 
 Async<> Drain::sync_log_starts() {
@@ -139,12 +157,26 @@ Async<> Drain::require_no_pending_offsets(const kafka::Group& group) {
     if (settings_.contains(topic)) throw RetriableError("group " + group.id + " has offsets in an open transaction");
 }
 
-Async<> Drain::sync_final_groups(Applications applications) {
+Async<> Drain::require_no_pending_offsets() {
   const auto listing = co_await clusters_.source.list_groups();
   if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
   auto settling =
       for_each(listing.groups, [this](const kafka::Group& group) { return require_no_pending_offsets(group); });
   co_await settling;
+}
+
+Async<> Drain::sync_held_groups(const Offsets& ends) {
+  co_await require_no_pending_offsets();
+  co_await groups_.sync_changes(positions_at(ends));
+  require_none(groups_.problem());
+  const auto differs = [](const GroupStatus& group) { return group.differs_since != 0; };
+  const auto began_late = [](const auto& entry) { return !entry.second->retention.start_offsets.empty(); };
+  if (std::ranges::any_of(groups_.statuses(), differs) || std::ranges::any_of(settings_, began_late))
+    co_await sync_final_groups(Applications::held);
+}
+
+Async<> Drain::sync_final_groups(Applications applications) {
+  co_await require_no_pending_offsets();
   auto surveying = find_active_groups(clusters_.source, names(), clusters_.group);
   co_await sync_groups();
   const auto topics = names();

@@ -23,12 +23,19 @@ class Drain {
   Async<> sync_log_starts();
   // Requires that the copies reach the source's last stable offsets within two seconds.
   Async<> catch_up();
+  // The same for these offsets.
+  Async<> await_ends(const Offsets& targets);
+  // Compares the copies with their sources, as far as they have grown since their last inspection.
+  Async<> inspect_copies();
   // Requires that the copies end at these offsets, and inspects those that have grown since their last inspection.
   Async<> require_level(const Offsets& ends);
   // Copies the groups' offsets before the fence, which finds obstacles early and leaves the final sync little to do.
   Async<> presync_groups();
   // Copies them and reads them back. Groups that are held resume at the destination, so theirs must be the same.
   Async<> sync_final_groups(Applications applications);
+  // The same for groups that are held, after presync_groups(). It reads back only if an offset is not as it has left
+  // it.
+  Async<> sync_held_groups(const Offsets& ends);
 
  private:
   Async<> sync_groups();
@@ -36,6 +43,8 @@ class Drain {
   Async<bool> add_partitions(SelectedTopic& topic);
   Async<Offsets> copy_ends();
   Async<CopiedPartitions> positions();
+  CopiedPartitions positions_at(const Offsets& ends) const;
+  Async<> require_no_pending_offsets();
   Async<> require_no_pending_offsets(const kafka::Group& group);
   std::set<std::string> names() const;
 

@@ -31,6 +31,7 @@ Async<> StandIn::start_if_needed(const Topics& topics) {
         throw FatalError(to_string(partition) + " cannot be copied: " + status.explanation());
     co_return;
   }
+  if (!start_) co_return;
   const auto members = co_await clusters_.source.members(clusters_.group);
   const auto has_instance = [&](const SelectedTopic& topic) {
     return std::ranges::any_of(members, [&](const auto& member) { return may_copy(member, topic); });

@@ -12,7 +12,7 @@ class StandIn {
  public:
   StandIn(MirrorClusters& clusters, const StartMirror& start) : clusters_(clusters), start_(start) {}
 
-  // Starts it, unless every topic has an instance. Throws FatalError if it has stopped a partition.
+  // Starts it, unless `start` is null or every topic has an instance. Throws FatalError if it has stopped a partition.
   Async<> start_if_needed(const Topics& topics);
 
   // Does what `mirror --once` does. Throws FatalError if that fails, or at a signal.

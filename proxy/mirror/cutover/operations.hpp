@@ -37,28 +37,6 @@ struct PromotionOptions {
 };
 std::unique_ptr<Operation> make_promotion(Context& context, PromotionOptions options);
 
-// A promotion whose caller holds the applications back during close(), and decides whether it is committed. The calls
-// come in this order. Nothing is undone if one throws: make_cancellation() does that.
-class StagedPromotion : public Operation {
- public:
-  // Takes the topics over from the mirrors.
-  virtual Async<> take_over() = 0;
-  // Syncs all that can be synced while the applications run.
-  virtual Async<> synchronise() = 0;
-  // Fences the source, and brings records and group offsets level.
-  virtual Async<> close() = 0;
-  virtual Async<> commit() = 0;
-
-  // As of plan() or take_over().
-  virtual const assessment::Facts& facts() const = 0;
-  virtual const Topics& topics() const = 0;
-  // After take_over().
-  virtual Fence::Targets targets() = 0;
-};
-
-// The source is changed only while `guard` holds.
-std::unique_ptr<StagedPromotion> make_staged_promotion(Context& context, kafka::SendGuard guard);
-
 std::unique_ptr<Operation> make_cancellation(Context& context);
 
 // `is_forced`: although an instance of an older release was last seen.

@@ -34,7 +34,9 @@ class Run {
   Async<> step(std::string name, std::string description, std::function<Async<>()> attempt);
   // The same for a step that must not be left half done: it ignores signals, and has a deadline of its own.
   Async<> final_step(std::string name, std::string description, std::function<Async<>()> attempt);
-  void restart_timeout() { deadline_ = scheduler_.now() + timeout_; }
+  void restart_timeout() { deadline_ = scheduler_.now() + timeout_ + extension_; }
+  // From the next restart on, and not for final_step().
+  void extend_timeout(std::chrono::milliseconds extension) { extension_ = extension; }
   // From now on, steps also end when `check` throws.
   void require(std::function<void()> check) { checks_.push_back(std::move(check)); }
   // The current step, and why its last attempt has failed.
@@ -48,7 +50,7 @@ class Run {
   Async<> repeat(std::string name, std::string description, std::function<Async<>()> attempt);
 
   Scheduler& scheduler_;
-  std::chrono::milliseconds timeout_;
+  std::chrono::milliseconds timeout_, extension_{};
   std::function<bool()> is_interrupted_;
   std::vector<std::function<void()>> checks_;
   Scheduler::Time deadline_;

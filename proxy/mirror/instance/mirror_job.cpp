@@ -29,6 +29,10 @@ std::unique_ptr<Instance> MirrorJob::start(Setting setting) {
   if (config_.groups.empty())
     log::info("no consumer group offsets are synced; select groups with --groups or `groups`",
               {{"mirror", config_.name}});
+  if (may_write_)
+    setting.lease = [may_write = may_write_, lease = std::move(setting.lease)] {
+      return may_write() ? lease() : std::nullopt;
+    };
   return std::make_unique<Engine>(config_, std::move(setting));
 }
 

@@ -6,7 +6,9 @@ namespace proxy {
 // Copies topics to another cluster: the same records at the same offsets, each exactly once.
 class MirrorJob final : public Job {
  public:
-  explicit MirrorJob(config::Mirror config) : config_(std::move(config)) {}
+  // If there is a `may_write`, it is asked before each write, on the mirror's thread.
+  explicit MirrorJob(config::Mirror config, std::function<bool()> may_write = nullptr)
+      : config_(std::move(config)), may_write_(std::move(may_write)) {}
 
   const config::Copy& config() const override { return config_; }
   const char* activity() const override { return "mirroring"; }
@@ -18,6 +20,7 @@ class MirrorJob final : public Job {
 
  private:
   const config::Mirror config_;
+  const std::function<bool()> may_write_;
 };
 
 }  // namespace proxy

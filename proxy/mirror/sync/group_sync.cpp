@@ -15,11 +15,11 @@ constexpr auto interval = 3s;
 constexpr auto check_interval = 15s;   // of the destination, for a group that does not move
 constexpr auto renewal_interval = 1h;  // brokers expire the offsets of a group without members
 
-std::string journal_key(const std::string& group, const TopicPartition& partition) {
+}  // namespace
+
+std::string group_journal_key(const std::string& group, const TopicPartition& partition) {
   return fmt::format("{}:{}:{}", partition.topic, partition.partition, group);
 }
-
-}  // namespace
 
 GroupSync::GroupSync(MirrorClusters& clusters)
     : clusters_(clusters),
@@ -36,14 +36,21 @@ Async<> GroupSync::run(std::function<CopiedPartitions()> copied) {
 }
 
 Async<> GroupSync::sync_now(CopiedPartitions copied) {
+  return sync_once(std::move(copied), {}, kafka::Freshness::refreshed);
+}
+
+Async<> GroupSync::sync_changes(CopiedPartitions copied) {
+  return sync_once(std::move(copied), clusters_.scheduler.now() + check_interval, kafka::Freshness::cached);
+}
+
+Async<> GroupSync::sync_once(CopiedPartitions copied, Scheduler::Time next_check, kafka::Freshness metadata_age) {
   if (clusters_.config.groups.empty()) co_return;
   // A run in progress may have read the source too early. One that hangs must not cost the others their sync.
   co_await finishes_within(clusters_.scheduler, 2s, tasks_.wait_for_all());
   tasks_.cancel_running();
-  for (auto& entry : memories_) entry.second->next_check = {};
-  tasks_.start("listing groups", [&] {
-    return start_round(std::make_shared<CopiedPartitions>(std::move(copied)), kafka::Freshness::refreshed);
-  });
+  for (auto& entry : memories_) entry.second->next_check = next_check;
+  tasks_.start("listing groups",
+               [&] { return start_round(std::make_shared<CopiedPartitions>(std::move(copied)), metadata_age); });
   co_await tasks_.wait_for_all();
 }
 
@@ -144,7 +151,7 @@ Async<> GroupSync::consult_journal(const std::string& group, States& states, Mem
     auto& state = entry.second;
     if (decide(state) != OffsetAction::leave_ahead || memory.left.contains(entry.first)) continue;
     if (!table) table = co_await journal_table_();
-    const auto found = table->values.find(journal_key(group, entry.first));
+    const auto found = table->values.find(group_journal_key(group, entry.first));
     if (found != table->values.end() && found->second == std::to_string(state.destination->offset)) {
       state.synced = state.destination->offset;
       memory.synced[entry.first] = *state.destination;
@@ -194,7 +201,7 @@ Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory
     if (refused.contains(entry.first)) continue;
     memory.synced[entry.first] = entry.second;
     memory.lags[entry.first].saw_destination(entry.second.offset, clusters_.scheduler.timestamp());
-    journaled = journal_.put(journal_key(group.id, entry.first), std::to_string(entry.second.offset));
+    journaled = journal_.put(group_journal_key(group.id, entry.first), std::to_string(entry.second.offset));
   }
   if (!journaled.is_done()) co_await journaled;
   if (!refused.empty()) throw kafka::Error(refused.begin()->second);

@@ -7,6 +7,9 @@
 
 namespace proxy {
 
+// Under which the journal has the offset that a mirror has last left at the destination.
+std::string group_journal_key(const std::string& group, const TopicPartition& partition);
+
 // The group task: copies the committed offsets of the selected groups, each group independently; see decide().
 //
 // To tell its own commits from the group's after a restart or a rebalance, it keeps a journal at the destination. The
@@ -20,6 +23,8 @@ class GroupSync {
   // Syncs the offsets as they are now, and waits for the result. run() must have been cancelled.
   Async<> sync_now(CopiedPartitions copied);
 
+  // The same after an earlier call, without reading the destination for groups that have not moved since.
+  Async<> sync_changes(CopiedPartitions copied);
   Problem problem() const { return tasks_.problem(); }
   // The groups that have offsets for this instance's partitions.
   std::vector<GroupStatus> statuses() const;
@@ -40,6 +45,7 @@ class GroupSync {
     void update_status();
   };
 
+  Async<> sync_once(CopiedPartitions copied, Scheduler::Time next_check, kafka::Freshness metadata_age);
   Async<> start_round(Snapshot copied, kafka::Freshness metadata_age);
   void note_listed(const std::vector<kafka::Group>& groups);
   Async<> sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory);

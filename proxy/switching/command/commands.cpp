@@ -7,6 +7,7 @@
 
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
+#include "proxy/switching/handover/former_fence.hpp"
 
 namespace proxy::switching {
 namespace {
@@ -39,9 +40,8 @@ class SwitchReversal final : public cutover::Operation {
 
   Async<> execute() override {
     Presence presence(journals_, [this] { return command_.member(); });
-    Conclusion conclusion(journals_, presence);
     // Otherwise an instance could fence a topic that has become a copy.
-    auto step = command_.run.step("fence", "fencing the former cluster", [&] { return fence(conclusion); });
+    auto step = command_.run.step("fence", "fencing the former cluster", [&] { return fence(presence); });
     co_await step;
     if (has_work_) co_await reversal_->execute();
     step = command_.run.final_step("record", "recording the new standby", [this] { return record(); });
@@ -59,9 +59,9 @@ class SwitchReversal final : public cutover::Operation {
     return state;
   }
 
-  Async<> fence(Conclusion& conclusion) {
+  Async<> fence(Presence& presence) {
     if (!current().is_former_fenced && journals_.find(current().former) != nullptr) {
-      co_await conclusion.fence_former(current());
+      co_await fence_former(journals_, presence, current());
       co_await journals_.scheduler().sleep(takeover_silence);
     }
   }

@@ -6,6 +6,7 @@
 
 #include "proxy/switching/journal/journals.hpp"
 #include "proxy/switching/preflight/readiness.hpp"
+#include "proxy/switching/preflight/service.hpp"
 
 namespace proxy::switching {
 
@@ -14,6 +15,7 @@ struct Command {
   cutover::Run& run;
   Journals& journals;
   std::string name;  // host and process
+  Principals principals = {};
 
   // Reads the journals. Throws FatalError if they have no state that can be used.
   Async<State> load(Need need = Need::active);
@@ -21,10 +23,9 @@ struct Command {
   Member member() const { return {.id = run.id, .is_instance = false, .name = name, .activity = run.activity()}; }
 };
 
-// `start_mirror` starts one to the target.
-std::unique_ptr<cutover::Operation> make_switch(Command& command, Journal& target, SwitchOptions options,
-                                                cutover::StartMirror start_mirror);
-std::unique_ptr<cutover::Operation> make_switch_failover(Command& command, Journal& target);
+std::unique_ptr<cutover::Operation> make_switch(Command& command, Journal& target, SwitchOptions options);
+std::unique_ptr<cutover::Operation> make_switch_failover(Command& command, Journal& target,
+                                                         std::set<std::string> accepted = {});
 std::unique_ptr<cutover::Operation> make_switch_cancellation(Command& command);
 // `switch end`
 std::unique_ptr<cutover::Operation> make_deployment_end(Command& command);

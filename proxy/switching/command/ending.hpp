@@ -1,5 +1,5 @@
 #pragma once
-#include <functional>
+#include <optional>
 #include <string>
 
 #include "proxy/switching/command/lead.hpp"
@@ -10,18 +10,24 @@ namespace proxy::switching {
 // What the command of a planned switch does after its lead, whether that has succeeded or not.
 class Ending {
  public:
-  // `release` ends the promotion, and with it its claim on the topics.
-  Ending(SwitchContext& context, Presence& presence, const Lead& lead, std::function<void()> release);
+  // It ends the promotion, and with it the claim on the topics, once that is of no more use.
+  Ending(SwitchContext& context, Presence& presence, const Lead& lead,
+         std::optional<cutover::StagedPromotion>& promotion);
 
-  // Takes the switch to `idle`, trying again without limit. An empty `failure` means that the topics are promoted.
-  Async<> conclude(std::string failure);
+  // Takes the switch to `idle`, and leaves the rest to the instances if that takes too long. An empty `failure` means
+  // that the promotion is committed.
+  Async<> run(std::string failure);
   // Says where the clients are. Throws FatalError unless they are at the target.
-  void report_outcome(const std::string& failure, bool is_concluded);
+  Async<> report_outcome(std::string failure);
 
  private:
   bool is_mine(const State& state) const { return state.attempt.id == run_.id; }
+  Async<> conclude(std::string failure);
   Async<> open();
-  Async<> await_groups();
+  Async<> follow_clients();
+  Async<> finish_topics();
+  Async<> fence_source();
+  Async<> check_topics();
 
   cutover::Run& run_;
   cutover::Report& report_;
@@ -31,9 +37,11 @@ class Ending {
   Presence& presence_;
   const Lead& lead_;
   Handover& handover_;
-  std::function<void()> release_;
+  std::optional<cutover::StagedPromotion>& promotion_;
+  const Scheduler::Duration rejoin_time_, topic_time_;  // the latter for changing the settings of all topics
   State state_;
-  std::optional<Scheduler::Time> opened_at_;
+  bool is_concluded_ = false;
+  std::optional<Rejoining> rejoining_;
 };
 
 }  // namespace proxy::switching

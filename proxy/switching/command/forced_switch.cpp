@@ -8,21 +8,25 @@
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
 #include "proxy/switching/handover/left_fences.hpp"
+#include "proxy/switching/handover/obsolete.hpp"
+#include "proxy/switching/journal/confirmation.hpp"
 #include "proxy/switching/journal/formats.hpp"
+#include "proxy/switching/preflight/copy_inspection.hpp"
 
 namespace proxy::switching {
 namespace {
 
 class ForcedSwitch final : public cutover::Operation {
  public:
-  ForcedSwitch(Command& command, Journal& target)
+  ForcedSwitch(Command& command, Journal& target, std::set<std::string> accepted)
       : command_(command),
         run_(command.run),
         report_(run_.report),
         journals_(command.journals),
         lost_(*journals_.other_than(target)),
         target_(target),
-        client_(target.site().client) {}
+        client_(target.site().client),
+        accepted_(std::move(accepted)) {}
 
   Async<> plan() override {
     state_ = co_await command_.load(Need::standby);
@@ -31,10 +35,13 @@ class ForcedSwitch final : public cutover::Operation {
       report_.findings.add(*finding);
       co_return;
     }
+    instances_ = only_instances(target_.members(lease));
     if (is_retreat(state_, target_.cluster_id())) {
       co_await plan_retreat();
     } else if (is_repeat()) {
-      co_return co_await plan_repeat();
+      co_await plan_repeat();
+      report_.findings = with_accepted(report_.findings, accepted_);
+      co_return;
     } else if (state_.phase == Phase::commit) {
       report_.refuse(found::under_way, {},
                      "a switch to that cluster is committed, and the instances finish it without loss");
@@ -64,6 +71,8 @@ class ForcedSwitch final : public cutover::Operation {
     step = run_.final_step("check", "checking that all topics accept writes", [this] { return report_remains(); });
     co_await step;
     co_await presence.leave();
+    co_await report_service();
+    report_.findings = with_accepted(report_.findings, accepted_);
     report_.advice =
         fmt::format("The clients now use {}. When {} returns, the instances fence it; then run `mirrorpid reverse`.",
                     target_.address(), lost_.address());
@@ -98,9 +107,36 @@ class ForcedSwitch final : public cutover::Operation {
     if (!unselected.empty())
       report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
                      "Select it and repeat the command, or delete it");
-    if (!stale_.empty())
-      report_.refuse(found::diverged, stale_, "lacks all records since the clients last left " + target_.address(),
+    if (!note_.stale.empty())
+      report_.refuse(found::diverged, note_.stale, "lacks all records since the clients last left " + target_.address(),
                      "They exist only at " + lost_.address());
+    if (!note_.incomplete.empty())
+      report_.refuse(found::incomplete_copy, note_.incomplete,
+                     "its first copy was not finished, so it lacks more than the latest records",
+                     "They exist only at " + lost_.address());
+    if (const auto hidden = hidden_topics(state); !hidden.empty())
+      report_.refuse(found::obsolete, hidden, obsolete_message, obsolete_remedy);
+  }
+
+  // The instances answer inquiries only at the active cluster, so this comes after the clients have moved.
+  Async<> report_service() {
+    const auto failure = co_await failure_of(target_, std::chrono::seconds(15), judge_target());
+    if (!failure.empty())
+      report_.warn(found::unanswered, {}, "whether the cluster can serve all clients is not checked: " + failure);
+  }
+
+  Async<> judge_target() {
+    auto clients = co_await inquire(target_);
+    judge_routes(clients.instances, report_);
+    // Their `problems` are about the lost cluster by now.
+    for (auto& instance : clients.instances) {
+      const auto before = std::ranges::find(instances_, instance.id, &Member::id);
+      const bool has_checked = before != instances_.end() && before->standby == target_.cluster_id();
+      instance.problems = has_checked && instance.faults.empty() ? before->problems : std::vector<std::string>();
+    }
+    const ServiceQuestion question{nullptr, target_.site(), state_.transaction_version, command_.principals};
+    const auto service = co_await survey_service(question, clients);
+    judge_service(service, Severity::warning, report_);
   }
 
   Async<std::set<std::string>> copies_from(std::string source_id, Scope scope) {
@@ -120,6 +156,9 @@ class ForcedSwitch final : public cutover::Operation {
 
   // The clients have moved already.
   Async<> plan_repeat() {
+    if (const auto& note = target_.failover_note();
+        note && state_.attempt.is_failover && note->rank.term.value + 1 == state_.rank.term.value)
+      note_.incomplete = note->incomplete;
     const auto copies = co_await copies_from(state_.attempt.from, Scope::selected);
     if (copies.empty() || !state_.attempt.is_failover) co_return co_await report_remains();
     report_.plan = {"make these copies writable: " + list_of(copies)};
@@ -131,16 +170,42 @@ class ForcedSwitch final : public cutover::Operation {
     co_await failover->plan();
     if (report_.plan.empty() && report_.topics.empty() && !report_.is_refused())
       report_.refuse(found::no_copies, {target_.address()}, "has no copies");
-    // A failover back has left them, and the mirror does not replace a promoted topic.
-    auto listing = topics_in(target_, [this](const TopicRecord& record) {
-      return record.is_promoted() && record.cutover.timestamp < state_.attempt.began_at;
-    });
-    stale_ = co_await listing;
-    if (!stale_.empty()) report_.warn(found::data_loss, {}, "topic " + list_of(stale_) + " has not been copied again");
+    note_ = co_await inspect_copies(target_, state_, report_);
+    if (!note_.stale.empty())
+      report_.warn(found::data_loss, {}, "topic " + list_of(note_.stale) + " has not been copied again");
+    if (!note_.incomplete.empty())
+      report_.warn(found::data_loss, {}, "the first copy of topic " + list_of(note_.incomplete) + " is not finished");
+    // The state has what the instances have found up to a few seconds ago.
+    if (lost_.is_read()) {
+      auto previewing = failure_of(lost_, std::chrono::seconds(5), preview_service());
+      co_await failure_of(lost_, std::chrono::seconds(5), find_obsolete());
+      co_await previewing;
+    }
+    auto moved = state_;
+    moved.active = target_.cluster_id();
+    moved.obsolete.insert(obsolete_.begin(), obsolete_.end());
+    if (const auto hidden = hidden_topics(moved); !hidden.empty())
+      report_.warn(found::data_loss, {}, "topic " + list_of(hidden) + " was deleted, so its copy will not be served");
+  }
+
+  // Nothing stops a failover, so these are warnings.
+  Async<> preview_service() {
+    auto clients = co_await inquire(lost_);
+    const ServiceQuestion question{&lost_.site(), target_.site(), state_.transaction_version, command_.principals};
+    const auto service = co_await survey_service(question, clients);
+    cutover::Report judged;
+    judge_service(service, Severity::warning, judged);
+    for (const auto& one : judged.findings.all()) report_.warn(*one.type, one.subjects, one.message, one.remedy);
+  }
+
+  Async<> find_obsolete() {
+    TopicRecords records(client_, lost_.site().mirror.name);
+    obsolete_ = co_await find_obsolete_copies(lost_, target_, records);
   }
 
   Async<> promote(Conclusion& conclusion) {
     const bool retreats = is_retreat(state_, target_.cluster_id());
+    if (note_.rank == state_.rank && target_.failover_note() != note_) co_await target_.record(note_);
     if (!retreats || state_.phase == Phase::idle) {  // an interrupted `reverse` may have made copies
       const auto lost_id = is_repeat() ? state_.attempt.from : state_.active;
       const auto promoted = co_await conclusion.promote_copies(lost_, target_, lost_id);
@@ -213,6 +278,7 @@ class ForcedSwitch final : public cutover::Operation {
     const auto current = journals_.translation();
     if (!current) throw FatalError(journals_.damage(Need::standby));
     mapping::Handover handover{failover_term(state_), journals_.scheduler().timestamp()};
+    handover.is_term_recent = state_.is_recent;
     co_await client_.refresh_metadata();
     if (is_retreat(state_, target_.cluster_id()))
       co_await describe_originals(handover, *current);
@@ -225,7 +291,9 @@ class ForcedSwitch final : public cutover::Operation {
                     target_.cluster_id(), handover.timestamp};
     attempt.tables = describe_blob(handover.term, "tables-" + run_.id, content);
     co_await target_.store(*attempt.tables, content);
-    const bool has_won = co_await journals_.advance(failed_over(state_, attempt));
+    auto next = failed_over(state_, attempt);
+    next.obsolete.insert(obsolete_.begin(), obsolete_.end());
+    const bool has_won = co_await journals_.advance(next);
     if (!has_won) throw RetriableError("the journal has changed meanwhile");
   }
 
@@ -240,14 +308,18 @@ class ForcedSwitch final : public cutover::Operation {
   Journals& journals_;
   Journal &lost_, &target_;
   kafka::Client& client_;
+  const std::set<std::string> accepted_;
   State state_;
-  std::set<std::string> stale_;  // topics that were promoted before the clients last left the target
+  FailoverNote note_;
+  ObsoleteCopies obsolete_;
+  std::vector<Member> instances_;  // before the failover
 };
 
 }  // namespace
 
-std::unique_ptr<cutover::Operation> make_switch_failover(Command& command, Journal& target) {
-  return std::make_unique<ForcedSwitch>(command, target);
+std::unique_ptr<cutover::Operation> make_switch_failover(Command& command, Journal& target,
+                                                         std::set<std::string> accepted) {
+  return std::make_unique<ForcedSwitch>(command, target, std::move(accepted));
 }
 
 }  // namespace proxy::switching

@@ -4,6 +4,7 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/switching/handover/obsolete.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
 #include "proxy/switching/journal/formats.hpp"
 
@@ -30,8 +31,9 @@ Lead::Lead(SwitchContext& context, Presence& presence, cutover::StagedPromotion&
       target_(context.target),
       options_(context.options),
       context_(context.cutover),
-      presence_(presence),
-      promotion_(promotion) {}
+      promotion_(promotion),
+      is_undecided_(
+          presence.guard([this](const State& state) { return state.attempt.id == run_.id && state.is_undecided(); })) {}
 
 Async<> Lead::run() {
   co_await decide();
@@ -51,7 +53,7 @@ Async<> Lead::decide() {
   for (;;) {
     co_await enter(Phase::settle);
     settled_at_ = scheduler_.now() + options_.settle;
-    co_await step("settle", "waiting for the groups to commit and rebalance", &Lead::settle);
+    co_await step("settle", "waiting for the groups to settle", &Lead::settle);
     const bool is_held = co_await hold_producers();
     if (is_held) break;
     // A loop that commits after a number of records needs more of them. It stops at its next commit, and the others
@@ -59,11 +61,10 @@ Async<> Lead::decide() {
     co_await enter(Phase::prepare);
     co_await step("feed", "waiting for the open transactions to end", &Lead::feed);
   }
-  co_await promotion_.close();
-  co_await step("tables", "moving the transactions and writing the tables", &Lead::write_tables);
+  co_await step("tables", "copying the last records and offsets, and writing the tables", &Lead::level_copies);
   next_ = in_phase(state_, Phase::commit);
   next_.attempt.tables = tables_;
-  next_.attempt.groups = orders_for(shared_.handover.groups());
+  next_.attempt.members = members_;
   next_.attempt.handover = tally_of(shared_.handover.groups());
   co_await step("commit", "recording the decision", &Lead::advance);
 }
@@ -101,7 +102,9 @@ Async<> Lead::enter(Phase phase) {
   next_ = in_phase(state_, phase);
   next_.attempt.fence = fence_;
   next_.attempt.paused = paused_;
-  next_.attempt.groups = GroupOrders{orders_for(shared_.handover.groups()).deferred_groups};
+  next_.attempt.members = members_;
+  if (phase == Phase::settle)
+    next_.attempt.groups = GroupPlan{revoking_groups(shared_.handover.groups()), options_.settle};
   const auto description = fmt::format("waiting for the instances to {}", to_string(phase));
   auto entering = run_.step(std::string(to_string(phase)), description, [this] { return advance_and_confirm(); });
   co_await entering;
@@ -116,39 +119,77 @@ Async<> Lead::advance_and_confirm() {
 }
 
 Async<> Lead::prepare() {
-  state_ = co_await command_.load();
-  if (state_.phase != Phase::idle || state_.active != source_.cluster_id())
-    throw FatalError("another switch has begun since the plan");
-  next_ = begun(state_, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
-  for (const auto& one : shared_.unmoved) next_.attempt.unmoved.insert(checksum_of(one));
-  run_.require([this] { check(); });
+  state_ = next_ = co_await command_.load();
   co_await step("prepare", "recording the switch in both journals", &Lead::announce);
+  run_.require([this] { check(); });
   co_await promotion_.take_over();
   co_await step("replicas", "waiting for all instances to report", &Lead::check_clients);
   mover_.emplace(target_.site().client, state_.transaction_version >= 2, [this] { return may_write(); });
   co_await step("rehearse", "preparing the transactional ids at the destination", &Lead::rehearse);
-  co_await promotion_.synchronise();
-  co_await step("groups", "describing the groups", &Lead::find_groups);
-  while (shared_.handover.lacks_placeholders())
-    co_await step("groups", "preparing the groups at the destination", &Lead::add_placeholders);
-  if (shared_.handover.needs_alert()) co_await scheduler_.sleep_until(alerted_at_ + member_heartbeat_time);
+  co_await step("expire", "removing the offsets that the source no longer has", &Lead::remove_obsolete_offsets);
+  co_await promotion_.prepare();
+  co_await step("groups", "preparing the groups at the destination", &Lead::prepare_groups);
 }
 
-Async<> Lead::find_groups() {
-  return shared_.handover.find_groups();
-}
-
-// A placeholder sends no heartbeats, so its session has to outlast the switch.
-Async<> Lead::add_placeholders() {
-  return shared_.handover.add_placeholders(options_.settle + options_.timeout + 2min, [this] { return may_write(); });
-}
-
-// An instance cancels a switch unless its command has a heartbeat in the journal.
+// An instance cancels a switch unless its command has a heartbeat in the journal. Instances write idle states too, so
+// the first proposal may lose.
 Async<> Lead::announce() {
   co_await source_.announce(command_.member());
-  co_await advance();
+  if (const auto current = *journals_.state(); current.attempt.id != run_.id) {
+    if (current.phase != Phase::idle || current.active != source_.cluster_id() ||
+        current.attempt.id != state_.attempt.id)
+      throw FatalError("another switch has begun since the plan");
+    next_ = begun(current, {run_.id, source_.cluster_id(), target_.cluster_id(), scheduler_.timestamp()});
+    for (const auto& one : shared_.unmoved) next_.attempt.unmoved.insert(checksum_of(one));
+    next_.obsolete.insert(shared_.deleted.begin(), shared_.deleted.end());
+    const bool has_won = co_await journals_.advance(next_);
+    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+  }
+  check();
+  state_ = next_;
   co_await journals_.copy_to(target_);
   if (target_.state() != state_) throw RetriableError("the destination's journal is behind");
+}
+
+Async<> Lead::remove_obsolete_offsets() {
+  const auto offsets = co_await find_obsolete_offsets(source_.site(), context_.destination);
+  auto removing = remove_offsets(context_.destination, offsets, [this] { return may_write(); });
+  co_await removing;
+}
+
+// No client notices this phase, so it can wait for a rebalance to end. The ids come last, because they expire.
+Async<> Lead::prepare_groups() {
+  const auto deadline = scheduler_.now() + 60s;
+  auto learning = learn_subscriptions(deadline);
+  co_await shared_.handover.add_placeholders(deadline);
+  co_await learning;
+  co_await shared_.handover.await_heard();
+  const auto altered = co_await promotion_.altered_topics();
+  if (!altered.empty())
+    throw FatalError("topic " + list_of(altered) + " was altered or deleted meanwhile: repeat the switch");
+  co_await shared_.handover.reserve_ids();
+  co_await store_groups();
+}
+
+Async<> Lead::learn_subscriptions(Scheduler::Time deadline) {
+  for (;; co_await scheduler_.sleep(100ms)) {
+    const auto groups = co_await list_application_groups(context_.source);
+    const auto unknown = co_await shared_.positions.learn(groups);
+    if (unknown.empty() || options_.accepted.contains(found::subscription_unknown.code)) co_return;
+    if (scheduler_.now() < deadline) continue;
+    cutover::Report judged;
+    judged.refuse(found::subscription_unknown, unknown,
+                  "its coordinator does not tell its topics, so its offsets cannot be checked",
+                  "Wait for its rebalance to end");
+    require_accepted(judged.findings, options_.accepted);
+  }
+}
+
+Async<> Lead::store_groups() {
+  const auto content = serialize(shared_.handover.prepared_groups());
+  const auto blob = describe_blob({state_.rank.term.value + 1}, "members-" + run_.id, content);
+  co_await target_.store(blob, content);
+  members_ = blob;
 }
 
 Async<> Lead::rehearse() {
@@ -163,11 +204,16 @@ Async<> Lead::rehearse() {
 Async<> Lead::check_clients() {
   co_await await_instances(source_, state_);
   co_await await_instances(target_, state_);
-  alerted_at_ = scheduler_.now();
-  const auto clients = co_await shared_.clients.look(promotion_.topics());
+  Handover::Settings settings{options_.settle, options_.timeout, [this] { return may_write(); }};
+  co_await shared_.handover.begin(std::move(settings));
+  const auto clients = co_await look_at_clients(source_);
+  const ServiceQuestion question{&source_.site(), target_.site(), state_.transaction_version, command_.principals};
+  const auto service = co_await survey_service(question, clients);
   cutover::Report judged;
   judge_clients(clients, context_.config, target_.cluster_id(), options_, judged);
+  judge_service(service, Severity::problem, judged);
   require_accepted(judged.findings, options_.accepted);
+  written_ = clients.bypassed_topics();
 }
 
 Async<std::vector<mapping::Handover::Transaction>> Lead::move(std::vector<kafka::Transaction> transactions) {
@@ -180,7 +226,7 @@ Async<std::vector<mapping::Handover::Transaction>> Lead::move(std::vector<kafka:
 }
 
 Async<> Lead::settle() {
-  auto holding = shared_.handover.await_held(settled_at_);
+  auto holding = shared_.handover.await_settled(settled_at_, mover_->ids());
   const auto groups = co_await list_application_groups(context_.source);
   co_await shared_.positions.look(groups, promotion_.topics());
   // This notes the producer ids shortly before the drain, in case an epoch overflows there.
@@ -215,37 +261,77 @@ Async<> Lead::feed() {
   starved_.clear();
 }
 
-// The groups can commit no more, so this sees what they will resume from.
-Async<> Lead::secure_positions() {
-  const auto groups = co_await list_application_groups(context_.source);
-  const auto positions = co_await shared_.positions.look(groups, promotion_.topics());
-  if (const auto names = positions.at_risk(); !names.empty() && !options_.accepted.contains(found::uncommitted.code))
-    throw FatalError("group " + list_of(names) + " has no committed offset, and could skip records: repeat the switch");
-  co_await commit_positions(context_.destination, positions, presence_.guard(state_));
-}
-
 Async<> Lead::check_quiet() {
   const auto transactions = co_await list_transactions(context_.source, true);
   is_quiet_ = unfinished_ids(transactions).empty();
 }
 
+// No topic is fenced unless it has to be, because each change of a setting would lengthen the pause. Instead the
+// mirrors stop, and then the source must still end where the copies do.
+Async<> Lead::level_copies() {
+  if (next_ != state_) co_await advance();
+  co_await set_copying(false);
+  co_await fence_written_topics();
+  auto finding = find_positions();
+  co_await promotion_.measure();
+  auto writing = write_tables();
+  co_await promotion_.await_copies();
+  auto stopping = set_copying(true);
+  co_await promotion_.sync_rest();
+  const auto positions = co_await finding;
+  auto committing = commit_positions(context_.destination, positions, [this] { return may_write(); });
+  co_await stopping;
+  auto comparing = promotion_.compare();
+  co_await committing;
+  co_await writing;
+  const auto written = co_await comparing;
+  written_.insert(written.begin(), written.end());
+  if (!written.empty()) throw RetriableError("topic " + list_of(written) + " is still being written to");
+}
+
+Async<> Lead::set_copying(bool is_stopped) {
+  if (state_.attempt.stops_copying == is_stopped) co_return;
+  next_ = successor(state_);
+  next_.attempt.stops_copying = is_stopped;
+  co_await advance();
+  if (is_stopped) co_await await_instances(source_, state_);
+}
+
+Async<> Lead::fence_written_topics() {
+  if (written_.empty()) co_return;
+  if (state_.attempt.fenced_topics != written_) {
+    next_ = successor(state_);
+    next_.attempt.may_be_fenced = true;
+    next_.attempt.fenced_topics = written_;
+    co_await advance();
+  }
+  co_await promotion_.fence(written_);
+}
+
+// The groups can commit no more, so this sees what they will resume from.
+Async<GroupPositions> Lead::find_positions() {
+  const auto groups = co_await list_application_groups(context_.source);
+  auto positions = co_await shared_.positions.look(groups, promotion_.topics());
+  if (const auto names = positions.at_risk(); !names.empty() && !options_.accepted.contains(found::uncommitted.code))
+    throw FatalError("group " + list_of(names) + " has no committed offset, and could skip records: repeat the switch");
+  co_return positions;
+}
+
 Async<> Lead::write_tables() {
   auto describing = describe_writers(context_.source, promotion_.topics());
   auto listing = context_.source.refresh_metadata();
-  auto securing = secure_positions();
-  auto closing = shared_.handover.close();
+  auto closing = close_groups();
   const auto transactions = co_await list_all_transactions(context_.source, mover_->ids());
   if (const auto ids = unfinished_ids(transactions); !ids.empty())
     throw FatalError("transactional id " + list_of(ids) + " does not connect through the proxy");
   mapping::Handover handover{{state_.rank.term.value + 1}, scheduler_.timestamp()};
+  handover.is_term_recent = state_.is_recent;
   handover.transactions = co_await move(transactions);
   co_await listing;
   if (const auto added = topics_left_behind(context_.config, context_.source.metadata(), promotion_.topics());
       !added.empty())
     throw FatalError("topic " + list_of(added) + " was created meanwhile: repeat the switch");
   handover.topics = co_await describing;
-  co_await securing;
-  co_await closing;
 
   const auto tables = mapping::next_tables(*journals_.translation(), handover);
   if (tables.rows() > mapping::Translation::rows_max)
@@ -255,6 +341,12 @@ Async<> Lead::write_tables() {
   const auto content = serialize(mapping::Translation(handover.term, tables).tables());
   tables_ = describe_blob(handover.term, "tables-" + run_.id, content);
   co_await target_.store(*tables_, content);
+  co_await closing;
+}
+
+Async<> Lead::close_groups() {
+  co_await shared_.handover.close();
+  co_await store_groups();
 }
 
 }  // namespace proxy::switching

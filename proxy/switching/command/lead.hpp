@@ -2,6 +2,7 @@
 #include <optional>
 #include <vector>
 
+#include "proxy/mirror/cutover/staged_promotion.hpp"
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/handover/handover.hpp"
 #include "proxy/switching/handover/transaction_listing.hpp"
@@ -18,13 +19,13 @@ struct SwitchContext {
   SwitchOptions options;
   cutover::Context cutover;
   // From the preflight on.
-  ClientWatch clients{source, target.site().client};
   PositionWatch positions{source.site().client};
   std::vector<kafka::Transaction> unmoved = {};  // see used_at_target()
+  ObsoleteCopies deleted = {};                   // see deleted_topics()
   Handover handover{source, target.site().client};
 };
 
-// Takes a switch through its phases, from `prepare` to `commit`, and then promotes the topics.
+// Takes a switch through its phases, from `prepare` to `commit`, and then commits the promotion.
 class Lead {
  public:
   Lead(SwitchContext& context, Presence& presence, cutover::StagedPromotion& promotion);
@@ -36,7 +37,7 @@ class Lead {
   Async<> run();
 
   // Whether a request that changes the clusters for this switch may still be sent.
-  bool may_write() const { return is_leading_ && presence_.is_current(state_); }
+  bool may_write() const { return is_leading_ && is_undecided_(); }
   // Empty before `drain`.
   std::optional<Scheduler::Time> held_since() const { return held_since_; }
 
@@ -52,15 +53,21 @@ class Lead {
   Async<> announce();
   Async<> rehearse();
   Async<> check_clients();
-  Async<> find_groups();
-  Async<> add_placeholders();
+  Async<> remove_obsolete_offsets();
+  Async<> prepare_groups();
+  Async<> learn_subscriptions(Scheduler::Time deadline);
+  Async<> store_groups();
   Async<> settle();
   Async<bool> hold_producers();
   Async<> drain();
   Async<> feed();
   Async<> check_quiet();
-  Async<> secure_positions();
+  Async<> level_copies();
+  Async<> set_copying(bool is_stopped);
+  Async<> fence_written_topics();
+  Async<GroupPositions> find_positions();
   Async<> write_tables();
+  Async<> close_groups();
   Async<std::vector<mapping::Handover::Transaction>> move(std::vector<kafka::Transaction> transactions);
 
   SwitchContext& shared_;
@@ -71,16 +78,17 @@ class Lead {
   Journal &source_, &target_;
   const SwitchOptions& options_;
   cutover::Context& context_;
-  Presence& presence_;
   cutover::StagedPromotion& promotion_;
+  const kafka::SendGuard is_undecided_;
   std::optional<TransactionMover> mover_;
 
   State state_, next_;  // the last that has won, and the one that is being proposed
   bool is_leading_ = false, is_quiet_ = false;
-  std::optional<Blob> fence_, tables_;
+  std::optional<Blob> fence_, tables_, members_;
+  std::set<std::string> written_;  // topics with a producer that the instances do not hold back
   PausedProducers paused_;
   std::set<std::string> starved_;  // transactional ids
-  Scheduler::Time alerted_at_, settled_at_;
+  Scheduler::Time settled_at_;
   std::optional<Scheduler::Time> deadline_;  // of all that clients notice
   std::optional<Scheduler::Time> held_since_;
 };

@@ -6,7 +6,9 @@
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
+#include "proxy/switching/handover/former_fence.hpp"
 #include "proxy/switching/handover/left_fences.hpp"
+#include "proxy/switching/handover/obsolete.hpp"
 #include "proxy/switching/preflight/readiness.hpp"
 
 namespace proxy::switching {
@@ -21,6 +23,9 @@ std::string standby_state_of(Journals& journals, const Journal& other, const Sta
 void judge_members(const Overview& view, const config::Mirror& config, cutover::Report& report) {
   for (const auto& instance : view.standby.empty() ? std::vector<Member>() : view.instances)
     for (const auto& problem : instance.problems) report.refuse(found::replica_problem, {instance.name}, problem);
+  judge_routes(view.instances, report);
+  if (const auto hidden = hidden_topics(view.state); !hidden.empty())
+    report.refuse(found::obsolete, hidden, obsolete_message, obsolete_remedy);
   if (!view.standby.empty()) judge_instances(view.instances, config, report);
   if (view.standby_state == "former" && !view.state.is_former_fenced)
     report.refuse(found::not_fenced, {view.standby}, "is not fenced yet");
@@ -69,6 +74,31 @@ Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report)
   }
 }
 
+// A failover would have these consequences.
+Async<> judge_standby(Command& command, State state, cutover::Report& report) {
+  auto& active = command.journals.of(state.active);
+  const auto& standby = *command.journals.other_than(active);
+  auto clients = co_await inquire(active);
+  const ServiceQuestion question{&active.site(), standby.site(), state.transaction_version, command.principals};
+  const auto service = co_await survey_service(question, clients);
+  judge_service(service, Severity::warning, report);
+  std::set<std::string> deleted;
+  for (const auto& [name, copy] : state.obsolete)
+    if (copy.cluster_id == standby.cluster_id()) deleted.insert(name);
+  if (!deleted.empty())
+    report.warn(found::source_deleted, deleted, "was deleted, and a failover would not serve the standby's copy",
+                "Delete it there, or set `switch.delete_copies_after`");
+}
+
+Async<> judge_former(Journals& journals, State state, cutover::Report& report) {
+  const auto left_behind = co_await find_left_behind(journals, state);
+  if (left_behind) report.findings.add(*left_behind);
+}
+
+bool is_note(const Finding& finding) {
+  return finding.severity == Severity::warning && !finding.is(type_of(assessment::Kind::group_before_start));
+}
+
 }  // namespace
 
 Async<Overview> look_at_switch(Command& command) {
@@ -101,13 +131,18 @@ Async<Overview> look_at_switch(Command& command) {
   try {
     if (view.state.phase == Phase::idle && active != nullptr && active->is_read()) {
       co_await judge_active_topics(journals, *active, view.state, report);
-      if (view.standby_state == "standby") co_await judge_copies(*active, *journals.other_than(*active), report);
+      if (view.standby_state == "former") co_await judge_former(journals, view.state, report);
+      if (view.standby_state == "standby") {
+        auto judging = judge_standby(command, view.state, report);
+        co_await judge_copies(*active, *journals.other_than(*active), report);
+        co_await judging;
+      }
     }
   } catch (const std::runtime_error& error) {
     report.refuse(found::unanswered, {}, std::string("the topics cannot be checked: ") + error.what());
   }
   for (const auto& finding : report.findings.all()) {
-    if (finding.is(type_of(assessment::Kind::late_start)))
+    if (is_note(finding))
       view.notes.push_back(finding);
     else
       view.problems.add(finding);

@@ -17,7 +17,7 @@ struct Overview {
   std::vector<Finding> notes = {};  // true of a healthy deployment too
 };
 
-// Takes a few seconds, and changes nothing.
+// Takes a few seconds. It appends an inquiry to the journal, and changes nothing else.
 Async<Overview> look_at_switch(Command& command);
 
 }  // namespace proxy::switching

@@ -7,21 +7,22 @@
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/command/ending.hpp"
+#include "proxy/switching/handover/former_fence.hpp"
+#include "proxy/switching/handover/obsolete.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
+#include "proxy/switching/journal/formats.hpp"
 
 namespace proxy::switching {
 namespace {
 
 class PlannedSwitch final : public cutover::Operation {
  public:
-  PlannedSwitch(Command& command, Journal& source, Journal& target, SwitchOptions options,
-                cutover::StartMirror start_mirror)
+  PlannedSwitch(Command& command, Journal& source, Journal& target, SwitchOptions options)
       : context_{command,
                  source,
                  target,
                  std::move(options),
-                 {command.run, source.site().mirror, source.site().client, target.site().client,
-                  std::move(start_mirror)}},
+                 {command.run, source.site().mirror, source.site().client, target.site().client, nullptr}},
         run_(command.run),
         report_(run_.report),
         source_(source),
@@ -37,6 +38,7 @@ class PlannedSwitch final : public cutover::Operation {
     }
     if (state_.active == target_.cluster_id()) {
       report_.advice = "The clients already use " + target_.address() + ".";
+      if (source_.is_read() && state_.former == source_.cluster_id()) co_await report_left_behind();
       co_return;
     }
     if (!source_.is_read()) throw FatalError(source_.address() + " does not respond. If it is lost, use --failover");
@@ -49,6 +51,8 @@ class PlannedSwitch final : public cutover::Operation {
     else if (state_.rank.term.value == mapping::Term::max)
       report_.refuse(found::term_limit, {}, "these clients have been through the most switches possible, 255",
                      "Move them off the proxy, run `mirrorpid switch end`, and enter again");
+    else if (const auto hidden = hidden_topics(state_); !hidden.empty())
+      report_.refuse(found::obsolete, hidden, obsolete_message, obsolete_remedy);
     else
       co_await assess();
     report_.findings = with_overrides(report_.findings, options_.accepted);
@@ -67,23 +71,28 @@ class PlannedSwitch final : public cutover::Operation {
     report_.topics.clear();
     report_.active_groups.clear();
     report_.advice.clear();
-    Ending ending(context_, *presence_, *lead_, [this] { promotion_.reset(); });
-    const bool is_concluded =
-        co_await finishes_within(journals.scheduler(), conclusion_patience, ending.conclude(failure));
+    auto findings = report_.findings.all();  // the lead has waited for those groups
+    if (!options_.accepted.contains(found::subscription_unknown.code))
+      std::erase_if(findings, [](const Finding& one) { return one.is(found::subscription_unknown); });
+    report_.findings = Findings(std::move(findings));
+    Ending ending(context_, *presence_, *lead_, promotion_);
+    co_await ending.run(failure);
     co_await presence_->leave();
-    ending.report_outcome(failure, is_concluded);
-    if (failure.empty()) co_return;
-    // The promotion was finished without its source, which leaves out topics that have no leader.
-    const auto unchecked = co_await failure_of(target_, lease, report_unfinished(target_, report_));
-    if (!unchecked.empty()) report_.refuse(found::unanswered, {}, "the topics cannot be checked: " + unchecked);
+    co_await ending.report_outcome(failure);
   }
 
  private:
-  // The command waits this long for the switch to end, and then leaves the rest to the instances.
-  static constexpr std::chrono::seconds conclusion_patience{40};
+  // A script that repeats the command must not take the repetition for a success.
+  Async<> report_left_behind() {
+    const auto left_behind = co_await find_left_behind(context_.command.journals, state_);
+    if (left_behind) report_.findings.add(*left_behind);
+  }
 
   Async<> assess() {
-    promotion_ = cutover::make_staged_promotion(context_.cutover, [this] { return lead_ && lead_->may_write(); });
+    // No client waits for these steps, and on a busy machine they take many times as long.
+    run_.extend_timeout(std::chrono::milliseconds(200) * std::ssize(source_.site().client.metadata().topics));
+    run_.restart_timeout();
+    promotion_.emplace(context_.cutover, [this] { return lead_ && lead_->may_write(); });
     try {
       co_await promotion_->plan();
       run_.restart_timeout();
@@ -108,19 +117,24 @@ class PlannedSwitch final : public cutover::Operation {
       return std::ranges::any_of(instance.mechanisms, [](const std::string& one) { return one.starts_with("SCRAM-"); });
     };
     const auto& facts = promotion_->facts();
-    cutover::Topics topics;
-    for (const auto& topic : facts.topics)
-      if (topic.source.exists()) topics.push_back(topic.topic);
-    const auto clients = co_await context_.clients.look(topics);
+    const auto& command = context_.command;
+    const auto clients = co_await look_at_clients(source_);
+    const ServiceQuestion question{&source_.site(), target_.site(), state_.transaction_version, command.principals};
+    auto serving = survey_service(question, clients);
     const bool has_scram = std::ranges::any_of(clients.instances, uses_scram);
-    auto surveyed = co_await survey(context_.cutover, topics, context_.positions, has_scram);
-    surveyed.proxied_producers = clients.seen.producers;
+    auto surveyed = co_await survey(context_.cutover, facts, options_, context_.positions, has_scram);
+    const auto service = co_await serving;
+    surveyed.proxied_producers = clients.seen.connected_producers;
+    for (const auto& login : command.principals.logins) surveyed.tested_users.insert(login.first);
     surveyed.last_attempt = state_.attempt;
-    surveyed.last_attempt_end = source_.state_written_at();
+    if (const auto& blob = state_.attempt.standby_transactions)
+      surveyed.standby_transactions = parse_checksums(command.journals.find(*blob).value_or(""));
     context_.unmoved = used_at_target(surveyed);
+    context_.deleted = deleted_topics(facts, surveyed);
     for (const auto& finding : options_.known.all()) report_.findings.add(finding);
     judge_clients(clients, context_.cutover.config, target_.cluster_id(), options_, report_);
-    judge_clusters(state_, facts, surveyed, clients, options_, report_);
+    judge_service(service, Severity::problem, report_);
+    judge_clusters(facts, surveyed, clients, report_);
 
     std::set<std::string> names;
     for (const auto& instance : clients.instances) names.insert(instance.name);
@@ -128,15 +142,14 @@ class PlannedSwitch final : public cutover::Operation {
     for (const auto& one : clients.groups) members += one.description.members.size();
     using cutover::count_of;
     report_.plan = {
-        fmt::format("rebalance {}: wait at most {:g} s for the commits of {}, held by {}: {}",
-                    count_of(clients.groups.size(), "group"), std::chrono::duration<double>(options_.settle).count(),
+        fmt::format("prepare {} with {} at the destination, served by {}: {}", count_of(clients.groups.size(), "group"),
                     count_of(members, "member"), count_of(names.size(), "instance"), list_of(names)),
         fmt::format("hold the clients between two transactions, for at most {:g} s",
                     std::chrono::duration<double>(options_.timeout).count()),
-        fmt::format("fence {} at the source, copy the last records, and move {} and {}",
-                    count_of(promotion_->topics().size(), "topic"), count_of(facts.groups.groups.size(), "group"),
+        fmt::format("copy the last records of {}, and move {} and {}", count_of(promotion_->topics().size(), "topic"),
+                    count_of(facts.groups.groups.size(), "group"),
                     count_of(surveyed.source.transactions.size() - context_.unmoved.size(), "transactional id")),
-        "send all clients to " + target_.address() + ". This cannot be cancelled"};
+        "send all clients to " + target_.address() + ", and fence the source. This cannot be cancelled"};
   }
 
   SwitchContext context_;
@@ -146,16 +159,14 @@ class PlannedSwitch final : public cutover::Operation {
   const SwitchOptions& options_;
   State state_;
   std::optional<Presence> presence_;
-  std::unique_ptr<cutover::StagedPromotion> promotion_;
+  std::optional<cutover::StagedPromotion> promotion_;
   std::optional<Lead> lead_;
 };
 
 }  // namespace
 
-std::unique_ptr<cutover::Operation> make_switch(Command& command, Journal& target, SwitchOptions options,
-                                                cutover::StartMirror start_mirror) {
-  return std::make_unique<PlannedSwitch>(command, *command.journals.other_than(target), target, std::move(options),
-                                         std::move(start_mirror));
+std::unique_ptr<cutover::Operation> make_switch(Command& command, Journal& target, SwitchOptions options) {
+  return std::make_unique<PlannedSwitch>(command, *command.journals.other_than(target), target, std::move(options));
 }
 
 }  // namespace proxy::switching

@@ -6,6 +6,7 @@
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/cutover/own_settings.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
+#include "proxy/switching/handover/former_fence.hpp"
 #include "proxy/switching/handover/handover.hpp"
 #include "proxy/switching/handover/left_fences.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
@@ -15,7 +16,7 @@
 namespace proxy::switching {
 namespace {
 
-constexpr std::chrono::seconds conclusion_step_timeout{90};
+constexpr std::chrono::seconds conclusion_step_timeout{90}, tidying_timeout{30};
 
 bool is_never_interrupted() {
   return false;
@@ -78,11 +79,10 @@ Async<> Conclusion::step(State state, std::string reason) {
   if (state.phase == Phase::cancel) {
     co_await lift_fence(state);
   } else if (state.phase == Phase::cleanup) {
-    co_await return_topics(state);
     co_await release_groups(state);
+    co_await return_topics(state);
   } else if (state.phase == Phase::open && state.attempt.groups) {
-    co_await journals_.scheduler().sleep(member_heartbeat_time);  // then all have rejoined, or know that they have to
-    next = rejoined(state, std::nullopt);
+    co_return co_await await_groups(state);
   } else if (state.phase == Phase::open) {
     auto dropping = drop_copied_defaults(state);
     co_await release_groups(state);
@@ -97,17 +97,31 @@ Async<> Conclusion::step(State state, std::string reason) {
   co_await journals_.advance(next);
 }
 
+Async<> Conclusion::await_groups(State state) {
+  Async<> fencing;  // the next step between switches repeats it if it fails or has not ended
+  if (!state.is_former_fenced && journals_.find(state.former) != nullptr)
+    fencing = fence_former(journals_, presence_, state);
+  Rejoining rejoining(journals_, state);
+  std::vector<Async<Rejoining::Outcome>> waiting;
+  for (auto& group : journals_.prepared_groups(state.attempt))
+    waiting.push_back(rejoining.await_carried(std::move(group)));
+  co_await gather(std::move(waiting));
+  co_await rejoining.end(std::nullopt);
+}
+
 // A placeholder leaves after the instances have stopped carrying members, so a late one keeps no partition that is
 // another's by then. One that cannot be removed expires.
 Async<> Conclusion::release_groups(State state) {
   auto* to = journals_.find(state.attempt.to);
   if (to == nullptr) co_return;
   if (state.attempt.to == state.active) co_await failure_of(*to, lease, await_instances(*to, state));
-  const auto failure = co_await failure_of(*to, rejoin_max, remove_placeholders(to->site().client));
+  auto releasing = release_groups_at(to->site().client, journals_.prepared_groups(state.attempt));
+  const auto failure = co_await failure_of(*to, tidying_timeout, std::move(releasing));
   if (!failure.empty()) log::warn("some groups may keep a placeholder until its session expires: " + failure);
 }
 
-// It needs only the source, whose journal has the topics' own settings.
+// It needs only the source, whose journal has the topics' own settings. The other topics have only the fence's owner,
+// which return_topics() removes while the clients run.
 Async<> Conclusion::lift_fence(State state) {
   auto targets = noted_fence(journals_, state.attempt.fence);
   // The topic records at the other cluster have them too.
@@ -115,6 +129,8 @@ Async<> Conclusion::lift_fence(State state) {
 
   auto& source = journals_.of(state.attempt.from).site().client;
   co_await source.refresh_metadata();
+  if (const auto& fenced = state.attempt.fenced_topics; !fenced.empty())
+    std::erase_if(*targets, [&](const cutover::Fence::Target& target) { return !fenced.contains(target.name); });
   for (auto& target : *targets) {
     const auto listed = source.metadata().topics.find(target.name);
     target.partitions = listed == source.metadata().topics.end() ? 0 : listed->second.partitions();
@@ -172,7 +188,8 @@ Async<> Conclusion::finish_promotions(State state) {
 }
 
 Async<> Conclusion::drop_copied_defaults(State state) {
-  const auto failure = co_await failure_of(journals_.of(state.active), rejoin_max, drop_settings(state, std::nullopt));
+  const auto failure =
+      co_await failure_of(journals_.of(state.active), tidying_timeout, drop_settings(state, std::nullopt));
   if (!failure.empty()) log::warn("some topics keep the former cluster's defaults as their own settings: " + failure);
 }
 
@@ -185,48 +202,6 @@ Async<> Conclusion::drop_settings(State state, std::optional<std::set<std::strin
   auto promoted = co_await listing;
   if (topics) std::erase_if(promoted, [&](const std::string& name) { return !topics->contains(name); });
   co_await cutover::drop_redundant_settings(active.site().client, promoted, presence_.guard(state));
-}
-
-// The promoted topics' records get the settings first, because `reverse` restores them from there.
-Async<> Conclusion::fence_former(State state) {
-  auto& former = journals_.of(state.former).site();
-  auto& active = journals_.of(state.active).site().client;
-  co_await former.client.refresh_metadata();
-  TopicRecords promotions(active, former.mirror.name), reversals(former.client, former.mirror.name);
-  co_await cutover::read_records(promotions);
-  co_await cutover::read_records(reversals);
-
-  cutover::Fence::Targets targets;
-  const auto records = promotions.all();
-  const auto topics = former.client.metadata().topics;
-  for (const auto& [name, record] : records) {
-    const auto topic = topics.find(name);
-    if (!record || record->state != TopicRecord::State::promoted || record->source_cluster_id != state.former ||
-        topic == topics.end() || topic->second.id != record->source_topic_id ||
-        is_superseded(*record, reversals.find(name)))
-      continue;
-    const auto config = co_await former.client.describe_config(name);
-    auto noted = *record;
-    noted.unfenced = cutover::unfenced_state(config, record->unfenced, false, false);
-    if (noted != *record) {
-      const auto stored = co_await promotions.replace(name, record, noted);
-      if (stored != TopicRecords::Stored::yes) throw RetriableError("the record of topic " + name + " is changing");
-    }
-    auto original = *noted.unfenced;
-    original.has_owner = original.has_acl = false;  // those of an interrupted switch may be missing, and are not needed
-    targets.push_back({name, topic->second.partitions(), "", fence_owner(state.active, name), original});
-  }
-
-  const auto content = serialize(targets);
-  auto next = successor(state);
-  next.attempt.fence = describe_blob(state.rank.term, "fence-" + state.attempt.id, content);
-  co_await journals_.of(state.former).store(*next.attempt.fence, content);
-
-  cutover::Fence fence(former.client, [&](const std::string&) { return presence_.guard(state); });
-  co_await fence.refuse_records(targets);
-  co_await fence.refuse_markers(targets);
-  next.is_former_fenced = true;
-  co_await journals_.advance(next);
 }
 
 }  // namespace proxy::switching

@@ -30,9 +30,6 @@ class Conclusion {
   // std::runtime_error if it has to be repeated.
   Async<> step(State state, std::string reason);
 
-  // After a failover: fences the former cluster, and records that. Throws in the same way.
-  Async<> fence_former(State state);
-
   // Promotes the copies at `to` without their source, and returns what the failover reports. A topic with an
   // unavailable partition is left to finish_promotions().
   Async<cutover::Report> promote_copies(Journal& from, Journal& to, std::string source_id);
@@ -40,6 +37,7 @@ class Conclusion {
   Async<> finish_promotions(State state);
 
  private:
+  Async<> await_groups(State state);
   Async<> release_groups(State state);
   Async<> lift_fence(State state);
   Async<> return_topics(State state);

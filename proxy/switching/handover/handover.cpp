@@ -1,10 +1,8 @@
 #include "proxy/switching/handover/handover.hpp"
 
 #include <algorithm>
-#include <utility>
 
-#include "proxy/filters/switch/client_usage.hpp"
-#include "proxy/switching/handover/transaction_listing.hpp"
+#include "proxy/base/log.hpp"
 
 namespace proxy::switching {
 
@@ -12,41 +10,89 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Async<> remove_if_present(kafka::Client& cluster, kafka::Group group) {
-  if (group.is_empty || group.type != kafka::GroupType::classic) co_return;
-  const auto description = co_await cluster.describe_group(group);
-  if (std::ranges::any_of(description.members, kafka::is_placeholder)) co_await cluster.remove_placeholder(group.id);
+Async<> release_group(kafka::Client& cluster, PreparedGroup prepared_group) {
+  const kafka::Group group{prepared_group.id};
+  const auto there = co_await cluster.describe_group(group);
+  auto ids = unused_ids(prepared_group, there);
+  if (std::ranges::any_of(there.members, kafka::is_placeholder)) co_await cluster.remove_placeholder(group.id, ids);
 }
 
 }  // namespace
 
-Async<> Handover::find_groups() {
-  auto& source = journal_.site().client;
-  const auto active = co_await find_application_groups(source);
-  const auto transactions = co_await list_transactions(source);
-  std::set<std::string> transactional_ids;
-  for (const auto& one : transactions) transactional_ids.insert(one.id);
-  for (const auto& one : active) {
-    groups_[one.group.id] = {one.group, one.description, is_exactly_once_streams(one, transactional_ids)};
-    if (!one.description.protocol.name.empty()) waiting_.push_back(one.group.id);
+Async<> Handover::begin(Settings settings) {
+  settings_ = std::move(settings);
+  co_await look();
+  for (const auto& entry : groups_)
+    for (const auto& member : entry.second.old.members) history_.first.insert(member_hash(member.id));
+  began_at_ = scheduler_.now();
+  listening_ = listen();
+}
+
+// An instance repeats its news in several heartbeats.
+Async<> Handover::listen() {
+  for (;; co_await scheduler_.sleep(50ms)) {
+    history_.held = still_held(groups_, history_.held);
+    for (auto& instance : journal_.members(running_silence)) {
+      history_.held.merge(instance.news.held);
+      history_.heard.merge(instance.news.heard);
+      history_.left.merge(instance.news.left);
+    }
   }
 }
 
-Async<> Handover::add_placeholders(std::chrono::milliseconds session_timeout, kafka::SendGuard guard) {
-  constexpr std::size_t connections_max = 250;
-  std::vector<std::string> ids;
-  for (; !waiting_.empty() && ids.size() < connections_max; waiting_.pop_back()) ids.push_back(waiting_.back());
-  auto adding = cutover::for_each(
-      ids, [&](const std::string& id) { return add_placeholder(groups_.at(id), session_timeout, guard); });
-  co_await adding;
+Async<> Handover::look() {
+  auto active = co_await find_application_groups(journal_.site().client);
+  std::map<std::string_view, const kafka::GroupDescription*> described;
+  for (const auto& one : active) described[one.group.id] = &one.description;
+  const kafka::GroupDescription empty;
+  for (auto& [id, group] : groups_) {
+    if (revoking_) note_expelled(group, described.contains(id) ? *described.at(id) : empty, history_);
+    group.old = {};
+  }
+  for (auto& one : active) {
+    auto& group = groups_.try_emplace(one.group.id, MovingGroup{one.group}).first->second;
+    group.group = one.group;
+    if (!one.description.protocol.name.empty()) group.protocol = one.description.protocol;
+    group.old = std::move(one.description);
+  }
 }
 
-Async<> Handover::add_placeholder(MovingGroup& group, std::chrono::milliseconds session_timeout,
-                                  kafka::SendGuard guard) {
+std::chrono::milliseconds Handover::lifetime() const {
+  return settings_.settle + settings_.timeout + rejoin_time(settings_.settle) + 30s;
+}
+
+// ---- Placeholders and reserved ids
+
+void Handover::start_placeholders() {
+  for (auto& [id, group] : groups_)
+    if (group.lacks_placeholder() && !group.protocol.name.empty() && !adding_.contains(id))
+      adding_[id] = add_placeholder(group);
+}
+
+Async<> Handover::add_placeholders(Scheduler::Time deadline) {
+  for (;; co_await scheduler_.sleep(100ms)) {
+    co_await look();
+    start_placeholders();
+    const auto is_waiting = [&](const auto& entry) {
+      return entry.second.lacks_placeholder() && (adding_.contains(entry.first) || scheduler_.now() < deadline);
+    };
+    if (std::ranges::none_of(groups_, is_waiting)) break;
+  }
+  co_await await_placeholders();
+}
+
+// The tasks outlive a caller that is cancelled, so it must not await them.
+Async<> Handover::await_placeholders() {
+  while (!std::ranges::all_of(adding_, [](const auto& entry) { return entry.second.is_done(); }))
+    co_await scheduler_.sleep(10ms);
+}
+
+// A placeholder sends no heartbeats, so its session has to outlast the switch.
+Async<> Handover::add_placeholder(MovingGroup& group) {
+  const auto permit = co_await joining_.acquire(1);
   try {
-    co_await target_.add_placeholder(group.group.id, group.old.protocol, session_timeout, guard);
-    group.has_placeholder = true;
-    group.obstacle.clear();
+    const auto session = std::min<std::chrono::milliseconds>(lifetime() + 2min, 5min);
+    group.placeholder = co_await target_.add_placeholder(group.group.id, group.protocol, session, settings_.guard);
     co_return;
   } catch (const kafka::Error& error) {
     group.obstacle = std::string("the destination has refused a placeholder: ") + error.what();
@@ -59,97 +105,145 @@ Async<> Handover::add_placeholder(MovingGroup& group, std::chrono::milliseconds 
   }
 }
 
-bool Handover::needs_alert() const {
-  return std::ranges::any_of(groups_,
-                             [](const auto& entry) { return entry.second.group.type != kafka::GroupType::classic; });
+Async<> Handover::await_heard() {
+  const auto has_silent_member = [this](const auto& entry) {
+    return std::ranges::any_of(entry.second.old.members,
+                               [this](const auto& member) { return history_.is_silent(member_hash(member.id)); });
+  };
+  const auto deadline =
+      began_at_ + std::max<std::chrono::milliseconds>(settings_.settle, member_heartbeat_time) + 2 * heartbeat_interval;
+  while (scheduler_.now() < deadline && std::ranges::any_of(groups_, has_silent_member))
+    co_await scheduler_.sleep(50ms);
 }
 
-// The instances let nobody join from now on, so the members are those that the coordinators have at the beginning.
-Async<> Handover::await_held(Scheduler::Time deadline) {
-  auto& scheduler = target_.scheduler();
-  const auto active = co_await find_application_groups(journal_.site().client);
-  for (auto& entry : groups_) entry.second.old = {};
-  for (const auto& one : active) {
-    auto& group = groups_.try_emplace(one.group.id, MovingGroup{one.group}).first->second;
-    group.group = one.group;
-    group.old = one.description;
+// A coordinator keeps reserved ids only in its memory, so they are gone if a leader of this topic changes.
+Async<std::vector<kafka::Leader>> Handover::find_coordinators() {
+  try {
+    const auto topic = co_await target_.topic("__consumer_offsets", kafka::Freshness::refreshed);
+    co_return topic.leaders;
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unknown_topic_or_partition && !error.is_authorization_failure()) throw;
   }
-  std::set<std::uint64_t> held;
-  for (auto next_look = scheduler.now() + 1s;; co_await scheduler.sleep(20ms)) {
-    if (scheduler.now() >= next_look) {
-      std::vector<Async<>> looking;
-      for (auto& entry : groups_)
-        if (!entry.second.late.empty()) looking.push_back(forget_departed(entry.second));
-      for (auto& one : looking) co_await one;
-      next_look = scheduler.now() + 1s;
+  co_return std::vector<kafka::Leader>();
+}
+
+// Two spare ids are for members that join meanwhile, which would otherwise need a request while clients are held.
+Async<> Handover::reserve_ids() {
+  coordinators_ = co_await find_coordinators();
+  std::vector<Async<>> reserving;
+  for (auto& entry : groups_) reserving.push_back(reserve_ids(entry.second, dynamic_members(entry.second) + 2));
+  for (auto& one : reserving) co_await one;
+}
+
+Async<> Handover::reserve_ids(MovingGroup& group, std::size_t count) {
+  try {
+    while (group.is_carried() && group.reserved_ids.size() < count) {
+      auto id = co_await target_.reserve_member_id(group.group.id, group.protocol, lifetime(), settings_.guard);
+      group.reserved_ids.push_back(std::move(id));
     }
-    held = still_held(groups_, held);
-    for (auto& instance : journal_.members(running_silence)) held.merge(instance.held);
-    bool are_all_held = true;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    group.obstacle = std::string("the destination has refused to reserve a member id: ") + error.what();
+  }
+}
+
+PreparedGroups Handover::prepared_groups() const {
+  PreparedGroups all;
+  for (const auto& [id, group] : groups_) {
+    if (!group.placeholder) continue;
+    auto& one = all.emplace_back(PreparedGroup{id, *group.placeholder, {}, group.reserved_ids});
+    if (closed_.contains(id)) one = closed_.at(id);
+  }
+  return all;
+}
+
+// ---- Up to the decision
+
+// Streams does not commit during a rebalance, which cannot end once some of its members wait in a commit.
+bool Handover::is_settled(const MovingGroup& group, const std::set<std::string>& transactional_ids) const {
+  if (group.is_carried())
+    return group.old.is_stable || group.old.members.empty() || !is_exactly_once_streams(group, transactional_ids);
+  if (group.lacks_placeholder() && !revoking_->contains(member_hash(group.group.id)))
+    return false;  // it has just begun
+  return std::ranges::all_of(group.late,
+                             [this](const auto& entry) { return history_.is_silent(member_hash(entry.first)); });
+}
+
+Async<> Handover::await_settled(Scheduler::Time deadline, std::set<std::string> transactional_ids) {
+  revoking_ = revoking_groups(groups_);
+  for (auto next_look = scheduler_.now();; co_await scheduler_.sleep(20ms)) {
+    if (scheduler_.now() >= next_look) {
+      co_await look();
+      start_placeholders();
+      next_look = scheduler_.now() + 250ms;
+    }
+    bool are_settled = true;
     for (auto& entry : groups_) {
-      entry.second.late = late_members(entry.second, held);
-      are_all_held = are_all_held && entry.second.late.empty();
+      entry.second.late = late_members(entry.second, history_);
+      are_settled = are_settled && is_settled(entry.second, transactional_ids);
     }
-    if (are_all_held || scheduler.now() >= deadline) co_return;
+    if (are_settled || scheduler_.now() >= deadline) co_return;
   }
-}
-
-// A held member sends no heartbeats. It stays even if its session expires, because nobody can take its partitions.
-Async<> Handover::forget_departed(MovingGroup& group) {
-  const auto current = co_await journal_.site().client.describe_group(group.group);
-  std::erase_if(group.old.members, [&](const kafka::GroupMember& member) {
-    return group.late.contains(member.id) &&
-           std::ranges::count(current.members, member.id, &kafka::GroupMember::id) == 0;
-  });
 }
 
 Async<> Handover::close() {
+  co_await await_placeholders();
+  auto finding = find_coordinators();
+  co_await look();
+  const auto coordinators = co_await finding;
   std::vector<Async<>> closing;
-  for (auto& entry : groups_) closing.push_back(close(entry.second));
-  for (auto& one : closing) co_await one;
-  limit_carried_members(groups_, ClientUsage::held_max);
-}
-
-Async<> Handover::close(MovingGroup& group) {
-  if (group.is_deferred) group.old = co_await journal_.site().client.describe_group(group.group);
-  if (!group.carries_members()) co_return;
-  const auto there = co_await target_.describe_group(group.group);
-  if (there.members.size() != 1 || !is_placeholder(there.members.front()))
-    group.obstacle = "its placeholder is no longer the only member at the destination";
-}
-
-// Fetch responses stay empty if a group is not clean, so such a group gets only the time for one heartbeat.
-Async<> Handover::await_return(Scheduler::Time opened_at) {
-  std::vector<Async<>> waiting;
   for (auto& entry : groups_)
-    waiting.push_back(
-        await_return(entry.second, opened_at + (entry.second.is_clean() ? rejoin_max : member_heartbeat_time)));
+    if (entry.second.placeholder) closing.push_back(close(entry.second, coordinators != coordinators_));
+  for (auto& one : closing) co_await one;
+  coordinators_ = coordinators;
+  // A hold can outlast a short session, because it holds the heartbeats too.
+  for (auto& entry : groups_) entry.second.late.insert(entry.second.expelled.begin(), entry.second.expelled.end());
+}
+
+// prepared() hands out the ids that were reserved last.
+Async<> Handover::close(MovingGroup& group, bool may_have_lost_ids) {
+  auto reserving = reserve_ids(group, dynamic_members(group) + (may_have_lost_ids ? group.reserved_ids.size() : 0));
+  const kafka::Group classic{group.group.id};
+  const auto there = co_await target_.describe_group(classic);
+  co_await reserving;
+  if (there.members.size() != 1 || there.members.front().id != group.placeholder->member_id)
+    group.obstacle = "its placeholder is no longer the only member at the destination";
+  if (group.is_carried()) group.late = late_members(group, history_);
+  closed_[group.group.id] = prepared(group, history_);
+}
+
+// ---- After it
+
+Async<> Handover::await_return(Rejoining& rejoining) {
+  listening_ = {};
+  std::vector<Async<>> waiting;
+  for (auto& entry : groups_) waiting.push_back(await_return(entry.second, rejoining));
   for (auto& one : waiting) co_await one;
 }
 
-Async<> Handover::await_return(MovingGroup& group, Scheduler::Time deadline) {
-  auto& scheduler = target_.scheduler();
-  for (;; co_await scheduler.sleep_until(scheduler.next_tick(50ms))) {
-    group.has_returned = false;
-    try {
-      const auto there = co_await target_.describe_group(group.group);
-      group.has_returned = has_rebalanced(group, there);
-      if (std::ranges::any_of(there.members, kafka::is_placeholder) && have_carried_members_joined(group, there))
-        co_await target_.remove_placeholder(group.group.id);
-    } catch (const kafka::Error& error) {
-      if (scheduler.now() >= deadline) log::warn(error.what());
-    }
-    if (group.has_returned || scheduler.now() >= deadline) break;
+Async<> Handover::await_return(MovingGroup& group, Rejoining& rejoining) {
+  if (group.placeholder) {
+    const auto outcome = co_await rejoining.await_carried(closed_.at(group.group.id));
+    group.has_returned = outcome.is_released;
+    for (const auto& member : group.old.members)
+      if (outcome.late.contains(member_hash(member.id))) group.late[member.id] = name_of(member, group.group);
   }
-  // librdkafka has commits with the former member id waiting behind its JoinGroup and SyncGroup, so it stays carried.
-  if (group.has_returned && group.carries_members()) co_await scheduler.sleep(2s);
+  if (group.is_carried()) co_return;
+  MemberHashes members;
+  for (const auto& member : group.old.members)
+    if (const auto hash = member_hash(member.id); !history_.is_silent(hash) && !history_.left.contains(hash))
+      members.insert(hash);
+  group.has_returned = co_await rejoining.await_any(group.group, members);
 }
 
-Async<> remove_placeholders(kafka::Client& cluster) {
+Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups) {
   const auto listing = co_await cluster.list_groups();
-  auto removing =
-      cutover::for_each(listing.groups, [&](const kafka::Group& group) { return remove_if_present(cluster, group); });
-  co_await removing;
+  std::map<std::string, PreparedGroup> by_id;
+  for (const auto& group : listing.groups)
+    if (!group.is_empty && group.type == kafka::GroupType::classic) by_id[group.id] = {group.id};
+  for (auto& group : groups) by_id[group.id] = std::move(group);
+  auto releasing = cutover::for_each(by_id, [&](const auto& entry) { return release_group(cluster, entry.second); });
+  co_await releasing;
 }
 
 }  // namespace proxy::switching

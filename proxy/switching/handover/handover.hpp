@@ -1,47 +1,75 @@
 #pragma once
 #include <chrono>
-#include <vector>
+#include <set>
+#include <string>
 
 #include "proxy/switching/handover/handover_rules.hpp"
+#include "proxy/switching/handover/rejoining.hpp"
 
 namespace proxy::switching {
 
-// Takes the groups of a planned switch through one rebalance, from the source to the target. The instances apply
-// filters/switch/group_rules.hpp to the members' requests.
+// Prepares the groups of a planned switch at the target, and follows their members up to the decision. The instances
+// apply filters/switch/group_rules.hpp to the members' requests.
 class Handover {
  public:
-  Handover(Journal& source, kafka::Client& target) : journal_(source), target_(target) {}
+  struct Settings {
+    std::chrono::milliseconds settle, timeout;  // the command's
+    kafka::SendGuard guard;
+  };
 
-  // ---- In `prepare`
-  Async<> find_groups();
-  bool lacks_placeholders() const { return !waiting_.empty(); }
-  // Adds some of them. A group that refuses its placeholder moves without one.
-  Async<> add_placeholders(std::chrono::milliseconds session_timeout, kafka::SendGuard guard);
-  // Members of the newer protocols learn with their next heartbeat to send them more often.
-  bool needs_alert() const;
+  Handover(Journal& source, kafka::Client& target)
+      : journal_(source), target_(target), scheduler_(target.scheduler()), joining_(scheduler_, 250) {}
 
-  // In `settle`: until all members are held.
-  Async<> await_held(Scheduler::Time deadline);
+  // ---- In `prepare`, which no client notices
+  // Once all instances report what they hear.
+  Async<> begin(Settings settings);
+  // Until each classic group has a placeholder or an obstacle, for which it has to be seen stable once.
+  Async<> add_placeholders(Scheduler::Time deadline);
+  // Until every member has been heard, at most for --settle since begin().
+  Async<> await_heard();
+  Async<> reserve_ids();
+
+  // In `settle`: until the members that cannot be carried are held, and Streams can end its transactions.
+  Async<> await_settled(Scheduler::Time deadline, std::set<std::string> transactional_ids);
   // In `hold`: decides which members are carried.
   Async<> close();
-  // In `open`: removes each placeholder once the carried members have joined, and waits for the rebalance.
-  Async<> await_return(Scheduler::Time opened_at);
+  // In `open`: until all groups have returned, or their time has passed.
+  Async<> await_return(Rejoining& rejoining);
 
   const MovingGroups& groups() const { return groups_; }
+  // The groups with a placeholder. Before close(), all their ids are spare.
+  PreparedGroups prepared_groups() const;
 
  private:
-  Async<> add_placeholder(MovingGroup& group, std::chrono::milliseconds session_timeout, kafka::SendGuard guard);
-  Async<> forget_departed(MovingGroup& group);
-  Async<> close(MovingGroup& group);
-  Async<> await_return(MovingGroup& group, Scheduler::Time deadline);
+  Async<> listen();
+  Async<> look();
+  void start_placeholders();
+  Async<> await_placeholders();
+  Async<> add_placeholder(MovingGroup& group);
+  Async<> reserve_ids(MovingGroup& group, std::size_t count);
+  bool is_settled(const MovingGroup& group, const std::set<std::string>& transactional_ids) const;
+  Async<std::vector<kafka::Leader>> find_coordinators();
+  Async<> close(MovingGroup& group, bool may_have_lost_ids);
+  Async<> await_return(MovingGroup& group, Rejoining& rejoining);
+  // For which the target has to remember what is prepared there.
+  std::chrono::milliseconds lifetime() const;
 
   Journal& journal_;
   kafka::Client& target_;
+  Scheduler& scheduler_;
+  Settings settings_{};
+  Scheduler::Time began_at_;
   MovingGroups groups_;
-  std::vector<std::string> waiting_;  // for their placeholders
+  MemberHistory history_;
+  std::optional<std::set<std::uint64_t>> revoking_;  // when `settle` began
+  std::vector<kafka::Leader> coordinators_;          // at the target, before the ids were reserved
+  std::map<std::string, PreparedGroup> closed_;      // by id
+  Semaphore joining_;                                // each placeholder takes a connection while it joins
+  std::map<std::string, Async<>> adding_;            // placeholders, by group
+  Async<> listening_;
 };
 
-// Of whichever switch.
-Async<> remove_placeholders(kafka::Client& cluster);
+// Removes the groups' placeholders and unused ids, and the placeholders of any other switch.
+Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups);
 
 }  // namespace proxy::switching

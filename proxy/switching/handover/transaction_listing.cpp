@@ -1,7 +1,10 @@
 #include "proxy/switching/handover/transaction_listing.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
+#include "codec/crc32c.hpp"
 #include "proxy/copy/model/errors.hpp"
 
 namespace proxy::switching {
@@ -43,6 +46,17 @@ Async<std::vector<kafka::Transaction>> list_all_transactions(kafka::Client& sour
   const auto afterwards = co_await confirm_coordinators(source);
   if (afterwards != coordinators) throw RetriableError("a transaction coordinator of the source has moved");
   co_return transactions;
+}
+
+std::uint32_t checksum_of(const kafka::Transaction& transaction) {
+  return codec::crc32c(std::as_bytes(std::span(transaction.id)));
+}
+
+// The coordinator raises the epoch too, when it aborts a transaction that a failover has left open.
+std::uint32_t usage_checksum_of(const kafka::Transaction& transaction) {
+  const auto text = fmt::format("{}|{}|{}|{}", transaction.id, transaction.producer.producer_id, transaction.start_time,
+                                transaction.start_time < 0 ? transaction.producer.epoch : 0);
+  return codec::crc32c(std::as_bytes(std::span(text)));
 }
 
 std::set<std::string> unfinished_ids(const std::vector<kafka::Transaction>& transactions) {

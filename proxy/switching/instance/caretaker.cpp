@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "codec/cluster_identity.hpp"
+#include "proxy/switching/handover/former_fence.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
 
 namespace proxy::switching {
@@ -16,17 +17,20 @@ Caretaker::Caretaker(Journals& journals, Presence& presence, Member& self)
       self_(self),
       scheduler_(journals.scheduler()),
       conclusion_(journals, presence),
+      upkeep_(journals, presence),
       supervising_(supervise()) {}
 
 bool Caretaker::is_in_charge(const State& state) {
   const auto* journal = journals_.find(coordinating_cluster(state));
-  if (journal == nullptr || !journals_.damage().empty()) return false;
+  if (self_.is_retired || journal == nullptr || !journals_.damage().empty()) return false;
   // The state may have come from the other journal, ahead of its command's heartbeat in this one.
   if (!journal->state() || journal->state()->rank < state.rank) return false;
   const auto members = journal->members(takeover_silence);
   const auto precedes = [&](const Member& other) {
     if (!other.is_instance) return other.id == state.attempt.id && state.phase != Phase::idle;
-    return other.id < self_.id && (self_.standby.empty() || !other.standby.empty());
+    // An earlier release would wait for a retired instance.
+    return !other.is_retired && !other.is_outdated() && other.id < self_.id &&
+           (self_.standby.empty() || !other.standby.empty());
   };
   return std::ranges::count(members, self_.id, &Member::id) > 0 && std::ranges::none_of(members, precedes);
 }
@@ -87,22 +91,41 @@ Async<> Caretaker::initialise() {
   presence_.announce();
 }
 
+// Neither cluster's trouble may keep the work at the other one from being done.
 Async<> Caretaker::tidy(State state) {
-  const auto journals = journals_.all();
-  for (auto* journal : journals)
+  static constexpr std::array jobs{&Caretaker::finish_promotions, &Caretaker::tend_former, &Caretaker::tend_journals};
+  auto working = cutover::for_each(jobs, [this, &state](auto job) { return (this->*job)(state); });
+  co_await working;
+}
+
+Async<> Caretaker::finish_promotions(State state) {
+  if (finished_term_ != state.rank.term) co_await conclusion_.finish_promotions(state);
+  finished_term_ = state.rank.term;
+}
+
+bool Caretaker::are_journals_available() {
+  return std::ranges::all_of(journals_.all(), [this](auto* one) { return presence_.is_available(*one); });
+}
+
+Async<> Caretaker::tend_journals(State state) {
+  for (auto* journal : journals_.all())
     if (auto keys = journal->garbage(); !keys.empty() && presence_.is_available(*journal))
       co_await journal->erase(std::move(keys));
-  const bool are_available = std::ranges::all_of(journals, [this](auto* one) { return presence_.is_available(*one); });
-  if (are_available && !state.is_former_fenced && journals_.find(state.former) != nullptr)
-    co_return co_await conclusion_.fence_former(state);
+  co_await upkeep_.run(state);
+  if (journals_.state() != state || !are_journals_available()) co_return;
   const auto instances = only_instances(journals_.of(state.active).members(lease));
-  if (are_available) {
-    co_await record_pairing(instances);
-    co_await align_transaction_version(state, instances);
-  }
-  if (finished_term_ == state.rank.term) co_return;
-  co_await conclusion_.finish_promotions(state);
-  finished_term_ = state.rank.term;
+  co_await record_pairing(instances);
+  co_await align_transaction_version(state, instances);
+}
+
+Async<> Caretaker::tend_former(State state) {
+  if (!are_journals_available() || journals_.find(state.former) == nullptr) co_return;
+  if (!state.is_former_fenced) co_return co_await fence_former(journals_, presence_, state);
+  if (checked_term_ == state.rank.term) co_return;
+  // The switch's command says this too, unless it is gone.
+  const auto left_behind = co_await find_left_behind(journals_, state);
+  if (left_behind) log::error(left_behind->text());
+  checked_term_ = state.rank.term;
 }
 
 // While the instances have different files, the record stays, so that each of them can restart.

@@ -2,6 +2,7 @@
 #include <optional>
 
 #include "proxy/switching/handover/conclusion.hpp"
+#include "proxy/switching/instance/standby_upkeep.hpp"
 
 namespace proxy::switching {
 
@@ -18,6 +19,10 @@ class Caretaker {
   Async<> work(State state);
   Async<> initialise();
   Async<> tidy(State state);
+  Async<> finish_promotions(State state);
+  Async<> tend_former(State state);
+  Async<> tend_journals(State state);
+  bool are_journals_available();
   Async<> record_pairing(std::vector<Member> instances);
   Async<> align_transaction_version(State state, std::vector<Member> instances);
   Async<std::optional<std::int16_t>> common_transaction_version();
@@ -27,7 +32,9 @@ class Caretaker {
   Member& self_;
   Scheduler& scheduler_;
   Conclusion conclusion_;
+  StandbyUpkeep upkeep_;
   std::optional<mapping::Term> finished_term_;  // in which no topic is left to promote
+  std::optional<mapping::Term> checked_term_;   // whose former cluster was checked for later records
   Async<> supervising_;
 };
 

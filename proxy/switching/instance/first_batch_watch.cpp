@@ -23,11 +23,11 @@ Async<> ask_leader(kafka::Client& client, const ClientView& view, FirstBatches::
 
 }  // namespace
 
-Async<> watch_first_batches(kafka::Client& active, ClientView view, std::int64_t term_began_at) {
+Async<> watch_first_batches(kafka::Client& active, ClientView view) {
   auto& scheduler = active.scheduler();
-  const auto end = term_began_at + std::chrono::milliseconds(mapping::retry_window).count();
+  const auto end = scheduler.now() + mapping::retry_window;
   std::map<FirstBatches::Partition, Async<>> asking;  // a leader that hangs must not hold up the others
-  while (scheduler.timestamp() < end) {
+  while (scheduler.now() < end) {
     std::erase_if(asking, [](const auto& entry) { return entry.second.is_done(); });
     for (const auto partition : view.first_batches->questions(scheduler.timestamp()))
       if (!asking.contains(partition)) asking[partition] = ask_leader(active, view, partition);

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/patterns.hpp"
 #include "proxy/base/recent.hpp"
 #include "proxy/switching/instance/first_batch_watch.hpp"
-#include "proxy/switching/journal/formats.hpp"
 
 namespace proxy::switching {
 
@@ -31,7 +31,7 @@ Instance::Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usag
 
 void Instance::start_work() {
   caretaker_.emplace(journals_, presence_, member_);
-  reporting_ = report();
+  report_.emplace(SelfReport::Parts{journals_, presence_, host_, usage_, member_, has_read_});
 }
 
 void Instance::withdraw() {
@@ -41,24 +41,18 @@ void Instance::withdraw() {
   follow();
 }
 
+void Instance::retire() {
+  if (!std::exchange(member_.is_retired, true)) presence_.announce();
+}
+
 Async<> Instance::leave() {
   return presence_.leave();
-}
-
-Journal* Instance::active() {
-  const auto& state = journals_.state();
-  return state ? journals_.find(state->active) : nullptr;
-}
-
-Journal* Instance::standby() {
-  const auto* journal = active();
-  return journal != nullptr ? journals_.other_than(*journal) : nullptr;
 }
 
 Member Instance::describe() {
   member_.mechanisms = usage_.mechanisms();
   member_.uses_transaction_version_2 = usage_.uses_transaction_version_2();
-  const auto* other = standby();
+  const auto* other = journals_.standby();
   member_.standby = other != nullptr ? other->cluster_id() : "";
   return member_;
 }
@@ -73,13 +67,12 @@ Async<> Instance::watch_sites() {
       aged_at = scheduler_.now();
     }
     for (std::size_t site = 0; site < journals_.size(); ++site) {
-      if (moved_site_ != site && !journals_.at(site).site().client.cluster().is_replaced()) continue;
-      moved_site_.reset();
+      if (report_->moved_site() != site && !journals_.at(site).site().client.cluster().is_replaced()) continue;
       log::warn("the address now leads to a cluster with another id", {{"cluster", journals_.at(site).address()}});
       try {
         auto fresh = host_.reconnect(site);
         caretaker_.reset();
-        reporting_ = {};
+        report_.reset();
         presence_.replace(site, std::move(fresh));
         start_work();
         follow();
@@ -95,17 +88,30 @@ Async<> Instance::watch_sites() {
 
 ClientView Instance::view_of(const State& state, const Journal& active) {
   ClientView view{journals_.translation(), state.first_cluster, state.transaction_version, active.topic_id()};
+  const auto hidden = hidden_topics(state);
+  view.obsolete_topics.insert(hidden.begin(), hidden.end());
   if (orders_ && orders_->view.translation == view.translation) {
     view.first_batches = orders_->view.first_batches;
-  } else if (state.rank.term > mapping::Term()) {
-    const bool has_failed_over = view.translation->has_failed_over_since({state.rank.term.value - 1});
-    const bool has_term = active.state() && active.state()->rank.term == state.rank.term;
-    view.first_batches = std::make_shared<FirstBatches>(has_failed_over ? FirstBatches::Start::failover
-                                                                        : FirstBatches::Start::planned_switch);
-    admitting_ =
-        watch_first_batches(active.site().client, view, has_term ? active.term_began_at() : scheduler_.timestamp());
+  } else if (state.rank.term > mapping::Term() && (orders_ || state.is_recent)) {
+    view.first_batches = std::make_shared<FirstBatches>();
+    admitting_ = watch_first_batches(active.site().client, view);
   }
   return view;
+}
+
+GroupOrders Instance::groups_of(const State& state) {
+  const auto blob = carries_members(state) ? state.attempt.members : std::nullopt;
+  if (blob != carried_blob_ && (!blob || journals_.find(*blob))) {
+    GroupOrders::Carried carried;
+    for (const auto& group : blob ? journals_.prepared_groups(state.attempt) : PreparedGroups()) {
+      auto& one = carried[member_hash(group.id)] = {group.placeholder.member_id, group.placeholder.generation};
+      for (const auto& member : group.members) one.members[member.former_id] = member.reserved_id;
+    }
+    carried_ = carried.empty() ? nullptr : std::make_shared<const GroupOrders::Carried>(std::move(carried));
+    carried_blob_ = blob;
+  }
+  return {state.attempt.groups.value_or(GroupPlan()).revoking, blob == carried_blob_ ? carried_ : nullptr,
+          state.attempt.late_members};
 }
 
 void Instance::follow() {
@@ -116,13 +122,13 @@ void Instance::follow() {
     // An instance that has not started says this as it exits.
     if (!damage_.empty() && orders_) log::error("this configuration cannot be served: " + damage_);
   }
-  const auto* serving = damage_.empty() && !has_withdrawn_ ? active() : nullptr;
+  const auto* serving = damage_.empty() && !has_withdrawn_ ? journals_.active() : nullptr;
   if (serving == nullptr) {
     if (!orders_) return;
     orders_->lease_end = Scheduler::Duration::min();
     return host_.apply(*orders_);
   }
-  const auto finding = standby() != nullptr ? journals_.finding_for(*standby()) : std::nullopt;
+  const auto finding = journals_.standby() != nullptr ? journals_.finding_for(*journals_.standby()) : std::nullopt;
   if (auto text = finding ? finding->text() : ""; std::exchange(standby_problem_, text) != text && finding)
     log::error("there is no standby: " + text);
 
@@ -138,31 +144,47 @@ void Instance::follow() {
   }
   phase_ = state->phase;
   if (phase_ == Phase::idle) idle_at_ = scheduler_.now();
-  const bool has_waited = phase_ == Phase::open && scheduler_.now() > phase_began_at_ + rejoin_max;
-  // A response that has waited through the lapse may be a fence's refusal.
-  const bool ends_tenure = has_moved || (orders_->lease_end <= scheduler_.uptime() && state->rank != ordered_ &&
-                                         state->attempt.may_be_fenced);
+  if (has_moved) {
+    news_.add(usage_.take_news(), scheduler_.now());
+    news_.forget_heard();
+    member_.news.heard.clear();
+  }
+  // Consumers must not depend on anybody to end that phase.
+  const bool is_overdue = gate_of(*state) == Gate::quiet && scheduler_.now() > phase_began_at_ + 15s;
+  const auto view = view_of(*state, *serving);
+  const auto standby = journals_.standby() != nullptr ? journals_.standby()->cluster_id() : "";
+  // A response that has waited through the lapse may be a fence's refusal. And a connection keeps its view.
+  const bool ends_tenure =
+      has_moved || view.obsolete_topics != orders_->view.obsolete_topics ||
+      (orders_->lease_end <= scheduler_.uptime() && state->rank != ordered_ && state->attempt.may_be_fenced);
   const Orders orders{site,
-                      view_of(*state, *serving),
-                      has_waited ? Gate::open : gate_of(*state),
+                      view,
+                      is_overdue ? Gate::open : gate_of(*state),
                       state->attempt.paused,
-                      group_orders_of(*state, has_waited),
+                      groups_of(*state),
                       (orders_ ? orders_->tenure : 0) + (ends_tenure ? 1 : 0),
-                      lease_end};
+                      lease_end,
+                      may_copy_to(*state, standby) ? standby : ""};
   ordered_ = state->rank;
   if (orders != orders_) host_.apply(orders_.emplace(orders));
-  report_held();
+  report_news();
 }
 
-// The command ends `settle` by these reports, so a change does not wait for the next heartbeat.
-void Instance::report_held() {
-  if (phase_ != Phase::settle) return member_.held.clear();
-  if (scheduler_.now() < held_reported_at_ + 50ms) return;
-  held_reported_at_ = scheduler_.now();
-  if (auto held = usage_.held_members(); held != member_.held) {
-    member_.held = std::move(held);
-    presence_.announce();
+// The command ends `settle` and a group's wait by these reports, so a change does not wait for the next heartbeat.
+void Instance::report_news() {
+  if (phase_ == Phase::idle) {
+    news_ = {};
+    member_.news = {};
   }
+  if (scheduler_.now() < news_taken_at_ + 50ms) return;
+  news_taken_at_ = scheduler_.now();
+  auto taken = usage_.take_news();
+  if (phase_ == Phase::idle) return;
+  if (phase_ < Phase::settle || phase_ > Phase::hold) taken.held.clear();
+  auto news = news_.add(std::move(taken), scheduler_.now());
+  const bool is_urgent = news.held != member_.news.held || news.left != member_.news.left;
+  member_.news = std::move(news);
+  if (is_urgent) presence_.announce();
 }
 
 Async<> Instance::confirm() {
@@ -178,61 +200,6 @@ Async<> Instance::confirm() {
   }
 }
 
-// ---- Reporting
-
-// A command's inquiry renews the check of the standby, so the answer is as fresh as the report of the clients.
-Async<> Instance::report() {
-  const auto is_asked = [this] { return active() != nullptr && active()->inquiry() != member_.inquiry; };
-  for (;;) {
-    while (active() == nullptr) co_await scheduler_.wait(has_read_);
-    auto& journal = *active();
-    const auto before = describe();
-    const auto inquiry = journal.inquiry();
-    co_await check_standby();
-    if (inquiry != member_.inquiry) {
-      const auto failure = co_await failure_of(journal, lease, answer(journal));
-      if (failure.empty()) member_.inquiry = inquiry;
-    }
-    if (member_.problems != before.problems || member_.inquiry != before.inquiry) presence_.announce();
-
-    const auto next = scheduler_.now() + (member_.problems.empty() ? 30s : 2s);
-    do {
-      co_await scheduler_.wait(has_read_, next);
-    } while (scheduler_.now() < next && !is_asked() && active() == &journal &&
-             usage_.mechanisms() == before.mechanisms);
-  }
-}
-
-Async<> Instance::check_standby() {
-  constexpr std::size_t problems_max = 5;  // they are part of every heartbeat
-  std::vector<std::string> problems{"it has no `switch.peer`"};
-  if (auto* other = standby()) {
-    try {
-      co_await other->site().client.connect(kafka::Use::read);
-      co_await other->site().client.refresh_metadata();
-      const bool has_moved = co_await other->site().client.have_servers_moved();
-      if (has_moved) moved_site_ = journals_.index_of(*other);
-      if (const auto finding = journals_.finding_for(*other))
-        problems = {finding->text()};
-      else
-        problems = co_await host_.check_route(journals_.index_of(*other));
-    } catch (const kafka::Error& error) {
-      problems = {error.what()};
-    }
-  }
-  problems.resize(std::min(problems.size(), problems_max));
-  member_.problems = std::move(problems);
-}
-
-Async<> Instance::answer(Journal& journal) {
-  if (journal.inquiry().empty()) co_return;  // the journal is new
-  const auto content = serialize(usage_.report());
-  const auto blob = describe_blob(journals_.state()->rank.term,
-                                  fmt::format("clients-{}-{:08x}", member_.id, scheduler_.random()), content);
-  co_await journal.store(blob, content);
-  member_.report = blob;
-}
-
 InstanceStatus Instance::status() {
   InstanceStatus status{.state = journals_.state(),
                         .has_lease = orders_ && scheduler_.uptime() < orders_->lease_end,
@@ -240,6 +207,8 @@ InstanceStatus Instance::status() {
                                    : !standby_problem_.empty() ? standby_problem_
                                                                : presence_.problem(),
                         .is_refused = !damage_.empty()};
+  status.outage = report_->outage();
+  if (status.problem.empty() && !member_.faults.empty()) status.problem = member_.faults.front();
   if (auto doubt = journals_.doubt(); !doubt.empty()) status.problem = std::move(doubt);
   if (!status.state || !orders_) return status;
   const auto& state = *status.state;
@@ -250,11 +219,13 @@ InstanceStatus Instance::status() {
       if (!member.activity.empty()) status.activity = member.activity;
       if (member.is_instance) status.instances.push_back(std::move(member));
     }
-  const auto* other = standby();
-  if (other == nullptr || !damage_.empty() || !journals_.is_own(*other) || other->cluster_id() == state.former)
+  const auto* other = journals_.standby();
+  // Without a lease its mirror may not write, and has to leave its partitions to the other instances.
+  if (other == nullptr || !status.has_lease || !journals_.is_own(*other) || other->cluster_id() == state.former)
     return status;
   status.mirrored_site = orders_->site;
   status.standby = other->cluster_id();
+  for (const auto& name : hidden_topics(state)) status.unmirrored.push_back(config::escape_dots(name));
   return status;
 }
 

@@ -36,6 +36,7 @@ inline constexpr FindingType copies_remain{"copies_remain", "{} "};
 inline constexpr FindingType unselected{"unselected", "topic {}: "};
 inline constexpr FindingType excluded{"excluded", "topic {}: "};
 inline constexpr FindingType source_deleted{"source_deleted", "topic {}: "};
+inline constexpr FindingType obsolete{"obsolete", "topic {}: "};
 inline constexpr FindingType promoted{"promoted", "topic {}: "};
 inline constexpr FindingType lagging{"lagging", "partition {}: "};
 inline constexpr FindingType under_replicated{"under_replicated", "partition {}: "};
@@ -54,6 +55,13 @@ inline constexpr FindingType member_bypass{"bypass", "client {}: "};
 inline constexpr FindingType producer_bypass{"bypass", "topic {}: "};
 inline constexpr FindingType api_version{"api_version", "client {}: "};
 inline constexpr FindingType report_incomplete{"unchecked"};
+
+// Whether a cluster can serve them
+inline constexpr FindingType no_route{"no_route", "instance {}: "};
+inline constexpr FindingType no_access{"access", "user {}: "};
+inline constexpr FindingType acl_pattern{"acl_pattern", "{}: "};
+inline constexpr FindingType broker_limit{"broker_limit", "{}: "};
+inline constexpr FindingType broker_default{"broker_default", "{}: "};
 
 // Transactions
 inline constexpr FindingType open_transaction{"open_transaction", "transactional id {}: "};
@@ -78,10 +86,12 @@ inline constexpr FindingType not_rejoined{"not_rejoined", "group {}: "};
 inline constexpr FindingType clients_held{"clients_held"};
 inline constexpr FindingType left_fenced{"left_fenced", "topic {}: "};
 inline constexpr FindingType setting_lost{"setting_lost", "topic {}: "};
+inline constexpr FindingType left_behind{"left_behind", "partition {}: "};
 inline constexpr FindingType step_failed{"step_failed"};
 
 // A failover
 inline constexpr FindingType no_copies{"missing", "{} "};
+inline constexpr FindingType incomplete_copy{"incomplete_copy", "topic {}: "};
 inline constexpr FindingType data_loss{"data_loss"};
 inline constexpr FindingType stranded_replicas{"stranded_replicas"};
 inline constexpr FindingType not_exactly_once{"not_exactly_once"};

@@ -7,14 +7,11 @@
 #include <stdexcept>
 
 #include "codec/crc32c.hpp"
-#include "codec/cursor.hpp"
-#include "codec/writer.hpp"
 
 namespace proxy::switching {
 namespace {
 
 namespace json = boost::json;
-using Tables = mapping::Translation::Tables;
 
 constexpr std::int16_t format_version = 1;
 
@@ -27,6 +24,12 @@ template <typename T>
 std::set<T> set_in(const json::value& object, std::string_view key) {
   const auto values = field<std::vector<T>>(object, key);
   return {values.begin(), values.end()};
+}
+
+// For a key that earlier releases do not write.
+template <typename T>
+T optional_field(const json::value& object, std::string_view key) {
+  return object.as_object().contains(key) ? field<T>(object, key) : T();
 }
 
 // Calls `read(object)`, which throws if a field is missing or has another type.
@@ -54,17 +57,19 @@ json::value to_json(const std::optional<Blob>& blob) {
 }
 
 std::optional<Blob> blob_in(const json::value& object, std::string_view key) {
-  const auto& value = object.at(key);
-  if (value.is_null()) return std::nullopt;
-  return Blob{term_in(value), field<std::string>(value, "name"), field<std::int32_t>(value, "chunks"),
-              field<std::uint32_t>(value, "crc32c")};
+  const auto* value = object.as_object().if_contains(key);
+  if (value == nullptr || value->is_null()) return std::nullopt;
+  return Blob{term_in(*value), field<std::string>(*value, "name"), field<std::int32_t>(*value, "chunks"),
+              field<std::uint32_t>(*value, "crc32c")};
 }
 
-// The keys of a planned switch's groups are absent without one.
+// The keys of a planned switch's groups are absent without one. Release 0.4 requires `deferred` and `carried`.
 void add_groups(json::object& object, const Attempt& attempt) {
   if (const auto& groups = attempt.groups)
-    object["groups"] = {{"deferred", json::value_from(groups->deferred_groups)},
-                        {"carried", json::value_from(groups->carried_members)}};
+    object["groups"] = {{"deferred", json::array()},
+                        {"carried", json::array()},
+                        {"revoking", json::value_from(groups->revoking)},
+                        {"settle_ms", groups->settle.count()}};
   if (!attempt.late_members.empty()) object["late"] = json::value_from(attempt.late_members);
   if (const auto& tally = attempt.handover)
     object["handover"] = {
@@ -73,7 +78,8 @@ void add_groups(json::object& object, const Attempt& attempt) {
 
 void read_groups(const json::object& object, Attempt& attempt) {
   if (const auto* groups = object.if_contains("groups"))
-    attempt.groups = {set_in<std::uint64_t>(*groups, "deferred"), set_in<std::uint64_t>(*groups, "carried")};
+    attempt.groups = {optional_field<std::set<std::uint64_t>>(*groups, "revoking"),
+                      std::chrono::milliseconds(optional_field<std::int32_t>(*groups, "settle_ms"))};
   if (object.contains("late")) attempt.late_members = set_in<std::uint64_t>(object, "late");
   if (const auto* tally = object.if_contains("handover"))
     attempt.handover = {field<std::int32_t>(*tally, "clean"), field<std::int32_t>(*tally, "unclean"),
@@ -84,18 +90,24 @@ Attempt read_attempt(const json::value& value) {
   PausedProducers paused;
   if (value.as_object().contains("paused"))
     for (const auto id : set_in<std::int64_t>(value, "paused")) paused.push_back({id});
-  return {field<std::string>(value, "id"),
-          field<std::string>(value, "from"),
-          field<std::string>(value, "to"),
-          field<std::int64_t>(value, "began_at"),
-          field<bool>(value, "failover"),
-          field<bool>(value, "may_be_fenced"),
-          blob_in(value, "fence"),
-          blob_in(value, "tables"),
-          field<std::string>(value, "cancelled"),
-          paused,
-          value.as_object().contains("earlier_fence") ? blob_in(value, "earlier_fence") : std::nullopt,
-          value.as_object().contains("unmoved") ? set_in<std::uint32_t>(value, "unmoved") : std::set<std::uint32_t>()};
+  Attempt attempt{field<std::string>(value, "id"),
+                  field<std::string>(value, "from"),
+                  field<std::string>(value, "to"),
+                  field<std::int64_t>(value, "began_at"),
+                  field<bool>(value, "failover"),
+                  field<bool>(value, "may_be_fenced"),
+                  blob_in(value, "fence"),
+                  blob_in(value, "tables"),
+                  field<std::string>(value, "cancelled"),
+                  paused,
+                  blob_in(value, "earlier_fence"),
+                  optional_field<std::set<std::uint32_t>>(value, "unmoved")};
+  read_groups(value.as_object(), attempt);
+  attempt.members = blob_in(value, "members");
+  attempt.stops_copying = optional_field<bool>(value, "stops_copying");
+  attempt.fenced_topics = optional_field<std::set<std::string>>(value, "fenced_topics");
+  attempt.standby_transactions = blob_in(value, "standby_transactions");
+  return attempt;
 }
 
 State read_state(const json::value& value) {
@@ -109,8 +121,12 @@ State read_state(const json::value& value) {
               .attempt = read_attempt(value.at("attempt")),
               .former = field<std::string>(value, "former"),
               .is_former_fenced = field<bool>(value, "former_fenced")};
-  read_groups(value.at("attempt").as_object(), state.attempt);
-  if (value.as_object().contains("deployment")) state.deployment = field<std::string>(value, "deployment");
+  state.deployment = optional_field<std::string>(value, "deployment");
+  state.is_recent = optional_field<bool>(value, "recent");
+  for (const auto& one : optional_field<json::array>(value, "obsolete"))
+    state.obsolete[field<std::string>(one, "topic")] = {field<std::string>(one, "cluster"),
+                                                        mapping::TopicId::parse(field<std::string>(one, "id")).value(),
+                                                        std::chrono::milliseconds(field<std::int64_t>(one, "age_ms"))};
   if (!value.at("transaction_version").is_null())
     state.transaction_version = field<std::int16_t>(value, "transaction_version");
   const bool lacks_tables =
@@ -132,11 +148,15 @@ Member read_member(const json::value& value) {
                 field<std::string>(value, "activity")};
   if (!value.as_object().contains("selection")) return member;
   member.problems = field<std::vector<std::string>>(value, "standby_problems");
-  member.selection = field<std::string>(value, "selection");
+  member.selection = optional_field<std::string>(value, "topics");
   member.lease = std::chrono::milliseconds(field<std::int32_t>(value, "lease_ms"));
   member.inquiry = field<std::string>(value, "inquiry");
   member.report = blob_in(value, "report");
-  if (value.as_object().contains("held")) member.held = set_in<std::uint64_t>(value, "held");
+  using Hashes = std::set<std::uint64_t>;
+  member.news = {optional_field<Hashes>(value, "held"), optional_field<Hashes>(value, "heard"),
+                 optional_field<Hashes>(value, "left")};
+  member.is_retired = optional_field<bool>(value, "retired");
+  member.faults = optional_field<std::vector<std::string>>(value, "faults");
   return member;
 }
 
@@ -153,6 +173,16 @@ ClientReport read_client_report(const json::value& value) {
   for (const auto& one : value.at("apis").as_array())
     report.versions[{field<std::int16_t>(one, "key"), field<std::int16_t>(one, "lowest")}] =
         set_in<std::string>(one, "clients");
+  for (const auto& one : optional_field<json::array>(value, "uses"))
+    report.uses.insert({json::value_to<std::string>(one.at(0)),
+                        ClientUse::Kind{json::value_to<std::uint8_t>(one.at(1))},
+                        json::value_to<std::string>(one.at(2))});
+  for (const auto& one : optional_field<json::array>(value, "sessions_ms"))
+    report.sessions_ms[json::value_to<std::uint64_t>(one.at(0))] = json::value_to<std::int32_t>(one.at(1));
+  report.request_size_max = optional_field<std::int32_t>(value, "request_size_max");
+  report.connected_producers = optional_field<std::set<std::int64_t>>(value, "connected_producers");
+  for (const auto& one : optional_field<json::array>(value, "writers"))
+    report.writers[field<std::string>(one, "topic")] = set_in<std::int64_t>(one, "producers");
   return report;
 }
 
@@ -160,6 +190,27 @@ ClientReport read_client_report(const json::value& value) {
 std::string as_ascii(std::string text) {
   std::ranges::replace_if(text, [](char one) { return one < ' ' || one > '~'; }, '?');
   return text;
+}
+
+// Names keep their UTF-8, because ACLs are matched against them.
+std::string as_text(const std::string& name) {
+  boost::system::error_code error;
+  json::parse(json::serialize(json::value(name)), error);
+  return error ? as_ascii(name) : name;
+}
+
+PreparedGroups read_prepared_groups(const json::value& value) {
+  PreparedGroups groups;
+  for (const auto& one : value.at("groups").as_array()) {
+    auto& group = groups.emplace_back(
+        PreparedGroup{field<std::string>(one, "id"),
+                      {field<std::string>(one, "placeholder"), field<std::int32_t>(one, "generation")}});
+    for (const auto& member : one.at("members").as_array())
+      group.members.push_back({field<std::uint64_t>(member, "former"), field<std::string>(member, "reserved"),
+                               field<std::string>(member, "instance")});
+    group.spare_ids = field<std::vector<std::string>>(one, "spare");
+  }
+  return groups;
 }
 
 cutover::Fence::Targets read_fence(const json::value& value) {
@@ -173,25 +224,16 @@ cutover::Fence::Targets read_fence(const json::value& value) {
   return targets;
 }
 
-// Reads the rows of one table. A count cannot allocate more than the bytes hold.
-template <typename Row, typename ReadRow>
-void read_rows(codec::Cursor& in, std::vector<Row>& rows, ReadRow read_row) {
-  for (auto left = in.integer<std::int32_t>(); left > 0 && in.good(); --left) rows.push_back(read_row());
-  rows.shrink_to_fit();
-}
-
-mapping::TopicId read_topic_id(codec::Cursor& in) {
-  mapping::TopicId id;
-  std::ranges::copy(in.take(id.bytes.size()), id.bytes.begin());
-  return id;
-}
-
 }  // namespace
 
 std::string serialize(const State& state) {
   const auto& attempt = state.attempt;
   json::array paused;
   for (const auto id : attempt.paused) paused.emplace_back(id.value);
+  json::array obsolete;
+  for (const auto& [topic, copy] : state.obsolete)
+    obsolete.push_back(json::object{
+        {"topic", topic}, {"cluster", copy.cluster_id}, {"id", copy.id.text()}, {"age_ms", copy.age.count()}});
   json::object object{
       {"version", format_version},
       {"term", state.rank.term.value},
@@ -204,6 +246,8 @@ std::string serialize(const State& state) {
       {"transaction_version", state.transaction_version ? json::value(*state.transaction_version) : json::value()},
       {"former", state.former},
       {"former_fenced", state.is_former_fenced},
+      {"recent", state.is_recent},
+      {"obsolete", std::move(obsolete)},
       {"attempt", json::object{{"id", attempt.id},
                                {"from", attempt.from},
                                {"to", attempt.to},
@@ -215,6 +259,10 @@ std::string serialize(const State& state) {
                                {"cancelled", attempt.cancelled},
                                {"paused", std::move(paused)},
                                {"earlier_fence", to_json(attempt.earlier_fence)},
+                               {"members", to_json(attempt.members)},
+                               {"stops_copying", attempt.stops_copying},
+                               {"fenced_topics", json::value_from(attempt.fenced_topics)},
+                               {"standby_transactions", to_json(attempt.standby_transactions)},
                                {"unmoved", json::value_from(attempt.unmoved)}}}};
   add_groups(object["attempt"].as_object(), attempt);
   return json::serialize(object);
@@ -224,7 +272,8 @@ std::optional<State> parse_switch_state(std::string_view text) {
   return parse_object(text, read_state);
 }
 
-// The command of release 0.3 knows neither the longer lease nor the reports. It refuses an instance with `problems`.
+// Earlier commands would not carry the groups. That of 0.3 refuses an instance with `problems`, and that of 0.4 one
+// with an empty `selection`.
 std::string serialize(const Member& member) {
   auto problems = member.problems;
   if (member.is_instance) problems.emplace_back("it runs a later release than this command. Upgrade mirrorpid here");
@@ -241,11 +290,16 @@ std::string serialize(const Member& member) {
                                       {"transaction_version_2", member.uses_transaction_version_2},
                                       {"activity", member.activity},
                                       {"standby_problems", json::value_from(member.problems)},
-                                      {"selection", member.selection},
+                                      {"selection", ""},
+                                      {"topics", member.selection},
                                       {"lease_ms", member.lease.count()},
                                       {"inquiry", member.inquiry},
                                       {"report", to_json(member.report)},
-                                      {"held", json::value_from(member.held)}});
+                                      {"held", json::value_from(member.news.held)},
+                                      {"heard", json::value_from(member.news.heard)},
+                                      {"left", json::value_from(member.news.left)},
+                                      {"faults", json::value_from(member.faults)},
+                                      {"retired", member.is_retired}});
 }
 
 std::optional<Member> parse_member(std::string_view text) {
@@ -270,15 +324,70 @@ std::string serialize(const ClientReport& report) {
     for (const auto& id : client_ids) clients.insert(as_ascii(id));
     apis.push_back(json::object{{"key", api.first}, {"lowest", api.second}, {"clients", json::value_from(clients)}});
   }
+  json::array uses, sessions, writers;
+  for (const auto& use : report.uses)
+    uses.push_back(json::array{as_text(use.user), static_cast<int>(use.kind), as_text(use.name)});
+  for (const auto& [member, session_ms] : report.sessions_ms) sessions.push_back(json::array{member, session_ms});
+  for (const auto& [topic, ids] : report.writers)
+    writers.push_back(json::object{{"topic", topic}, {"producers", json::value_from(ids)}});
   return json::serialize(json::object{{"version", format_version},
                                       {"members", json::value_from(report.members)},
                                       {"producers", json::value_from(report.producers)},
                                       {"complete", report.is_complete},
-                                      {"apis", std::move(apis)}});
+                                      {"apis", std::move(apis)},
+                                      {"uses", std::move(uses)},
+                                      {"sessions_ms", std::move(sessions)},
+                                      {"request_size_max", report.request_size_max},
+                                      {"connected_producers", json::value_from(report.connected_producers)},
+                                      {"writers", std::move(writers)}});
 }
 
 std::optional<ClientReport> parse_client_report(std::string_view text) {
   return parse_object(text, read_client_report);
+}
+
+std::string serialize(const PreparedGroups& groups) {
+  json::array all;
+  for (const auto& group : groups) {
+    json::array members;
+    for (const auto& member : group.members)
+      members.push_back(json::object{
+          {"former", member.former_id}, {"reserved", member.reserved_id}, {"instance", member.instance_id}});
+    all.push_back(json::object{{"id", group.id},
+                               {"placeholder", group.placeholder.member_id},
+                               {"generation", group.placeholder.generation},
+                               {"members", std::move(members)},
+                               {"spare", json::value_from(group.spare_ids)}});
+  }
+  return json::serialize(json::object{{"version", format_version}, {"groups", std::move(all)}});
+}
+
+std::optional<PreparedGroups> parse_prepared_groups(std::string_view text) {
+  return parse_object(text, read_prepared_groups);
+}
+
+std::string serialize(const FailoverNote& note) {
+  return json::serialize(json::object{{"version", format_version},
+                                      {"term", note.rank.term.value},
+                                      {"step", note.rank.version},
+                                      {"stale", json::value_from(note.stale)},
+                                      {"incomplete", json::value_from(note.incomplete)}});
+}
+
+std::optional<FailoverNote> parse_failover_note(std::string_view text) {
+  return parse_object(text, [](const json::value& value) {
+    return FailoverNote{{term_in(value), field<std::int64_t>(value, "step")},
+                        set_in<std::string>(value, "stale"),
+                        set_in<std::string>(value, "incomplete")};
+  });
+}
+
+std::string serialize_checksums(const std::set<std::uint32_t>& checksums) {
+  return json::serialize(json::object{{"version", format_version}, {"crc32c", json::value_from(checksums)}});
+}
+
+std::optional<std::set<std::uint32_t>> parse_checksums(std::string_view text) {
+  return parse_object(text, [](const json::value& value) { return set_in<std::uint32_t>(value, "crc32c"); });
 }
 
 std::string selection_of(const config::Mirror& mirror) {
@@ -306,50 +415,6 @@ std::string serialize(const cutover::Fence::Targets& targets) {
 
 std::optional<cutover::Fence::Targets> parse_fence(std::string_view text) {
   return parse_object(text, read_fence);
-}
-
-std::string serialize(const Tables& tables) {
-  codec::Writer out(false);
-  out.integer(format_version).array(tables.topics.size());
-  for (const auto& row : tables.topics) out.string(row.name).raw(row.client_id.bytes).raw(row.broker_id.bytes);
-  out.array(tables.transactions.size());
-  for (const auto& row : tables.transactions)
-    out.integer(row.client_id.value).integer(row.broker_id.value).integer(row.client_epoch).integer(row.broker_epoch);
-  out.array(tables.sequences.size());
-  for (const auto& row : tables.sequences) {
-    out.integer(row.client_id.value).integer(row.partition.topic).integer(row.partition.index);
-    out.integer(row.epoch).integer(row.next).integer(row.expires_at);
-  }
-  out.array(tables.cutovers.size());
-  for (const auto& row : tables.cutovers)
-    out.integer(row.partition.topic).integer(row.partition.index).integer(row.term.value).integer(row.offset);
-  return {reinterpret_cast<const char*>(out.data().data()), out.data().size()};
-}
-
-std::optional<Tables> parse_tables(std::string bytes) {
-  using mapping::Translation;
-  codec::Cursor in(std::as_writable_bytes(std::span(bytes)));
-  if (in.integer<std::int16_t>() != format_version) return std::nullopt;
-  const auto int32 = [&] { return in.integer<std::int32_t>(); };
-  const auto int64 = [&] { return in.integer<std::int64_t>(); };
-  Tables tables;
-  const auto partition = [&] {
-    const Translation::Partition read{in.integer<std::uint32_t>(), int32()};
-    if (read.topic >= tables.topics.size()) in.fail(codec::Cursor::Status::malformed);
-    return read;
-  };
-  read_rows(in, tables.topics, [&] {
-    const auto name = in.take(in.integer<std::uint16_t>());
-    return Translation::Topic{
-        {reinterpret_cast<const char*>(name.data()), name.size()}, read_topic_id(in), read_topic_id(in)};
-  });
-  read_rows(in, tables.transactions, [&] { return Translation::Transaction{{int64()}, {int64()}, int32(), int32()}; });
-  read_rows(in, tables.sequences,
-            [&] { return Translation::Sequence{{int64()}, partition(), int32(), int32(), int64()}; });
-  read_rows(in, tables.cutovers, [&] { return Translation::Cutover{partition(), {int32()}, int64()}; });
-  if (!in.good() || in.remaining() > 0 || !std::ranges::is_sorted(tables.topics, {}, &Translation::Topic::name))
-    return std::nullopt;
-  return tables;
 }
 
 }  // namespace proxy::switching

@@ -6,6 +6,7 @@
 #include "mapping/translation.hpp"
 #include "proxy/filters/switch/client_report.hpp"
 #include "proxy/mirror/cutover/fence.hpp"
+#include "proxy/switching/journal/prepared_groups.hpp"
 #include "proxy/switching/journal/state.hpp"
 
 // The values in the switch's journal; docs/internals/formats.md describes them. A parser returns nothing if the value
@@ -23,6 +24,13 @@ std::optional<Pairing> parse_pairing(std::string_view text);
 
 std::string serialize(const ClientReport& report);
 std::optional<ClientReport> parse_client_report(std::string_view text);
+
+std::string serialize(const PreparedGroups& groups);
+std::optional<PreparedGroups> parse_prepared_groups(std::string_view text);
+std::string serialize(const FailoverNote& note);
+std::optional<FailoverNote> parse_failover_note(std::string_view text);
+std::string serialize_checksums(const std::set<std::uint32_t>& checksums);
+std::optional<std::set<std::uint32_t>> parse_checksums(std::string_view text);
 
 // A checksum of the topics that a deployment moves.
 std::string selection_of(const config::Mirror& mirror);

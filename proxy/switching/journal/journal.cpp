@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t chunk_size = 256 << 10;
 constexpr std::string_view blob_prefix = "blob/";
-constexpr const char *pairing_key = "pairing", *inquiry_key = "inquiry";
+constexpr const char *pairing_key = "pairing", *inquiry_key = "inquiry", *failover_key = "failover";
 
 // Every instance reads the whole topic when it starts, so it must not depend on the cluster's defaults to stay short.
 // Only closed segments are compacted.
@@ -127,6 +127,7 @@ Async<kafka::Nothing> Journal::read_to_end() {
     throw RetriableError(std::string(switch_journal_name) + " has become shorter");
   }
   if (!is_read() && content_.state && !content_.pairing) co_await read_former_servers();
+  if (!content_.state) co_await read_moved_topics();
   read_at_ = began_at;
   co_return kafka::Nothing();
 }
@@ -143,6 +144,20 @@ Async<> Journal::read_former_servers() {
     // They matter only while the destination is silent.
     log::debug("cannot read the topic records at " + address() + ": " + error.what());
   }
+}
+
+// The topic records outlive a journal, and tell where an ended deployment has left its clients.
+Async<> Journal::read_moved_topics() {
+  if (content_.moved_topics && scheduler_.uptime() < content_.moved_topics_read_at + std::chrono::seconds(5)) co_return;
+  co_await site_.client.refresh_metadata();
+  const auto records = co_await load_records(site_.client, site_.mirror.name);
+  auto moved = std::make_shared<MovedTopics>();
+  for (const auto& topic : select_recorded(site_.mirror, records, site_.client.metadata()))
+    if (const auto record = record_about(records, topic.name, topic.destination_id);
+        record && record->mirror.name == site_.mirror.name)
+      moved->emplace(topic.name, *record);
+  content_.moved_topics = std::move(moved);
+  content_.moved_topics_read_at = scheduler_.uptime();
 }
 
 Async<> Journal::read_from(kafka::Leader leader) {
@@ -174,25 +189,18 @@ Async<> Journal::read_from(kafka::Leader leader) {
 void Journal::apply(const codec::Record& record, std::int64_t offset) {
   const auto key = record.key.value_or("");
   if (record.value.empty()) {
-    if (key.starts_with("member/")) {
-      // A command's heartbeats say nothing about the clients. Without the last one, it may have been an instance.
-      const auto gone = content_.members.extract(key);
-      if (gone.empty())
-        content_.last_departure = std::max(content_.last_departure, record.timestamp);
-      else if (member_in(key, gone.mapped().text).is_instance)
-        content_.last_departure = std::max(content_.last_departure, gone.mapped().timestamp);
-    }
+    content_.members.erase(key);
     content_.chunks.erase(key);
   } else if (key.starts_with(blob_prefix)) {
     content_.chunks[key] = {record.value, scheduler_.uptime()};
   } else if (key.starts_with("member/")) {
-    const auto earlier = content_.members.find(key);
-    const auto first = earlier == content_.members.end() ? record.timestamp : earlier->second.first_timestamp;
-    content_.members[key] = {record.value, scheduler_.uptime(), first, record.timestamp};
+    content_.members[key] = {record.value, scheduler_.uptime()};
   } else if (key.starts_with("state/")) {
     apply_state(record, offset);
   } else if (key == pairing_key) {
     content_.pairing = parse_pairing(record.value);
+  } else if (key == failover_key) {
+    content_.failover_note = parse_failover_note(record.value);
   } else if (key == inquiry_key) {
     content_.inquiry = record.value.substr(0, 16);
   }
@@ -208,8 +216,7 @@ void Journal::apply_state(const codec::Record& record, std::int64_t offset) {
     if (known->deployment.empty() && state->rank == known->rank) known->deployment = state->deployment;
     if (state->rank <= known->rank) return;
   }
-  if (!content_.state || state->rank.term > content_.state->rank.term) content_.term_began_at = record.timestamp;
-  content_.state_written_at = record.timestamp;
+  content_.moved_topics.reset();
   content_.state = std::move(state);
 }
 
@@ -225,6 +232,7 @@ ClusterSighting Journal::sighting() const {
   });
   sighting.former_servers = content_.former_servers;
   sighting.damage = content_.damage;
+  sighting.moved_topics = content_.moved_topics;
   return sighting;
 }
 
@@ -267,18 +275,6 @@ void Journal::note_outage() {
   for (auto& entry : content_.members) entry.second.read_at = scheduler_.uptime();
 }
 
-// What an instance has seen is lost with it, and it forwards for a moment after its last heartbeat.
-std::int64_t Journal::observed_since() const {
-  constexpr std::chrono::milliseconds last_moment = 2 * heartbeat_interval;
-  auto first_arrival = scheduler_.timestamp(), last_departure = content_.last_departure;
-  for (const auto& [key, heartbeat] : content_.members) {
-    if (!member_in(key, heartbeat.text).is_instance) continue;
-    first_arrival = std::min(first_arrival, heartbeat.first_timestamp);
-    if (silence_of(heartbeat) > last_moment) last_departure = std::max(last_departure, heartbeat.timestamp);
-  }
-  return std::max(first_arrival, last_departure + last_moment.count());
-}
-
 std::vector<std::string> Journal::garbage() const {
   constexpr auto age = idle_lease + takeover_silence;
   std::vector<std::string> keys;
@@ -288,7 +284,8 @@ std::vector<std::string> Journal::garbage() const {
 
   // A blob for a later term may be waiting for the state that names it, and a new one for its reader.
   const auto& state = *content_.state;
-  const std::array needed{state.tables, state.attempt.fence, state.attempt.earlier_fence};
+  const std::array needed{state.tables, state.attempt.fence, state.attempt.earlier_fence, state.attempt.members,
+                          state.attempt.standby_transactions};
   for (const auto& entry : content_.chunks) {
     const auto& key = entry.first;
     const auto is_part_of = [&](const std::optional<Blob>& blob) { return blob && key.starts_with(prefix_of(*blob)); };
@@ -335,6 +332,10 @@ Async<> Journal::announce(Member member) {
 
 Async<> Journal::record(const Pairing& pairing) {
   return append({entry(pairing_key, serialize(pairing))});
+}
+
+Async<> Journal::record(const FailoverNote& note) {
+  return append({entry(failover_key, serialize(note))});
 }
 
 Async<> Journal::inquire() {

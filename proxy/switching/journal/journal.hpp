@@ -15,6 +15,7 @@ namespace proxy::switching {
 struct Site {
   kafka::Client& client;
   config::Mirror mirror;  // that copies from it
+  std::optional<std::chrono::milliseconds> delete_copies_after = {};
 };
 
 // The switch's topic in one cluster, as far as it has been read. Calls make one attempt, and throw if it fails.
@@ -36,6 +37,7 @@ class Journal {
   Async<> propose(State state);
   Async<> announce(Member member);
   Async<> record(const Pairing& pairing);
+  Async<> record(const FailoverNote& note);
   // Asks the instances for their reports.
   Async<> inquire();
   Async<> erase(std::vector<std::string> keys);
@@ -57,11 +59,7 @@ class Journal {
   const std::optional<State>& state() const { return content_.state; }
   const std::optional<Pairing>& pairing() const { return content_.pairing; }
   const std::string& inquiry() const { return content_.inquiry; }
-  // These three are timestamps of records, in milliseconds since 1970.
-  std::int64_t state_written_at() const { return content_.state_written_at; }
-  std::int64_t term_began_at() const { return content_.term_began_at; }
-  // The instances that still report have seen all requests since then.
-  std::int64_t observed_since() const;
+  const std::optional<FailoverNote>& failover_note() const { return content_.failover_note; }
   bool is_damaged() const { return !content_.damage.empty(); }
   const mapping::TopicId& topic_id() const { return content_.topic_id; }
   // Nothing if a chunk is missing or wrong.
@@ -83,7 +81,6 @@ class Journal {
   struct Heartbeat {
     std::string text;  // it is parsed when it is needed, because a journal that is not compacted has millions
     Scheduler::Duration read_at;
-    std::int64_t first_timestamp, timestamp;
   };
   struct Chunk {
     std::string bytes;
@@ -94,9 +91,11 @@ class Journal {
     mapping::TopicId topic_id = {};
     std::int64_t offset = -1;  // the next one to read; -1: the log start
     std::optional<State> state = {};
-    std::int64_t state_written_at = 0, term_began_at = 0, last_departure = 0;
     std::optional<Pairing> pairing = {};
-    std::set<std::string> former_servers = {};  // only without a pairing
+    std::set<std::string> former_servers = {};             // only without a pairing
+    std::shared_ptr<const MovedTopics> moved_topics = {};  // only without a state
+    Scheduler::Duration moved_topics_read_at = {};
+    std::optional<FailoverNote> failover_note = {};
     std::string inquiry = {};
     std::map<std::string, Heartbeat> members = {};
     std::map<std::string, Chunk> chunks = {};
@@ -105,6 +104,7 @@ class Journal {
 
   Async<kafka::Nothing> read_to_end();
   Async<> read_former_servers();
+  Async<> read_moved_topics();
   Async<> read_from(kafka::Leader leader);
   Async<std::optional<kafka::Leader>> find_leader();
   Async<> append(std::vector<codec::Record> records);

@@ -115,6 +115,11 @@ std::optional<std::string> Journals::find(const Blob& blob) const {
   return std::nullopt;
 }
 
+PreparedGroups Journals::prepared_groups(const Attempt& attempt) const {
+  const auto content = attempt.members ? find(*attempt.members) : std::nullopt;
+  return (content ? parse_prepared_groups(*content) : std::nullopt).value_or(PreparedGroups());
+}
+
 std::shared_ptr<const mapping::Translation> Journals::translation() {
   if (!state() || state_->tables == translated_) return translation_;
   auto content = find(*state_->tables);
@@ -139,6 +144,9 @@ std::string Journals::damage(Need need) {
   }
   if (const auto finding = finding_for(at(home_)); finding && at(home_).cluster_id() == state_->active)
     return finding->text();
+  // An instance that was frozen or cut off may remember a state from before `switch end`.
+  if (at(home_).is_read() && !at(home_).state() && at(home_).cluster_id() == state_->active)
+    if (auto obstacle = obstacle_to_serving(sightings(), home_); !obstacle.empty()) return obstacle;
   if (!translation())
     return fmt::format("the tables of term {} in {} are damaged or from a later release", state_->rank.term.value,
                        switch_journal_name);
@@ -164,12 +172,18 @@ Async<bool> Journals::advance(State next) {
 
 Async<> Journals::copy_to(Journal& journal) {
   if (!state() || !is_own(journal) || !damage(Need::standby).empty()) co_return;
+  // An empty standby may mean that the deployment has ended, which only the active cluster can deny.
+  if (!journal.state() && &journal != &at(home_) && at(home_).read_at() < scheduler_.uptime() - change_lease) co_return;
   const auto copied = *state_;
   if (copied.tables && !journal.has(*copied.tables)) {
     auto content = find(*copied.tables);
     if (!content) content = serialize(translation_->tables());
     if (describe_blob({}, "", *content).checksum != copied.tables->checksum) co_return;
     co_await journal.store(*copied.tables, std::move(*content));
+  }
+  if (carries_members(copied) && !journal.has(*copied.attempt.members)) {
+    auto content = find(*copied.attempt.members);
+    if (content) co_await journal.store(*copied.attempt.members, std::move(*content));
   }
   const auto& known = journal.state();
   const bool lacks_id = known && known->rank == copied.rank && known->deployment.empty() && !copied.deployment.empty();

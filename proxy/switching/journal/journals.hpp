@@ -7,6 +7,7 @@
 
 #include "mapping/translation.hpp"
 #include "proxy/switching/journal/journal.hpp"
+#include "proxy/switching/journal/prepared_groups.hpp"
 
 namespace proxy::switching {
 
@@ -31,6 +32,9 @@ class Journals {
   Journal& of(const std::string& cluster_id);
   // The one that is not `journal`; null without a peer.
   Journal* other_than(const Journal& journal);
+  // By the state. Null if there is none, or it has not responded.
+  Journal* active() { return state() ? find(state_->active) : nullptr; }
+  Journal* standby() { return active() != nullptr ? other_than(*active()) : nullptr; }
   // Begins anew with a site whose address has come to lead to another cluster. No call on its journal may be running.
   void replace(std::size_t index, Site site);
 
@@ -50,10 +54,12 @@ class Journals {
   // The tables of the state's term. Null if they are lost.
   std::shared_ptr<const mapping::Translation> translation();
   std::optional<std::string> find(const Blob& blob) const;
+  // Those of the attempt. None if they are lost.
+  PreparedGroups prepared_groups(const Attempt& attempt) const;
 
   // Proposes the successor of a state, and returns whether it has won. If this throws, it may yet win.
   Async<bool> advance(State next);
-  // Gives an own journal the state and its tables, unless it has them.
+  // Gives an own journal the state, its tables and its groups, unless it has them.
   Async<> copy_to(Journal& journal);
   // Reads all for as long as that progresses, chooses, and returns the failures.
   Async<std::vector<std::string>> read_all();

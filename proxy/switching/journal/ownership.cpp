@@ -93,6 +93,35 @@ std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clu
   return own;
 }
 
+std::string obstacle_to_serving(std::span<const ClusterSighting> clusters, std::size_t index) {
+  const auto& cluster = clusters[index];
+  if (!cluster.moved_topics) return "";
+  const auto& own = *cluster.moved_topics;
+  // A topic that has diverged, or that a failover has left out, keeps its record against the direction of the others.
+  const auto is_copy = [](const auto& entry) { return !entry.second.is_promoted(); };
+  if (const auto copies = std::ranges::count_if(own, is_copy); copies > 0 && 2 * copies >= std::ssize(own)) {
+    const auto& [name, record] = *std::ranges::find_if(own, is_copy);
+    return fmt::format(
+        "{} was the standby of a deployment that has ended: its topics, such as {}, are copies of those in cluster {} "
+        "({}). Name that cluster as `destination`, and this one as `switch.peer` or not at all. If that cluster is "
+        "lost, first fail the copies over as a mirror's, with --to",
+        cluster.address, name, record.source_cluster_id, fmt::join(record.mirror.source, ", "));
+  }
+
+  const auto& other = clusters[clusters.size() - 1 - index];
+  if (!other.moved_topics) return "";
+  for (const auto& [name, record] : *other.moved_topics) {
+    const auto here = own.contains(name) ? std::optional(own.at(name)) : std::nullopt;
+    if (record.is_promoted() && record.source_cluster_id == cluster.id && !is_superseded(record, here))
+      return fmt::format(
+          "a deployment that has ended has moved topic {0} from {1} to {2}. Name {2} as `destination`. To make {1} its "
+          "standby, name that as `switch.peer` and run `mirrorpid reverse`. Only if the clients have since returned to "
+          "{1}, delete the topics at {2} instead",
+          name, cluster.address, other.address);
+  }
+  return "";
+}
+
 std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters) {
   if (is_peer_stale(clusters))
     return fmt::format(
@@ -110,7 +139,7 @@ std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters)
   if (clusters.size() == 2 && clusters[0].is_read() && clusters[0].id == clusters[1].id)
     return "`destination` and `switch.peer` both have the cluster id " + clusters[0].id +
            ": correct the addresses, or format the new cluster with another id";
-  return "";
+  return obstacle_to_serving(clusters, 0);
 }
 
 std::string reason_to_wait(std::span<const ClusterSighting> clusters) {

@@ -5,11 +5,16 @@
 #include <span>
 #include <string>
 
+#include <memory>
 #include "proxy/copy/model/finding.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 #include "proxy/switching/journal/state.hpp"
 
 // Which journal belongs to the deployment of a file, and whether the other cluster may be its standby. No I/O.
 namespace proxy::switching {
+
+// The records of the selected topics that a switch's mirror has copied to a cluster, by name.
+using MovedTopics = std::map<std::string, TopicRecord>;
 
 // A cluster that the file names, and what has responded there.
 struct ClusterSighting {
@@ -21,6 +26,7 @@ struct ClusterSighting {
   std::set<std::string> former_servers = {};  // without a pairing: from where its topics were promoted
   bool has_topics = false;                    // of applications
   std::string damage = {};
+  std::shared_ptr<const MovedTopics> moved_topics = {};  // without a state
 
   bool is_read() const { return !id.empty(); }
 };
@@ -32,6 +38,9 @@ bool is_peer_stale(std::span<const ClusterSighting> clusters);
 // Nothing: no cluster has a journal that is this file's.
 std::optional<std::size_t> find_own_journal(std::span<const ClusterSighting> clusters);
 
+// Why a cluster without a state must not become the active one: an ended deployment has left its clients elsewhere.
+// With the remedy, or empty.
+std::string obstacle_to_serving(std::span<const ClusterSighting> clusters, std::size_t index);
 // Without an own journal: why none may be created, with the remedy. Empty if one may.
 std::string obstacle_to_first_journal(std::span<const ClusterSighting> clusters);
 

@@ -146,16 +146,18 @@ Async<> Presence::leave() {
   co_await gather(std::move(pending));  // the others outwait a member that could not leave
 }
 
-bool Presence::is_current(const State& state) {
-  const auto& known = journals_.state();
-  return known && known->rank == state.rank && std::ranges::any_of(links_, [&](const Link& link) {
-           return journals_.at(link.index).cluster_id() == state.active &&
-                  scheduler_.uptime() < link.confirmed_at + change_lease;
-         });
+kafka::SendGuard Presence::guard(const State& state) {
+  return guard([rank = state.rank](const State& current) { return current.rank == rank; });
 }
 
-kafka::SendGuard Presence::guard(const State& state) {
-  return [this, state] { return is_current(state); };
+kafka::SendGuard Presence::guard(std::function<bool(const State&)> condition) {
+  return [this, condition = std::move(condition)] {
+    const auto& state = journals_.state();
+    return state && condition(*state) && std::ranges::any_of(links_, [&](const Link& link) {
+             return journals_.at(link.index).cluster_id() == state->active &&
+                    scheduler_.uptime() < link.confirmed_at + change_lease;
+           });
+  };
 }
 
 bool Presence::is_available(const Journal& journal) {

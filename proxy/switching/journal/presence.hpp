@@ -25,7 +25,8 @@ class Presence {
   Scheduler::Duration lease_end();
   // Holds while the state is `state`, and the active cluster's journal has confirmed that a moment ago.
   kafka::SendGuard guard(const State& state);
-  bool is_current(const State& state);
+  // The same while the state meets the condition.
+  kafka::SendGuard guard(std::function<bool(const State&)> condition);
   // Whether it is an own journal, and the last exchange with it has succeeded.
   bool is_available(const Journal& journal);
   // Why a journal cannot be used at the moment. Empty if both can.

@@ -12,12 +12,9 @@ State next_term(State state, mapping::Term term) {
   state.former = state.attempt.from;
   state.tables = state.attempt.tables;
   state.attempt.paused.clear();
+  state.attempt.stops_copying = false;
+  state.is_recent = true;
   return state;
-}
-
-// Whether some members still believe that they have partitions, and could not commit what they read of them.
-bool has_strays(const Attempt& attempt) {
-  return attempt.is_failover || (attempt.groups && attempt.handover && attempt.handover->unclean > 0);
 }
 
 }  // namespace
@@ -50,7 +47,6 @@ State begun(const State& state, Attempt attempt) {
 State in_phase(const State& state, Phase phase) {
   auto next = successor(state);
   next.phase = phase;
-  if (phase == Phase::hold) next.attempt.may_be_fenced = true;
   return next;
 }
 
@@ -59,19 +55,19 @@ State cancelled(const State& state, std::string reason) {
   next.attempt.cancelled = std::move(reason);
   next.attempt.groups.reset();
   next.attempt.paused.clear();
+  next.attempt.stops_copying = false;
   return next;
 }
 
 State opened(const State& state) {
   auto next = next_term(state, {state.rank.term.value + 1});
-  next.is_former_fenced = true;
+  next.is_former_fenced = false;
   return next;
 }
 
-State rejoined(const State& state, std::optional<GroupTally> handover) {
+State rejoined(const State& state, std::optional<GroupTally> handover, const std::set<std::uint64_t>& late_members) {
   auto next = successor(state);
-  if (state.attempt.groups && (!handover || handover->unclean > 0))
-    next.attempt.late_members = state.attempt.groups->carried_members;
+  next.attempt.late_members.insert(late_members.begin(), late_members.end());
   next.attempt.groups.reset();
   next.attempt.handover = std::move(handover);
   return next;
@@ -110,7 +106,7 @@ Gate gate_of(const State& state) {
   switch (state.phase) {
     case Phase::prepare: return Gate::alert;
     case Phase::settle: return Gate::settling;
-    case Phase::open: return has_strays(state.attempt) ? Gate::quiet : Gate::alert;
+    case Phase::open: return state.attempt.is_failover ? Gate::quiet : Gate::alert;
     case Phase::drain: return Gate::draining;
     case Phase::hold: return Gate::holding;
     case Phase::commit:
@@ -119,11 +115,19 @@ Gate gate_of(const State& state) {
   }
 }
 
-GroupOrders group_orders_of(const State& state, bool is_overdue) {
-  const auto& groups = state.attempt.groups;
-  if (!groups) return {.late_members = state.attempt.late_members};
-  if (is_overdue) return {.late_members = groups->carried_members};
-  return state.phase == Phase::open ? *groups : GroupOrders{groups->deferred_groups};
+bool carries_members(const State& state) {
+  return state.attempt.members && state.active == state.attempt.to;
+}
+
+bool may_copy_to(const State& state, const std::string& cluster_id) {
+  return !state.attempt.stops_copying && state.phase != Phase::commit && cluster_id != state.former;
+}
+
+std::set<std::string> hidden_topics(const State& state) {
+  std::set<std::string> names;
+  for (const auto& [name, copy] : state.obsolete)
+    if (copy.cluster_id == state.active) names.insert(name);
+  return names;
 }
 
 // The command waits only for the instances that it hears in the active cluster's journal.

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "mapping/term.hpp"
+#include "mapping/topic_id.hpp"
+#include "proxy/filters/switch/client_report.hpp"
 #include "proxy/filters/switch/gate.hpp"
 
 // The switch: moving the proxy's clients to another cluster while they run. docs/switch.md describes it, and
@@ -29,8 +31,11 @@ inline constexpr std::chrono::milliseconds running_silence{2500};
 inline constexpr std::chrono::seconds member_heartbeat_time{6};
 // After this silence a member's changes have arrived or are lost, and another member takes its work over.
 inline constexpr std::chrono::seconds takeover_silence{5};
-// After the clients have moved, their groups have this long to rejoin.
-inline constexpr std::chrono::seconds rejoin_max{15};
+
+// After the clients have moved, a group waits this long for a member that sends heartbeats. Java needs a few polls.
+constexpr std::chrono::milliseconds rejoin_time(std::chrono::milliseconds settle) {
+  return std::chrono::seconds(15) + 2 * settle;
+}
 
 enum class Phase {
   idle,
@@ -40,7 +45,7 @@ enum class Phase {
   hold,
   commit,   // decided: the clients will move
   open,     // they have moved, and groups rejoin
-  cancel,   // decided: they stay, once the fence is lifted
+  cancel,   // decided: they stay, once the fence is lifted that some topics have got
   cleanup,  // they run again, and the topics go back to the mirror
 };
 
@@ -69,22 +74,43 @@ struct GroupTally {
   bool operator==(const GroupTally&) const = default;
 };
 
+// How a planned switch treats the groups.
+struct GroupPlan {
+  std::set<std::uint64_t> revoking = {};  // see GroupOrders
+  std::chrono::milliseconds settle = {};  // the command's --settle
+  bool operator==(const GroupPlan&) const = default;
+};
+
+// A copy whose topic has been deleted at the cluster that it is a copy of, and perhaps created again.
+struct ObsoleteCopy {
+  std::string cluster_id;  // that has the copy
+  mapping::TopicId id = {};
+  std::chrono::milliseconds age = {};  // for which instances have seen that, as far as `delete_copies_after` needs it
+  bool operator==(const ObsoleteCopy&) const = default;
+};
+
+using ObsoleteCopies = std::map<std::string, ObsoleteCopy>;  // by name
+
 // The current or the last run of `switch`.
 struct Attempt {
   std::string id = {};             // also the member id of its command
   std::string from = {}, to = {};  // cluster ids
-  std::int64_t began_at = 0;       // milliseconds since 1970
+  std::int64_t began_at = 0;       // milliseconds since 1970, which only release 0.4 reads
   bool is_failover = false;
-  bool may_be_fenced = false;
+  bool may_be_fenced = false;                 // before the decision
   std::optional<Blob> fence = {};             // what lifting it has to restore; in the journal of `from`
   std::optional<Blob> tables = {};            // from `commit` on; in the journal of `to`
   std::string cancelled = {};                 // why
   PausedProducers paused = {};                // they could not end their transactions while Fetch responses were empty
   std::optional<Blob> earlier_fence = {};     // the `fence` of `to`, if a failover has taken the clients back there
   std::set<std::uint32_t> unmoved = {};       // the CRC32C of the transactional ids that a producer uses at `to`
-  std::optional<GroupOrders> groups = {};     // from `settle` until they have rejoined
+  std::optional<GroupPlan> groups = {};       // from `settle` until they have rejoined
   std::optional<GroupTally> handover = {};    // from `commit` on
-  std::set<std::uint64_t> late_members = {};  // the carried ones, once a group has not rejoined in time
+  std::set<std::uint64_t> late_members = {};  // see GroupOrders
+  std::optional<Blob> members = {};           // the PreparedGroups, from `settle` on; in the journal of `to`
+  bool stops_copying = false;                 // in `hold`, once the copies are level
+  std::set<std::string> fenced_topics = {};   // with `may_be_fenced`. Empty: all
+  std::optional<Blob> standby_transactions = {};  // how the standby's transactional ids were once the attempt had ended
 
   bool operator==(const Attempt&) const = default;
 };
@@ -108,6 +134,8 @@ struct State {
   std::string former = {};  // the cluster that was active before, until `reverse`
   bool is_former_fenced = true;
   std::string deployment = {};  // random. Empty if release 0.3 has begun it
+  bool is_recent = false;       // no instance has seen the term last for mapping::retry_window yet
+  ObsoleteCopies obsolete = {};
 
   bool has_deployment_of(const State& other) const;
   bool is_undecided() const { return phase >= Phase::prepare && phase <= Phase::hold; }
@@ -128,11 +156,14 @@ struct Member {
   bool uses_transaction_version_2 = false;
   std::string activity = {};  // if it is working on the switch
   // Release 0.3 has none of the following.
-  std::string selection = {};                          // see selection_of()
+  std::string selection = {};                          // see selection_of(). Empty before release 0.5
   std::chrono::milliseconds lease = switching::lease;  // the longest that it takes from this heartbeat
   std::string inquiry = {};                            // the last one that it has answered
   std::optional<Blob> report = {};                     // that answer: what it has seen of the clients
-  std::set<std::uint64_t> held = {};                   // in `settle`: see ClientUsage::held_members()
+  MemberNews news = {};                                // during a switch
+  std::vector<std::string> faults = {};                // why it cannot serve all clients from the active cluster
+
+  bool is_retired = false;  // it serves only the connections from before a reload
 
   bool is_outdated() const { return selection.empty(); }
   bool operator==(const Member&) const = default;
@@ -143,6 +174,14 @@ struct Pairing {
   std::map<std::string, std::set<std::string>> servers;  // by cluster id
 
   bool operator==(const Pairing&) const = default;
+};
+
+// What a failover has found before it promoted anything, for a repetition that can no longer tell.
+struct FailoverNote {
+  Rank rank;                              // of the state that it began in
+  std::set<std::string> stale = {};       // topics that were promoted before the clients last left the cluster
+  std::set<std::string> incomplete = {};  // topics whose first copy was not finished
+  bool operator==(const FailoverNote&) const = default;
 };
 
 // ---- The transitions. Each returns the state to propose.
@@ -158,7 +197,7 @@ State cancelled(const State& state, std::string reason);
 State opened(const State& state);
 // Within `open`: members that come later have lost their partitions. Without a tally, nobody has seen the groups
 // return.
-State rejoined(const State& state, std::optional<GroupTally> handover);
+State rejoined(const State& state, std::optional<GroupTally> handover, const std::set<std::uint64_t>& late_members);
 // The step after open, cancel or cleanup.
 State concluded(const State& state);
 
@@ -171,8 +210,13 @@ State failed_over(const State& state, Attempt attempt);
 // ---- What follows from a state
 
 Gate gate_of(const State& state);
-// `is_overdue`: the time to rejoin has passed, whatever the state says.
-GroupOrders group_orders_of(const State& state, bool is_overdue);
+// Whether the members of Attempt::members are at the new cluster.
+bool carries_members(const State& state);
+// Whether the instances' mirror may write to this cluster. No fence keeps a late record from the cluster that the
+// clients leave, so this keeps it from their new one.
+bool may_copy_to(const State& state, const std::string& cluster_id);
+// Those that the active cluster has, and clients must not see.
+std::set<std::string> hidden_topics(const State& state);
 // Whether a heartbeat in this cluster's journal renews an instance's lease.
 bool renews_lease(const State& state, const std::string& cluster_id);
 // The cluster whose journal says who is alive to do the next step.

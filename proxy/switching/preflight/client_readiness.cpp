@@ -1,41 +1,26 @@
 // What the preflight makes of the instances and their reports.
 #include <fmt/format.h>
 
-#include "codec/api_names.hpp"
 #include "proxy/switching/journal/formats.hpp"
 #include "proxy/switching/preflight/readiness.hpp"
+#include "proxy/switching/preflight/service.hpp"
 
 namespace proxy::switching {
 namespace {
 
 void judge_bypass(const ClientFacts& clients, cutover::Report& report) {
-  Finding::Subjects members, topics;
+  Finding::Subjects members;
   for (const auto& entry : clients.unseen_members()) members.insert(entry.second);
-  for (const auto& [topic, producers] : clients.writers)
-    if (clients.is_seen_whole() && !std::ranges::includes(clients.seen.producers, producers)) topics.insert(topic);
+  const auto topics = clients.bypassed_topics();
   if (!members.empty())
     report.refuse(found::member_bypass, members, "does not connect through the proxy",
                   "Change its bootstrap.servers. If it has stopped, wait for its session to expire");
   if (!topics.empty())
     report.refuse(found::producer_bypass, topics, "has a producer that does not connect through the proxy",
-                  "Change its bootstrap.servers. If it has stopped, wait a minute");
+                  "Change its bootstrap.servers. If it has stopped, wait two minutes");
   if (!clients.seen.is_complete)
     report.refuse(found::report_incomplete, {},
                   "an instance sees too many producers or group members to tell whether one bypasses the proxy");
-}
-
-// A client that could speak a later version would have chosen it.
-void judge_versions(const ClientFacts& clients, cutover::Report& report) {
-  std::map<std::string, std::set<std::string>> lacking;  // by client id
-  for (const auto& [api, client_ids] : clients.seen.versions) {
-    const auto lowest = clients.target_versions.find(api.first);
-    if (lowest == clients.target_versions.end() || api.second >= lowest->second) continue;
-    for (const auto& id : client_ids)
-      lacking[id.empty() ? "without an id" : id].insert(fmt::format("{} v{}", codec::api_name(api.first), api.second));
-  }
-  for (const auto& [id, versions] : lacking)
-    report.refuse(found::api_version, {id}, "uses " + list_of(versions) + ", which the destination no longer offers",
-                  "Upgrade it, or raise the Kafka version that it is set to");
 }
 
 }  // namespace
@@ -58,7 +43,6 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
   Finding::Subjects names;  // a process has several members while it reloads
   for (const auto& instance : clients.instances) {
     names.insert(instance.name);
-    for (const auto& problem : instance.problems) report.refuse(found::replica_problem, {instance.name}, problem);
     if (instance.standby != target &&
         (instance.problems.empty() || options.accepted.contains(found::replica_problem.code)))
       report.refuse(found::other_standby, {instance.name}, "its standby is another cluster",
@@ -74,7 +58,7 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
     report.refuse(found::unanswered, {}, "instance " + list_of(clients.silent) + " has not reported its clients",
                   "Its log says why. Repeat the command, or restart it");
   judge_bypass(clients, report);
-  judge_versions(clients, report);
+  judge_routes(clients.instances, report);
 }
 
 }  // namespace proxy::switching

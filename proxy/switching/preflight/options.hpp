@@ -14,14 +14,15 @@ struct SwitchOptions {
   std::chrono::milliseconds settle = std::chrono::seconds(6);
   std::chrono::milliseconds timeout = std::chrono::seconds(30);  // for which producers may be held
   std::set<std::string> accepted = {};                           // the codes of refusals that are to be warnings
-  std::set<std::string> tested_users = {};                       // that have authenticated at the target
   Findings known = {};                                           // what the caller has found
 };
 
 // The codes that may be accepted. Their refusals rest on a judgement, or a later step would still stop the switch.
 std::set<std::string> overridable_codes();
 
-// Makes warnings of the accepted refusals, and names the override in the remedies of the others.
+// Makes warnings of the accepted refusals.
+Findings with_accepted(const Findings& findings, const std::set<std::string>& accepted);
+// The same, and names the override in the remedies of the others.
 Findings with_overrides(const Findings& findings, const std::set<std::string>& accepted);
 
 }  // namespace proxy::switching

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "proxy/switching/handover/obsolete.hpp"
+
 namespace proxy::switching {
 namespace {
 
@@ -18,11 +20,11 @@ Async<> commit_starts(kafka::Client& destination, kafka::Group group, kafka::Gro
 }
 
 Async<> note_if_stale(cutover::Context& context, kafka::Group group, const std::set<std::string>& topics,
-                      std::set<std::string>& stale) {
+                      const std::set<TopicPartition>& obsolete, std::set<std::string>& stale) {
   const auto copied = co_await context.destination.group_offsets(group);
   const auto original = co_await context.source.group_offsets(group);
   for (const auto& entry : *copied) {
-    if (!topics.contains(entry.first.topic) || entry.second.offset < 0) continue;
+    if (!topics.contains(entry.first.topic) || entry.second.offset < 0 || obsolete.contains(entry.first)) continue;
     if (has_commit(*original, entry.first) && original->at(entry.first).offset >= entry.second.offset) continue;
     const auto start = co_await context.destination.offset(entry.first, kafka::OffsetSpec::log_start);
     if (entry.second.offset <= start) continue;
@@ -52,6 +54,20 @@ Async<> PositionWatch::measure(TopicPartition partition, Range& range) {
   range.start = co_await source_.offset(partition, kafka::OffsetSpec::log_start);
   range.end = co_await source_.offset(partition, kafka::OffsetSpec::high_watermark);
   if (range.start == range.end) were_empty_.insert(partition);
+}
+
+Async<std::set<std::string>> PositionWatch::learn(std::vector<kafka::Group> groups) {
+  const auto is_known = [this](const kafka::Group& one) {
+    return one.is_empty || one.type == kafka::GroupType::share ||
+           (readers_.contains(one.id) && readers_.at(one.id).is_known);
+  };
+  std::erase_if(groups, is_known);
+  auto learning = cutover::for_each(groups, [this](const kafka::Group& group) { return learn_topics(group); });
+  co_await learning;
+  std::set<std::string> unknown;
+  for (const auto& group : groups)
+    if (!is_known(group)) unknown.insert(group.id);
+  co_return unknown;
 }
 
 // The offsets are read before the logs, so a commit is never ahead of the measured end because of a later record.
@@ -106,8 +122,11 @@ Async<std::set<std::string>> find_stale_groups(cutover::Context& context, std::v
   std::set<std::string> names, stale;
   for (const auto& topic : topics) names.insert(topic.name);
   std::erase_if(groups, [](const kafka::Group& group) { return group.type == kafka::GroupType::share; });
-  auto checking =
-      cutover::for_each(groups, [&](const kafka::Group& group) { return note_if_stale(context, group, names, stale); });
+  const Site active{context.source, context.config};
+  auto obsolete = co_await find_obsolete_offsets(active, context.destination);
+  auto checking = cutover::for_each(groups, [&](const kafka::Group& group) {
+    return note_if_stale(context, group, names, obsolete[group.id], stale);
+  });
   co_await checking;
   co_return stale;
 }

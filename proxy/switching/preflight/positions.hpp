@@ -33,6 +33,8 @@ class PositionWatch {
  public:
   explicit PositionWatch(kafka::Client& source) : source_(source) {}
 
+  // Asks only for the topics that it does not know yet, and returns the groups of which that is still so.
+  Async<std::set<std::string>> learn(std::vector<kafka::Group> groups);
   Async<GroupPositions> look(std::vector<kafka::Group> groups, cutover::Topics topics);
 
  private:
@@ -56,7 +58,8 @@ class PositionWatch {
 
 Async<> commit_positions(kafka::Client& destination, GroupPositions positions, kafka::SendGuard guard);
 
-// Those of the destination's groups that are ahead of the source's, or have offsets that are gone there.
+// Those of the destination's groups that are ahead of the source's, or have offsets that are gone there and not
+// the mirror's. The switch removes the mirror's.
 Async<std::set<std::string>> find_stale_groups(cutover::Context& context, std::vector<kafka::Group> groups,
                                                cutover::Topics topics);
 

@@ -12,7 +12,7 @@
 #include "proxy/switching/preflight/options.hpp"
 #include "proxy/switching/preflight/positions.hpp"
 
-// What a switch needs beyond a promotion. survey.cpp gathers the facts, and readiness.cpp and
+// What a switch needs beyond a promotion and service.hpp. survey.cpp gathers the facts, and readiness.cpp and
 // client_readiness.cpp judge them without I/O.
 namespace proxy::switching {
 
@@ -28,22 +28,24 @@ struct ClusterSurvey {
 };
 
 struct SwitchSurvey {
-  std::int64_t timestamp = 0;
-  std::set<std::int64_t> proxied_producers = {};  // that the instances have seen
+  std::set<std::int64_t> proxied_producers = {};  // that the instances see
+  std::set<std::string> tested_users = {};        // that have authenticated at the target
   Attempt last_attempt = {};
-  std::int64_t last_attempt_end = 0;  // until then, the switch's own transactions ran at the target
+  std::optional<std::set<std::uint32_t>> standby_transactions = {};  // see Attempt
+  bool may_list_transactions = true;                                 // at the source
+  std::set<std::string> long_transactions = {};                      // open for longer than --timeout
+  std::set<std::string> lagging = {};                                // partitions
   ClusterSurvey source = {}, target = {};
   GroupPositions positions = {};
   std::set<std::string> stale_groups = {};
   std::set<std::string> fenced_leftovers = {};  // topics of the target that were deleted while it was not a standby
-  kafka::FeatureLevels target_features = {};
-  std::optional<std::int64_t> target_timeout_max_ms = {};
-  std::size_t writers = 0;                // producers per partition, at the source
-  std::vector<std::string> denials = {};  // of what the switch has to do
+  std::size_t writers = 0;                      // producers per partition, at the source
+  std::vector<std::string> denials = {};        // of what the switch has to do
 };
 
 // Changes nothing.
-Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, PositionWatch& positions, bool has_scram);
+Async<SwitchSurvey> survey(cutover::Context& context, const assessment::Facts& facts, const SwitchOptions& options,
+                           PositionWatch& positions, bool has_scram);
 // The topics with their ids and the producers that the source remembers.
 Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::Client& source, cutover::Topics topics);
 
@@ -51,14 +53,14 @@ Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::C
 void judge_instances(const std::vector<Member>& instances, const config::Mirror& config, cutover::Report& report);
 void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
                    const SwitchOptions& options, cutover::Report& report);
-void judge_clusters(const State& state, const assessment::Facts& facts, const SwitchSurvey& survey,
-                    const ClientFacts& clients, const SwitchOptions& options, cutover::Report& report);
+void judge_clusters(const assessment::Facts& facts, const SwitchSurvey& survey, const ClientFacts& clients,
+                    cutover::Report& report);
 
 // The source's transactional ids whose last producer has used the target directly. Moving one would fence that.
 std::vector<kafka::Transaction> used_at_target(const SwitchSurvey& survey);
 
-// How Attempt::unmoved names it.
-std::uint32_t checksum_of(const kafka::Transaction& transaction);
+// The target's topics that were deleted at the source. If that is accepted, clients do not see them.
+ObsoleteCopies deleted_topics(const assessment::Facts& facts, const SwitchSurvey& survey);
 
 // The topics of the source that clients would lose: they neither move nor are excluded.
 std::set<std::string> topics_left_behind(const config::Mirror& config, const kafka::Metadata& source,

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/api_names.hpp"
 #include "proxy/copy/topics/fence_marks.hpp"
-#include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/switching/handover/transaction_mover.hpp"
 #include "proxy/switching/preflight/readiness.hpp"
 
@@ -63,14 +63,41 @@ Async<> note_if_leftover(kafka::Client& target, std::string topic, SwitchSurvey&
   if (is_fenced(config)) survey.fenced_leftovers.insert(topic);
 }
 
-Async<std::optional<std::int64_t>> find_timeout_max(kafka::Client& client) {
-  try {
-    const auto config = co_await client.describe_broker_config(client.metadata().controller);
-    if (const auto limit = number_of(config, "transaction.max.timeout.ms", -1); limit > 0) co_return limit;
-  } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
+Async<> note_if_lagging(cutover::Context& context, TopicPartition partition, std::set<std::string>& lagging) {
+  using namespace std::chrono_literals;
+  auto& scheduler = context.source.scheduler();
+  const auto end = co_await context.source.offset(partition, kafka::OffsetSpec::last_stable);
+  for (const auto deadline = scheduler.now() + 5s;; co_await scheduler.sleep_until(scheduler.next_tick(100ms))) {
+    const bool is_last = scheduler.now() >= deadline;
+    const auto copied = co_await context.destination.offset(partition, kafka::OffsetSpec::high_watermark);
+    if (copied >= end) co_return;
+    if (is_last) break;
   }
-  co_return std::nullopt;  // then the first move of the transactions tells, before any client is held
+  lagging.insert(to_string(partition));
+}
+
+// The records' timestamps are from other hosts, so this waits for the copies instead.
+Async<std::set<std::string>> find_lagging(cutover::Context& context, const assessment::Facts& facts) {
+  std::vector<TopicPartition> behind;
+  for (const auto& topic : facts.topics)
+    for (std::size_t i = 0; i < topic.partitions.size(); ++i)
+      if (const auto& one = topic.partitions[i]; one.progress == assessment::PartitionFacts::Progress::behind &&
+                                                 one.lag() > 0 && !one.report.is_stopped && topic.source.exists())
+        behind.push_back({topic.topic.name, static_cast<std::int32_t>(i)});
+  std::set<std::string> lagging;
+  auto waiting =
+      cutover::for_each(behind, [&](const TopicPartition& one) { return note_if_lagging(context, one, lagging); });
+  co_await waiting;
+  co_return lagging;
+}
+
+Async<> survey_transactions(kafka::Client& source, std::chrono::milliseconds timeout, SwitchSurvey& survey) {
+  const auto versions = co_await source.lowest_versions();
+  survey.may_list_transactions = versions.contains(codec::api("ListTransactions"));
+  const kafka::TransactionFilter old{.older_than_ms = timeout.count()};
+  const auto transactions = co_await source.transactions(old);
+  for (const auto& one : transactions)
+    if (one.is_ongoing) survey.long_transactions.insert(one.id);
 }
 
 }  // namespace
@@ -86,14 +113,17 @@ Async<std::map<std::string, mapping::Handover::Topic>> describe_writers(kafka::C
   co_return described;
 }
 
-Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, PositionWatch& positions,
-                           bool has_scram) {
-  SwitchSurvey survey{.timestamp = context.source.scheduler().timestamp()};
+Async<SwitchSurvey> survey(cutover::Context& context, const assessment::Facts& facts, const SwitchOptions& options,
+                           PositionWatch& positions, bool has_scram) {
+  cutover::Topics topics;
+  for (const auto& topic : facts.topics)
+    if (topic.source.exists()) topics.push_back(topic.topic);
+  SwitchSurvey survey;
+  auto lagging = find_lagging(context, facts);
   auto target = survey_cluster(context.destination, has_scram);
   survey.source = co_await survey_cluster(context.source, has_scram);
   survey.target = co_await target;
-  survey.target_features = co_await context.destination.feature_levels();
-  survey.target_timeout_max_ms = co_await find_timeout_max(context.destination);
+  co_await survey_transactions(context.source, options.timeout, survey);
   co_await probe_permissions(context, survey);
 
   const auto described = co_await describe_writers(context.source, topics);
@@ -104,6 +134,7 @@ Async<SwitchSurvey> survey(cutover::Context& context, cutover::Topics topics, Po
   });
   co_await checking;
   for (const auto& entry : described) survey.writers += entry.second.writers.size();
+  survey.lagging = co_await lagging;
   co_return survey;
 }
 

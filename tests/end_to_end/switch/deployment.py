@@ -17,7 +17,8 @@ def findings(output, code):
 
 
 class Deployment:
-    def __init__(self, destination, peer, instances=2, switch=None, listener=None):
+    def __init__(self, destination, peer, instances=2, switch=None, listener=None, timeout=TIMEOUT):
+        self._timeout = timeout
         self.destination, self.peer = destination, peer
         self.switch_settings, self._listener = switch or {}, listener or {}
         self.directory = temporary_directory("mirrorpid-switch-")
@@ -106,7 +107,7 @@ class Deployment:
 
     def wait(self, condition, what):
         try:
-            return wait_until(condition, TIMEOUT, what)
+            return wait_until(condition, self._timeout, what)
         except TimeoutError as error:
             raise TimeoutError(f"{error}\n{self.logs()}") from None
 
@@ -123,7 +124,7 @@ class Deployment:
 
     def result(self, command, *exit_codes):
         """What the command has printed. It must exit with one of the codes, or with 0."""
-        exit_code = command.wait(TIMEOUT)
+        exit_code = command.wait(self._timeout)
         output = command.log_path.with_suffix(".json").read_text()
         if exit_code not in (exit_codes or (0,)):
             raise AssertionError(f"{command.command[1:]}: exit code {exit_code}\n{output}\n{self.logs()}")

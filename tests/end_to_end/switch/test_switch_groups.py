@@ -74,7 +74,7 @@ class Handover(SwitchCase):
             one.wait_for_progress()
 
     def test_held_members_go_on_at_the_old_cluster_after_a_cancellation_and_move_later(self):
-        late = "java44-eager-auto-idle"
+        late = "java44-consumer-auto-idle"
         self.start_groups([*groups.names(loads=["lagging"]), late], DEFAULT_SESSION_MS)
         names = [f"java44-{protocol}-{one}" for protocol in ("classic", "streams") for one in ("defaults", "eos")]
         counters = self.enterContext(contextlib.closing(Counters(self.deployment, self.a, "4.4.0", 2000, names)))
@@ -83,7 +83,7 @@ class Handover(SwitchCase):
 
         with self.subTest("cancelled in settle"), self.groups.stalled(late):
             command = self.begin_until("settle", *NO_LIMIT)
-            revoking = groups.names(protocols=("eager", "static", "consumer"), loads=["lagging"])
+            revoking = groups.names(protocols=("consumer",), loads=["lagging"])
             self.groups.wait_for_all_members("revoked", now() - 1000, revoking)
             time.sleep(DEFAULT_HEARTBEAT_MS / 1000)  # nothing shows that the other members are held
             self.assertEqual(self.deployment.state()["phase"], "settle")

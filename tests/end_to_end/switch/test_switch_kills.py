@@ -14,7 +14,7 @@ from tests.end_to_end.versions import IS_LONG
 
 SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "100"))
 SEED = int(os.environ.get("MIRRORPID_SEED", "1"))
-STEPS = ("sync", "settle", "drain", "hold", "fence", "compare", "tables", "commit", "commit", "activate", "open")
+STEPS = ("sync", "settle", "drain", "hold", "tables", "commit", "commit", "open", "fence", "activate")
 # If Kafka 4.4.0 loads its groups twice at once after a kill, their members never expire. Then the standby is restarted.
 REFUSALS_MAX = 20
 VICTIMS = ("command", "command", "instance", "instance", "broker", None, None, None)
@@ -27,9 +27,10 @@ class SwitchKills(SwitchCase):
         step, victim = chance.choice(STEPS), chance.choice(VICTIMS)
         command = deployment.begin(*deployment.aimed_at(target), "--yes", "--settle", "3s")
         deployment.wait(lambda: f'"step":"{step}"' in command.log() or command.exit_code is not None, step)
-        if command.exit_code == 3:
+        is_refused = command.exit_code == 3 and '"prepare"' not in command.log()
+        if is_refused:
             victim = "nobody, because the preflight has refused"
-        self.refusals = self.refusals + 1 if command.exit_code == 3 else 0
+        self.refusals = self.refusals + 1 if is_refused else 0
         if self.refusals == REFUSALS_MAX:
             target.stop(1)
             target.start(1)

@@ -13,18 +13,17 @@ from tests.end_to_end.versions import IS_LONG
 from tests.support.authority import Authority
 
 MECHANISM = "SCRAM-SHA-512"
-TRANSACTIONAL_ID = 5  # the type of resource
 # As in docs/permissions.md.
 MIRRORPID = {
     secured.TOPIC: (CREATE, READ, WRITE, DELETE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS),
     secured.GROUP: (READ,),
     secured.CLUSTER: (ALTER, DESCRIBE),
-    TRANSACTIONAL_ID: (WRITE,),
+    secured.TRANSACTIONAL_ID: (WRITE,),
 }
 APPLICATIONS = {
     secured.TOPIC: (CREATE, READ, WRITE, DELETE, DESCRIBE_CONFIGS),
     secured.GROUP: (READ,),
-    TRANSACTIONAL_ID: (WRITE,),
+    secured.TRANSACTIONAL_ID: (WRITE,),
 }
 
 
@@ -86,6 +85,8 @@ class SecuredSwitch(SwitchCase):
 
         refusal = deployment.run(*deployment.aimed_at(b), "--dry-run", exit_codes=(3,))
         self.assertIn("user app: not tested", "\n".join(refusal["problems"]))
+        self.assertIn("acl_pattern", {one["code"] for one in refusal["findings"]})
+        allow_applications(b)
         options = ("--client-config", running.directory / "java.properties")
         self.there_and_back_and_there(deployment, running, a, b, *options, victims=None)
         connect.wait_for_progress()
@@ -93,6 +94,7 @@ class SecuredSwitch(SwitchCase):
         a.close()
         (c,) = self.start_clusters(SecuredSwitchCluster("4.4.0", authority, node_ids=[2, 3, 4]))
         secured.allow(c, MIRRORPID)
+        allow_applications(c)
         deployment.destination, deployment.peer = b, c
         deployment.write_files()
         deployment.restart()

@@ -58,25 +58,33 @@ class Upgrade(SwitchCase):
         running.wait_for_progress()
         running.finish_and_check(self, b, spared_since=upgraded)
 
-    def test_instances_of_0_4_and_of_this_release_switch_together_under_either_command(self):
+    def test_instances_of_0_4_serve_beside_this_release_whose_journal_they_can_continue(self):
         old, new = released.program(released.V0_4), mirrorpid.program()
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
         deployment = Deployment(a, b)
         self.addCleanup(deployment.close)
         deployment.program = old
         deployment.start()
-        deployment.program = new
-        deployment.restart(0)
         running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
-        for program, target in ((old, b), (new, a)):
-            deployment.program = program
-            deployment.switch(target, "--replicas", "2", *SETTLE, victims="idempotent")
+        for target in (b, a):
+            deployment.switch(target, *SETTLE)
             running.wait_for_progress()
             deployment.reverse()
-        deployment.restart(1)
+        deployment.program = new
+        deployment.restart(0)
         running.wait_for_progress()
-        self.assertEqual(deployment.state()["term"], 2)
-        running.finish_and_check(self, a)
+        deployment.wait_for_refusal(b, "old_replica", "")
+        self.assertIn("another release", self.assert_refuses(deployment, old, b))
+
+        deployment.program = new
+        deployment.restart(1)
+        deployment.switch(b, "--replicas", "2", *SETTLE, victims="idempotent")
+        running.wait_for_progress()
+        deployment.program = old
+        deployment.restart()
+        running.wait_for_progress()
+        self.assertEqual(deployment.state()["term"], 3)
+        running.finish_and_check(self, b)
 
 
 if __name__ == "__main__":

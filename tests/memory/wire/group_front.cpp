@@ -81,7 +81,13 @@ void serve_commit(const Handler& handler, const Message& request, codec::Writer&
   kafka::Group group{text_in(request["GroupId"])};
   group.committer = sender_of(request, "GenerationIdOrMemberEpoch");
   std::map<kafka::TopicPartition, kafka::Error> errors;
-  const auto error = code_of([&] { errors = handler.commit_offsets(group, offsets); });
+  const auto error = code_of([&] {
+    if (request.key == ApiKey::offset_commit)
+      errors = handler.commit_offsets(group, offsets);
+    else
+      handler.commit_in_transaction(text_in(request["TransactionalId"]), request.producer(), group, offsets,
+                                    request.version >= 5);
+  });
   out.array(1).string(topic["Name"].text()).array(offsets.size());
   for (const auto& entry : offsets) {
     const auto own = errors.find(entry.first);
@@ -127,7 +133,18 @@ proxy::Async<> respond_to_member(const Handler& handler, const Message& request,
   out.integer(not_throttled);
   if (request.key == ApiKey::join_group) co_await serve_join(handler, request, out);
   if (request.key == ApiKey::sync_group) co_await serve_sync(handler, request, out);
-  if (request.key == ApiKey::offset_commit) serve_commit(handler, request, out);
+  if (request.key == ApiKey::offset_commit || request.key == ApiKey::txn_offset_commit)
+    serve_commit(handler, request, out);
+  if (request.key == ApiKey::add_offsets_to_txn)
+    out.integer(code_of([&] {
+      handler.add_offsets_to_transaction(text_in(request["TransactionalId"]), request.producer(),
+                                         text_in(request["GroupId"]));
+    }));
+  if (request.key == ApiKey::leave_group)
+    out.integer(code_of([&] {
+         handler.leave_group(text_in(request["GroupId"]), text_in(request["Members"].elements.at(0)["MemberId"]));
+       }))
+        .array(0);
   if (request.key == ApiKey::consumer_group_heartbeat) serve_consumer_heartbeat(handler, request, out);
   if (request.key == ApiKey::heartbeat)
     out.integer(code_of([&] { handler.heartbeat(text_in(request["GroupId"]), sender_of(request, "GenerationId")); }));

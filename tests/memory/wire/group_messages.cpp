@@ -17,6 +17,15 @@ codec::Writer begin_as(const GroupSender& sender) {
   return out;
 }
 
+codec::Writer& write_offsets(codec::Writer& out, const std::string& topic,
+                             const std::map<std::int32_t, std::int64_t>& offsets) {
+  constexpr std::int32_t no_leader_epoch = -1;
+  out.array(1).string(topic).array(offsets.size());
+  for (const auto& [partition, offset] : offsets)
+    out.integer(partition).integer(offset).integer(no_leader_epoch).string("").no_tags();
+  return out.no_tags();
+}
+
 constexpr std::int32_t in_ms(std::chrono::milliseconds duration) {
   return static_cast<std::int32_t>(duration.count());
 }
@@ -47,12 +56,30 @@ Request heartbeat_request(const GroupSender& sender) {
 
 Request offset_commit_request(const GroupSender& sender, const std::string& topic,
                               const std::map<std::int32_t, std::int64_t>& offsets) {
-  constexpr std::int32_t no_leader_epoch = -1;
   auto out = begin_as(sender);
-  out.array(1).string(topic).array(offsets.size());
-  for (const auto& [partition, offset] : offsets)
-    out.integer(partition).integer(offset).integer(no_leader_epoch).string("").no_tags();
-  return request_of(ApiKey::offset_commit, 9, out.no_tags());
+  return request_of(ApiKey::offset_commit, 9, write_offsets(out, topic, offsets));
+}
+
+Request leave_group_request(const GroupSender& sender) {
+  codec::Writer out(true);
+  write_instance_id(out.string(sender.group).array(1).string(sender.member.member_id), sender);
+  return request_of(ApiKey::leave_group, 4, out.no_tags());
+}
+
+Request add_offsets_request(const std::string& transactional_id, kafka::ProducerEpoch producer,
+                            const std::string& group) {
+  codec::Writer out(true);
+  out.string(transactional_id).integer(producer.producer_id).integer(producer.epoch).string(group);
+  return request_of(ApiKey::add_offsets_to_txn, 3, out);
+}
+
+Request txn_offset_commit_request(const std::string& transactional_id, kafka::ProducerEpoch producer, bool adds_group,
+                                  const GroupSender& sender, const std::string& topic,
+                                  const std::map<std::int32_t, std::int64_t>& offsets) {
+  codec::Writer out(true);
+  out.string(transactional_id).string(sender.group).integer(producer.producer_id).integer(producer.epoch);
+  write_instance_id(out.integer(sender.member.generation).string(sender.member.member_id), sender);
+  return request_of(ApiKey::txn_offset_commit, adds_group ? 5 : 4, write_offsets(out, topic, offsets));
 }
 
 Request consumer_heartbeat_request(const GroupSender& sender, const ConsumerHeartbeat& heartbeat) {

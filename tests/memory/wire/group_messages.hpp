@@ -25,6 +25,13 @@ Request sync_group_request(const GroupSender& sender, const kafka::GroupProtocol
 Request heartbeat_request(const GroupSender& sender);
 Request offset_commit_request(const GroupSender& sender, const std::string& topic,
                               const std::map<std::int32_t, std::int64_t>& offsets);
+Request leave_group_request(const GroupSender& sender);
+Request add_offsets_request(const std::string& transactional_id, kafka::ProducerEpoch producer,
+                            const std::string& group);
+// `adds_group`: as with `transaction.version` 2.
+Request txn_offset_commit_request(const std::string& transactional_id, kafka::ProducerEpoch producer, bool adds_group,
+                                  const GroupSender& sender, const std::string& topic,
+                                  const std::map<std::int32_t, std::int64_t>& offsets);
 Request consumer_heartbeat_request(const GroupSender& sender, const ConsumerHeartbeat& heartbeat);
 
 // The array TopicPartitions of ConsumerGroupHeartbeat, with at most one topic.

@@ -27,6 +27,13 @@ constexpr codec::Message heartbeat{"HeartbeatRequest", {4, 4}, 4, member};
 constexpr Field result[] = {{"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16}};
 constexpr codec::Message heartbeat_result{"HeartbeatResponse", {4, 4}, 4, result};
 
+constexpr Field leaver[] = {{"MemberId", Type::string}, {"GroupInstanceId", Type::string}};
+constexpr Field leaving[] = {{"GroupId", Type::string}, {"Members", Type::structs, {}, {}, leaver}};
+constexpr codec::Message leave{"LeaveGroupRequest", {4, 4}, 4, leaving};
+constexpr Field left[] = {
+    {"ThrottleTimeMs", Type::int32}, {"ErrorCode", Type::int16}, {"Members", Type::structs, {}, {}, leaver}};
+constexpr codec::Message leave_result{"LeaveGroupResponse", {4, 4}, 4, left};
+
 constexpr Field protocol[] = {{"Name", Type::string}, {"Metadata", Type::bytes}};
 constexpr Field joining[] = {
     {"GroupId", Type::string},
@@ -83,6 +90,7 @@ const codec::Message& request_table(ApiKey key) {
     case ApiKey::find_coordinator: return unread::find_coordinator;
     case ApiKey::join_group: return unread::join;
     case ApiKey::heartbeat: return unread::heartbeat;
+    case ApiKey::leave_group: return unread::leave;
     case ApiKey::sync_group: return unread::sync;
     default: return *api_of(key).request;
   }
@@ -93,6 +101,8 @@ const codec::Message& response_table(ApiKey key) {
     case ApiKey::add_partitions_to_txn: return unread::add_partitions;
     case ApiKey::join_group: return unread::join_result;
     case ApiKey::heartbeat: return unread::heartbeat_result;
+    case ApiKey::add_offsets_to_txn: return codec::add_offsets_to_txn::response;
+    case ApiKey::leave_group: return unread::leave_result;
     case ApiKey::sync_group: return unread::sync_result;
     default: return *api_of(key).response;
   }
@@ -203,7 +213,8 @@ void Message::read(const codec::Message& table, codec::Cursor& in) {
 }
 
 kafka::Code Message::error() const {
-  if (key == ApiKey::offset_commit) return error_in(fields_["Topics"].elements.at(0)["Partitions"].elements.at(0));
+  if (key == ApiKey::offset_commit || key == ApiKey::txn_offset_commit)
+    return error_in(fields_["Topics"].elements.at(0)["Partitions"].elements.at(0));
   return error_in(fields_.declares("ErrorCode") ? fields_ : partitions().at(0));
 }
 

@@ -18,11 +18,14 @@ enum class ApiKey : std::int16_t {
   find_coordinator = 10,
   join_group = 11,
   heartbeat = 12,
+  leave_group = 13,
   sync_group = 14,
   api_versions = 18,
   init_producer_id = 22,
   add_partitions_to_txn = 24,
+  add_offsets_to_txn = 25,
   end_txn = 26,
+  txn_offset_commit = 28,
   consumer_group_heartbeat = 68,
 };
 
@@ -75,7 +78,7 @@ class Message {
 
   // ---- Of a response
 
-  // For Produce, AddPartitionsToTxn and OffsetCommit, that of the first partition.
+  // For Produce, AddPartitionsToTxn and the commits, that of the first partition.
   kafka::Code error() const;
   // Of Produce and AddPartitionsToTxn: those of the only topic.
   const std::vector<codec::MessageValue>& partitions() const;

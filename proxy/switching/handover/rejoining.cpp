@@ -1,0 +1,125 @@
+#include "proxy/switching/handover/rejoining.hpp"
+
+#include <algorithm>
+
+#include "proxy/base/log.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/switching/journal/confirmation.hpp"
+
+namespace proxy::switching {
+
+using namespace std::chrono_literals;
+
+Rejoining::Rejoining(Journals& journals, const State& state)
+    : journals_(journals),
+      journal_(journals.of(state.active)),
+      scheduler_(journals.scheduler()),
+      opened_(state),
+      began_at_(scheduler_.now()),
+      deadline_(began_at_ + rejoin_time(state.attempt.groups->settle)),
+      record_(scheduler_, [this] { return record_late_members(); }),
+      listening_(listen()) {}
+
+Async<> Rejoining::listen() {
+  for (;; co_await scheduler_.sleep(50ms))
+    for (auto& instance : journal_.members(running_silence)) {
+      left_.merge(instance.news.left);
+      if (instance.confirmed.term < opened_.rank.term) continue;
+      for (const auto member : instance.news.heard) heard_at_[member] = scheduler_.now();
+    }
+}
+
+// A client needs a few seconds to find its new coordinator, and then sends heartbeats even between two polls.
+bool Rejoining::is_awaited(std::uint64_t member) const {
+  const auto silence_max = std::max<Scheduler::Duration>(10s, opened_.attempt.groups->settle);
+  const auto heard = heard_at_.find(member);
+  return scheduler_.now() < std::min(deadline_, (heard != heard_at_.end() ? heard->second : began_at_) + silence_max);
+}
+
+Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
+  for (const auto& member : group.members)
+    if (member.is_static()) static_members_.insert(member.former_id);
+  const kafka::Group classic{group.id};
+  Outcome outcome;
+  // From the first attempt to remove it, the placeholder's absence is no surprise.
+  for (bool is_releasing = false; !outcome.is_released; co_await scheduler_.sleep_until(scheduler_.next_tick(50ms))) {
+    try {
+      const auto there = co_await journal_.site().client.describe_group(classic);
+      if (!is_releasing && std::ranges::none_of(there.members, kafka::is_placeholder)) co_return outcome;
+      const auto is_expected = [this](const CarriedMember& member) { return is_awaited(member.former_id); };
+      if (!is_releasing && std::ranges::any_of(absent_members(group, there, left_), is_expected)) continue;
+      is_releasing = true;
+      co_await release(group, there, outcome);
+    } catch (const std::runtime_error& error) {
+      if (scheduler_.now() < deadline_ + lease) continue;
+      log::warn(error.what(), {{"group", group.id}});
+      co_return outcome;
+    }
+  }
+
+  // The successor of a static member has its instance id, but not what it had read.
+  const auto is_unheard = [this](const CarriedMember& member) {
+    return member.is_static() && !heard_at_.contains(member.former_id) && !left_.contains(member.former_id);
+  };
+  if (std::ranges::none_of(group.members, &CarriedMember::is_static)) co_return outcome;
+  // The wait also keeps a static member carried while librdkafka sends the commits that were queued behind its join.
+  co_await scheduler_.sleep(2 * heartbeat_interval);
+  for (const auto& member : group.members)
+    if (is_unheard(member)) outcome.late.insert(member.former_id);
+  co_return outcome;
+}
+
+// A dynamic member that comes later finds its reserved id gone. A static one could still join and claim partitions that
+// are another's by then, so the instances have to stop carrying it first.
+Async<> Rejoining::release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome) {
+  const auto absent = absent_members(group, there, left_);
+  for (const auto& member : absent) {
+    outcome.late.insert(member.former_id);
+    if (member.is_static()) late_static_members_.insert(member.former_id);
+  }
+  if (std::ranges::any_of(absent, &CarriedMember::is_static)) co_await record_();
+  auto ids = unused_ids(group, there);
+  co_await journal_.site().client.remove_placeholder(group.id, ids);
+  outcome.is_released = true;
+}
+
+Async<kafka::Nothing> Rejoining::record_late_members() {
+  const auto state = current();
+  auto next = successor(state);
+  next.attempt.late_members.insert(late_static_members_.begin(), late_static_members_.end());
+  const bool is_recorded = next.attempt.late_members == state.attempt.late_members;
+  if (!is_recorded) {
+    const bool has_won = co_await journals_.advance(next);
+    if (!has_won) throw RetriableError("the journal has changed meanwhile");
+  }
+  const auto& recorded = is_recorded ? state : next;
+  co_await await_instances(journal_, recorded);
+  co_return kafka::Nothing();
+}
+
+Async<bool> Rejoining::await_any(kafka::Group group, MemberHashes members) {
+  for (; !std::ranges::includes(left_, members); co_await scheduler_.sleep_until(scheduler_.next_tick(50ms))) {
+    if (scheduler_.now() >= deadline_) co_return false;
+    try {
+      const auto there = co_await journal_.site().client.describe_group(group);
+      if (!there.members.empty()) break;
+    } catch (const kafka::Error& error) {
+      log::debug(error.what(), {{"group", group.id}});
+    }
+  }
+  co_return true;
+}
+
+Async<> Rejoining::end(std::optional<GroupTally> tally) {
+  const auto next = rejoined(current(), std::move(tally), static_members_);
+  co_await journals_.advance(next);
+}
+
+State Rejoining::current() const {
+  const auto& state = *journals_.state();
+  if (state.rank.term != opened_.rank.term || state.phase != Phase::open)
+    throw FatalError("another command has changed the journal");
+  return state;
+}
+
+}  // namespace proxy::switching

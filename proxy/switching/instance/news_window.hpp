@@ -1,0 +1,36 @@
+#pragma once
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "proxy/base/scheduler.hpp"
+#include "proxy/filters/switch/client_report.hpp"
+
+namespace proxy::switching {
+
+// What an instance's heartbeats say of the group members. Readers see only the last heartbeat, so a member that was
+// heard stays in the next few, and one that has left in all.
+class NewsWindow {
+ public:
+  MemberNews add(MemberNews news, Scheduler::Time now) {
+    constexpr std::chrono::seconds window{3};
+    std::erase_if(heard_at_, [&](const auto& entry) { return entry.second < now - window; });
+    for (const auto member : std::exchange(news.heard, {}))
+      if (heard_at_.size() < MemberNews::size_max || heard_at_.contains(member)) heard_at_[member] = now;
+    for (const auto member : news.left)
+      if (left_.size() < MemberNews::size_max) left_.insert(member);
+    for (const auto& entry : heard_at_) news.heard.insert(news.heard.end(), entry.first);
+    news.left = left_;
+    return news;
+  }
+
+  void forget_heard() { heard_at_.clear(); }
+
+ private:
+  std::map<std::uint64_t, Scheduler::Time> heard_at_;
+  std::set<std::uint64_t> left_;
+};
+
+}  // namespace proxy::switching

@@ -1,0 +1,30 @@
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "proxy/clusters/client/types.hpp"
+
+namespace proxy::switching {
+
+// A member that keeps its partitions, and how the new coordinator will know it.
+struct CarriedMember {
+  std::uint64_t former_id = 0;   // see member_hash()
+  std::string reserved_id = {};  // of a dynamic member
+  std::string instance_id = {};  // of a static one
+
+  bool is_static() const { return !instance_id.empty(); }
+  bool operator==(const CarriedMember&) const = default;
+};
+
+// A classic group that has a placeholder at the new cluster.
+struct PreparedGroup {
+  std::string id;
+  kafka::Membership placeholder = {};
+  std::vector<CarriedMember> members = {};
+  std::vector<std::string> spare_ids = {};  // reserved, and given to no member
+};
+
+using PreparedGroups = std::vector<PreparedGroup>;
+
+}  // namespace proxy::switching

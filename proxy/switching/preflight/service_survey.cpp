@@ -1,0 +1,129 @@
+// The facts of service.hpp and client_access.hpp.
+#include <utility>
+
+#include "proxy/switching/handover/transaction_listing.hpp"
+#include "proxy/switching/preflight/service.hpp"
+
+namespace proxy::switching {
+namespace {
+
+using Resource = kafka::Acl::Resource;
+
+Async<> add_broker_config(kafka::Client& client, std::int32_t node, bool needs_all, ClusterOffer& offer) {
+  try {
+    auto config = co_await client.describe_broker_config(node);
+    offer.brokers.push_back(std::move(config));
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable() && needs_all) throw;
+  }
+}
+
+Async<ClusterOffer> survey_offer(kafka::Client& client, bool needs_all) {
+  ClusterOffer offer;
+  co_await client.refresh_metadata();
+  const auto brokers = client.metadata().brokers;
+  auto describing = cutover::for_each(
+      brokers, [&](const auto& broker) { return add_broker_config(client, broker.first, needs_all, offer); });
+  offer.features = co_await client.feature_levels();
+  try {
+    offer.versions = co_await client.lowest_versions();
+  } catch (const kafka::Error&) {
+    if (needs_all) throw;
+  }
+  co_await describing;
+  co_return offer;
+}
+
+Async<ServiceSource> survey_source(kafka::Client& client) {
+  ServiceSource source;
+  source.offer = co_await survey_offer(client, true);
+  source.groups = co_await find_application_groups(client);
+  source.transactions = co_await list_transactions(client);
+  co_return source;
+}
+
+// Only a cluster with an authorizer refuses to describe its ACLs.
+Async<std::optional<Authorizer>> survey_authorizer(kafka::Client& client) {
+  Authorizer authorizer;
+  try {
+    authorizer.acls = co_await client.describe_acls();
+    if (!authorizer.acls) co_return std::nullopt;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  authorizer.may_allow_everyone = co_await client.may_allow_everyone();
+  co_return authorizer;
+}
+
+// The instances do not read Fetch requests, so a group's offsets tell its topics.
+Async<> add_needs(kafka::Client& target, const ClientUse& use, std::set<NeededAccess>& needs) {
+  if (use.kind == ClientUse::Kind::write_topic)
+    needs.insert({use.user, Resource::topic, use.name, kafka::Permission::write});
+  if (use.kind == ClientUse::Kind::write_transactional_id)
+    needs.insert({use.user, Resource::transactional_id, use.name, kafka::Permission::write});
+  if (use.kind != ClientUse::Kind::read_group) co_return;
+  needs.insert({use.user, Resource::group, use.name, kafka::Permission::read});
+  try {
+    const kafka::Group group{use.name};
+    const auto offsets = co_await target.group_offsets(group);
+    for (const auto& [partition, committed] : *offsets)
+      if (committed.offset >= 0) needs.insert({use.user, Resource::topic, partition.topic, kafka::Permission::read});
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+}
+
+// A request that passes the authorizer then fails for its invalid content, so nothing changes.
+Async<> test_need(kafka::Client& login, const NeededAccess& need, std::map<NeededAccess, bool>& tested) {
+  constexpr std::int32_t invalid_timeout = -1;
+  try {
+    if (need.resource == Resource::topic) {
+      const auto permissions = co_await login.topic_permissions(need.name);
+      if (permissions.is_known()) tested[need] = !permissions.lacks(need.operation);
+      co_return;
+    }
+    if (need.resource == Resource::group)
+      co_await login.probe_group(need.name, need.operation);
+    else
+      co_await login.init_producer_id(need.name, invalid_timeout, nullptr);
+    tested[need] = true;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    tested[need] = !error.is_authorization_failure();
+  }
+}
+
+}  // namespace
+
+Async<AccessFacts> survey_access(const Site* source, const Site& target, Principals principals,
+                                 std::set<ClientUse> uses) {
+  AccessFacts facts{.moves_acls = source != nullptr && source->mirror.acls};
+  facts.target = co_await survey_authorizer(target.client);
+  if (!facts.target) co_return facts;
+  if (source != nullptr) facts.source = co_await survey_authorizer(source->client);
+
+  std::erase_if(uses, [&](const ClientUse& use) {
+    if (use.user == ClientUse::no_login) return !principals.has_other_certificates;
+    return "User:" + use.user == target.client.cluster().principal();
+  });
+  auto adding =
+      cutover::for_each(uses, [&](const ClientUse& use) { return add_needs(target.client, use, facts.needs); });
+  co_await adding;
+  std::vector<Async<>> tests;
+  for (const auto& need : facts.needs)
+    if (const auto login = principals.logins.find(need.user); login != principals.logins.end())
+      tests.push_back(test_need(*login->second, need, facts.tested));
+  for (auto& test : tests) co_await test;
+  co_return facts;
+}
+
+Async<ServiceFacts> survey_service(ServiceQuestion question, const InstanceReports& clients) {
+  ServiceFacts facts{clients, question.transaction_version};
+  auto offering = survey_offer(question.target.client, question.source != nullptr);
+  if (question.source != nullptr) facts.source = co_await survey_source(question.source->client);
+  facts.target = co_await offering;
+  facts.access = co_await survey_access(question.source, question.target, question.principals, facts.clients.seen.uses);
+  co_return facts;
+}
+
+}  // namespace proxy::switching
