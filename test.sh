@@ -103,7 +103,7 @@ jobs_module=tests/end_to_end/test_jobs.py
 long_modules=(tests/end_to_end/{test_walkthrough,merge/test_merge_upgrade}.py
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,platforms,replication_{old_sources,tiered}}.py
-  tests/end_to_end/switch/test_switch_{failover,groups,order,streams,upgrade}.py)
+  tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,order,streams,upgrade}.py)
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {
@@ -146,7 +146,8 @@ rest() {
     unit_tests unit-tests-sanitized dev
   else
     # The release build has run the exhaustive tests, which take minutes with sanitizers.
-    SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev -E 'is cut short|any byte changed|every truncation|crash, lag'
+    SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev \
+      -E 'is cut short|any byte changed|every truncation|crash, lag|in any phase|a client exceeds|whichever request'
   fi
   python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
   python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy

@@ -1,6 +1,6 @@
 """A group member with `auto.offset.reset=latest`. Once it is told `commit`, it commits what it reads.
 
-Arguments: DIRECTORY BOOTSTRAP GROUP PROTOCOL TOPIC_OR_PATTERN
+Arguments: DIRECTORY BOOTSTRAP GROUP PROTOCOL TOPIC_OR_PATTERN [SETTING=VALUE...]
 """
 
 import confluent_kafka
@@ -12,9 +12,9 @@ def report(_, partitions):
         say("assigned", one.topic)
 
 
-bootstrap, group, protocol, subscription = ARGUMENTS
+bootstrap, group, protocol, subscription, *extra = ARGUMENTS
 settings = {"bootstrap.servers": bootstrap, "group.id": group, "client.id": group, "group.protocol": protocol}
-consumer = confluent_kafka.Consumer(settings | {"enable.auto.commit": False})
+consumer = confluent_kafka.Consumer(settings | {"enable.auto.commit": False} | dict(one.split("=") for one in extra))
 consumer.subscribe([subscription], on_assign=report)
 for _ in rounds():
     messages = [one for one in consumer.consume(500, 0.2) if not one.error()]

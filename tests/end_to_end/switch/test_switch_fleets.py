@@ -1,0 +1,128 @@
+"""Groups whose members have the same client id, and start and stop during a switch. Everything has its defaults."""
+
+import contextlib
+import os
+import unittest
+
+from tests.end_to_end import admin
+from tests.end_to_end.switch import client, fleets
+from tests.end_to_end.switch.applications import committed_records, now
+from tests.end_to_end.switch.case import SwitchCase
+from tests.end_to_end.switch.clusters import DefaultCluster
+from tests.end_to_end.switch.deployment import findings
+from tests.end_to_end.versions import long_only
+
+SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "10"))
+
+
+@long_only
+class Fleets(SwitchCase):
+    def start(self, size, *kinds, extra=None):
+        """The clusters' brokers have other node ids."""
+        clusters = DefaultCluster("4.4.0", extra=extra), DefaultCluster("4.4.0", node_ids=[2])
+        self.a, self.b = self.start_clusters(*clusters)
+        self.a.create_topic(fleets.TOPIC, fleets.PARTITIONS)
+        self.deployment = self.deploy(self.a, self.b, timeout=300)
+        arguments = (self.deployment.bootstrap, fleets.TOPIC, fleets.PARTITIONS)
+        self.writer = self.client(self.deployment, client.librdkafka("writer"), *arguments)
+        started = [fleets.Fleet(self.deployment, self.a, kind, size) for kind in kinds]
+        self.fleets = [self.enterContext(contextlib.closing(fleet)) for fleet in started]
+        for fleet in self.fleets:
+            fleet.wait_for_progress()
+            if fleet.kind != "streams":  # its tasks move only after probing rebalances
+                fleet.wait_for_readers(size)
+        self.since = now()
+
+    def finish(self, cluster):
+        for fleet in self.fleets:
+            fleet.tell("rest")
+            fleet.wait_for_progress()
+        self.writer.stop()
+        for fleet in self.fleets:
+            with self.subTest(fleet.kind):
+                fleet.check(self, cluster)
+                self.assertEqual([one for one in fleet.events("lost") if one.time > self.since], [])
+                self.assertEqual(fleet.needless_restores(self.since), [])
+
+    def test_pods_that_start_during_settle_commit_no_record_twice(self):
+        self.start(3, "slowexact", "cooperative")
+        command = self.deployment.begin_switch(self.b)
+        self.deployment.wait(lambda: '"step":"settle"' in command.log(), "the step settle")
+        for fleet in self.fleets:
+            fleet.tell("grow")
+        self.assert_clean(self.deployment, self.deployment.result(command), 2)
+        for fleet in self.fleets:
+            fleet.wait_for_readers(6)
+        self.finish(self.b)
+        self.assertEqual(self.fleets[1].repeated(self.since), [])
+
+    def test_sarama_and_franz_go_move_to_another_node_id_and_back(self):
+        self.start(20, "sarama", "franz")
+        writers = {}
+        for kind in ("writer", "idempotent"):
+            self.a.create_topic(kind, 2)
+            writers[kind] = self.client(self.deployment, fleets.go_program(), self.deployment.bootstrap, kind)
+            writers[kind].wait_for("acknowledged")
+        for former, target in ((self.a, self.b), (self.b, self.a)):
+            self.assert_clean(self.deployment, self.deployment.switch(target), 2)
+            for fleet in self.fleets:
+                fleet.wait_for_progress()
+            self.deployment.reverse()
+            plan = self.deployment.run(*self.deployment.aimed_at(former), "--dry-run", exit_codes=(0, 3))["plan"]
+            self.assertIn("2 groups with 40 members", plan[0], "no member has joined twice")
+        self.finish(self.a)
+        self.assertEqual([fleet.repeated(self.since) for fleet in self.fleets], [[], []])
+        for kind, writer in writers.items():
+            writer.stop()
+            stored = [int(one.value) for records in committed_records(self.a, kind).values() for one in records]
+            acknowledged = list(map(int, writer.details("acknowledged")))
+            self.assertEqual(sorted(stored if kind == "idempotent" else set(stored)), acknowledged)
+
+    def test_idempotent_sarama_writes_to_a_partition_that_had_forgotten_it(self):
+        self.start(0, extra={"producer.id.expiration.ms": 3000, "producer.id.expiration.check.interval.ms": 500})
+        self.a.create_topic("idempotent")
+        writer = self.client(self.deployment, fleets.go_program(), self.deployment.bootstrap, "idempotent")
+        writer.wait_for("acknowledged", 5)
+        writer.tell("pause")
+        request = {"topics": [{"name": "idempotent", "partition_indexes": [0]}]}
+
+        def is_forgotten():
+            (topic,) = admin.call(self.a, "DescribeProducers", 0, request)["topics"]
+            return not topic["partitions"][0]["active_producers"]
+
+        self.deployment.wait(is_forgotten, "the producer to expire")
+        self.deployment.switch(self.b)
+        writer.tell("resume")
+        writer.wait_for_more("acknowledged", 20)
+        writer.stop()
+        self.assertEqual(self.b.values("idempotent"), [number.encode() for number in writer.details("acknowledged")])
+
+    def churn(self, *kinds):
+        self.start(20, *kinds)
+        for fleet in self.fleets:
+            fleet.tell("churn")
+        active, standby = self.a, self.b
+        for number in range(SWITCHES):
+            report = self.deployment.switch(standby)
+            # A member that stops while it has no connection sends no LeaveGroup, and counts as late.
+            with self.subTest(switch=number + 1):
+                self.assertEqual(findings(report, "not_handed_over") + findings(report, "not_rejoined"), [])
+            active, standby = standby, active
+            for fleet in self.fleets:
+                fleet.wait_for_progress()
+            self.deployment.wait_until_reversible()
+            self.deployment.reverse()
+        self.finish(active)
+
+    def test_exactly_once_loops_come_and_go_through_ten_switches(self):
+        self.churn("exact", "eager", "consumer")
+
+    def test_streams_instances_come_and_go_through_ten_switches(self):
+        self.churn("streams")
+
+    def test_go_members_come_and_go_through_ten_switches(self):
+        self.churn("sarama", "franz")
+
+
+if __name__ == "__main__":
+    unittest.main()
