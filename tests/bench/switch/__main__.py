@@ -2,10 +2,18 @@
 
 import argparse
 import contextlib
+import functools
+from collections.abc import Callable
 
-from tests.bench.switch import outages, pauses, throughput
+from tests.bench.switch import estate, outages, pauses, throughput
 
-LOADS = {"small": pauses.small, "large": pauses.large, "outages": outages.compare, "throughput": throughput.compare}
+LOADS: dict[str, Callable[[contextlib.ExitStack], None]] = {
+    "small": pauses.small,
+    **{f"estate-{count}": functools.partial(estate.measure, count) for count in (100, 1000, 3000)},
+    "estate-busy": functools.partial(estate.measure, 1000, is_busy=True),
+    "outages": outages.compare,
+    "throughput": throughput.compare,
+}
 
 
 def main() -> None:

@@ -1,16 +1,13 @@
 """How long the clients pause during a switch, as they see it. Groups have two members and Kafka's default timers."""
 
 import contextlib
-from collections.abc import Callable
 
-from tests.end_to_end import admin, kafka, source_topics
+from tests.end_to_end import kafka
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import CLASSIC_ROLES
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.switch.deployment import Deployment
-from tests.support.process import wait_until
 
-_TOPICS, _PARTITIONS, _TRANSACTIONAL_IDS = 200, 10, 500
 _SESSION_MS, _HEARTBEAT_MS = 45_000, 5000  # Kafka's defaults; the heartbeat is that of the consumer protocol
 _GROUP_ROLES = ("classic", "static", "consumer", "transform")
 _COLUMNS = {
@@ -34,9 +31,8 @@ def start_pair(stack: contextlib.ExitStack) -> tuple[SwitchCluster, SwitchCluste
     return pair
 
 
-def _measure(stack: contextlib.ExitStack, load: str, fill: Callable[[SwitchCluster], None]) -> None:
+def small(stack: contextlib.ExitStack) -> None:
     a, b = start_pair(stack)
-    fill(a)
     deployment = stack.enter_context(contextlib.closing(Deployment(a, b)))
     deployment.start()
     running = stack.enter_context(contextlib.closing(applications.Applications(deployment, session_ms=_SESSION_MS)))
@@ -55,7 +51,7 @@ def _measure(stack: contextlib.ExitStack, load: str, fill: Callable[[SwitchClust
         report = deployment.result(command)
         running.wait_for_progress()
         pauses = running.longest_pauses(since)
-        cells = [f"{load}, switch {number}", f"{report['writes_blocked_ms'] / 1000:.1f} s"]
+        cells = [f"small, switch {number}", f"{report['writes_blocked_ms'] / 1000:.1f} s"]
         for roles in _COLUMNS.values():
             names = running.names(*roles)
             longest = {one: max(pauses[name] for name in names if name.startswith(one)) for one in programs}
@@ -63,23 +59,3 @@ def _measure(stack: contextlib.ExitStack, load: str, fill: Callable[[SwitchClust
         cells.append("yes" if max(pauses[name] for name in consumers) < _CONSUMER_TARGET else "NO")
         cells.append(f"{report['group_handover']['clean']} of {sum(report['group_handover'].values())}")
         print(f"| {' | '.join(cells)} | {deployment.state()['table_rows']:,} |", flush=True)
-
-
-def small(stack: contextlib.ExitStack) -> None:
-    _measure(stack, "small", lambda _: None)
-
-
-def _fill_large(cluster: SwitchCluster) -> None:
-    names = [f"large-{index}" for index in range(_TOPICS)]
-    topics = [{"name": name, "num_partitions": _PARTITIONS, "replication_factor": 1} for name in names]
-    admin.call(cluster, "CreateTopics", 4, {"topics": topics, "timeout_ms": 60_000})
-    wait_until(lambda: all(cluster.end_offset(name, _PARTITIONS - 1) == 0 for name in names), 120, "the topics")
-    for index in range(_TRANSACTIONAL_IDS):
-        with admin.transaction(cluster, names[index % _TOPICS]) as transaction:
-            source_topics.produce(cluster, names[index % _TOPICS], source_topics.records(5), **transaction)
-    for name in names:
-        admin.commit(cluster, name, name, dict.fromkeys(range(_PARTITIONS), 0) | {0: 5})
-
-
-def large(stack: contextlib.ExitStack) -> None:
-    _measure(stack, "large", _fill_large)
