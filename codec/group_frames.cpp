@@ -123,9 +123,9 @@ HeartbeatRequest read_heartbeat_request(std::span<std::byte> request) {
   read_sender(in, head.api_key, head.api_version);
   HeartbeatRequest read{in.integer<std::int32_t>()};
   if (is_streams) read.endpoint_epoch = in.integer<std::int32_t>();
-  read_string(in, true);                                 // InstanceId
-  read_string(in, true);                                 // RackId
-  read.has_all_fields = in.integer<std::int32_t>() > 0;  // RebalanceTimeoutMs
+  read_string(in, true);  // InstanceId
+  read_string(in, true);  // RackId
+  read.rebalance_timeout_ms = in.integer<std::int32_t>();
   if (is_streams) {
     const bool has_topology = in.integer<std::int8_t>() > 0;  // which only a joining member sends
     read.ownership = has_topology ? Ownership::none : read_tasks(in);
@@ -149,6 +149,7 @@ Result<HeartbeatResponse> HeartbeatResponse::read(std::span<std::byte> frame, st
   read_string(in, true);  // ErrorMessage
   read_string(in, true);  // MemberId
   in.take(8);             // MemberEpoch, HeartbeatIntervalMs
+  response.interval_end_ = in.position();
   if (api_key == streams_group_heartbeat::response.api_key) {
     in.take(version >= 1 ? 12 : 8);  // the recovery lag, and the interval of task offsets
     for (auto statuses = read_length(in); statuses > 0 && in.good(); --statuses) {
@@ -157,15 +158,14 @@ Result<HeartbeatResponse> HeartbeatResponse::read(std::span<std::byte> frame, st
       skip_tags(in, true);
     }
     response.assignment_ = in.position();
-    response.has_assignment_ = read_tasks(in) != Ownership::unstated;
+    read_tasks(in);
     response.assignment_end_ = in.position();
     if (version >= 1) in.integer<std::int8_t>();  // TopologyDescriptionRequired
     response.endpoint_epoch_ = in.position();
     in.integer<std::int32_t>();
   } else {
     response.assignment_ = in.position();
-    response.has_assignment_ = in.integer<std::int8_t>() >= 0;
-    if (response.has_assignment_) {
+    if (in.integer<std::int8_t>() >= 0) {
       read_topic_partitions(in);
       skip_tags(in, true);
     }
@@ -183,15 +183,18 @@ void HeartbeatResponse::set_error_code(Code code) {
   store_code(frame_.subspan(error_code_), code);
 }
 
-std::vector<std::byte> HeartbeatResponse::with_empty_assignment(std::int32_t endpoint_epoch) const {
-  Writer empty(true);
+std::vector<std::byte> HeartbeatResponse::accepted(const Acceptance& acceptance) const {
+  Writer head(true), empty(true);
+  head.integer(to_wire(Code::none)).null_string().string(acceptance.member_id);
+  head.integer(acceptance.member_epoch).integer(acceptance.heartbeat_interval_ms);
+  std::vector<Splice> splices{{error_code_, interval_end_ - error_code_, head.data()}};
   if (endpoint_epoch_)
     empty.array(0).array(0).array(0);
   else
     empty.integer(std::int8_t{1}).array(0).no_tags();
-  std::vector<Splice> splices{{assignment_, assignment_end_ - assignment_, empty.data()}};
-  if (endpoint_epoch_)
-    splices.push_back({*endpoint_epoch_, sizeof endpoint_epoch, Writer(true).integer(endpoint_epoch).data()});
+  if (acceptance.revokes) splices.push_back({assignment_, assignment_end_ - assignment_, empty.data()});
+  if (const auto epoch = acceptance.endpoint_epoch; endpoint_epoch_)
+    splices.push_back({*endpoint_epoch_, sizeof epoch, Writer(true).integer(epoch).data()});
   return apply_splices(frame_, splices);
 }
 

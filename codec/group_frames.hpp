@@ -39,11 +39,19 @@ struct HeartbeatRequest {
   std::int32_t member_epoch = 0;
   std::int32_t endpoint_epoch = 0;  // of the streams protocol
   Ownership ownership = Ownership::unstated;
-  bool has_all_fields = false;
+  std::int32_t rebalance_timeout_ms = -1;  // stated after joining and after any failure
 };
 
 // Of a malformed request, the fields before the fault.
 HeartbeatRequest read_heartbeat_request(std::span<std::byte> request);
+
+// What a response to a heartbeat says if it has no error.
+struct Acceptance {
+  std::string_view member_id;
+  std::int32_t member_epoch, heartbeat_interval_ms;
+  std::int32_t endpoint_epoch;  // of the streams protocol
+  bool revokes;                 // it has an empty assignment, and otherwise none
+};
 
 // A response, and where its fields are.
 class HeartbeatResponse {
@@ -52,15 +60,13 @@ class HeartbeatResponse {
 
   Code error_code() const;
   void set_error_code(Code code);
-  bool has_assignment() const { return has_assignment_; }
-  // Only the streams protocol has `endpoint_epoch`.
-  std::vector<std::byte> with_empty_assignment(std::int32_t endpoint_epoch) const;
+  // In place of a response with an error.
+  std::vector<std::byte> accepted(const Acceptance& acceptance) const;
 
  private:
   std::span<std::byte> frame_;
-  std::size_t error_code_ = 0, assignment_ = 0, assignment_end_ = 0;  // offsets in the frame
+  std::size_t error_code_ = 0, interval_end_ = 0, assignment_ = 0, assignment_end_ = 0;  // offsets in the frame
   std::optional<std::size_t> endpoint_epoch_;
-  bool has_assignment_ = false;
 };
 
 }  // namespace codec

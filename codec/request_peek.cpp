@@ -74,7 +74,14 @@ RequestSender read_sender(Cursor& in, std::int16_t api_key, std::int16_t version
   if (layout->has_transactional_id) sender.transactional_id = read_string(in, layout->is_flexible);
   sender.group_id = read_string(in, layout->is_flexible);
   const auto gap = in.take(layout->gap);
-  if (api_key == api("JoinGroup") && in.good()) sender.session_timeout_ms = load<boost::endian::big_int32_t>(gap);
+  if (in.good() && gap.size() >= sizeof(std::int32_t)) {
+    const std::int32_t last = load<boost::endian::big_int32_t>(gap.last(sizeof(std::int32_t)));
+    if (api_key == api("OffsetCommit") || api_key == api("TxnOffsetCommit")) sender.generation = last;
+    if (api_key == api("JoinGroup")) {
+      sender.session_timeout_ms = load<boost::endian::big_int32_t>(gap);
+      sender.rebalance_timeout_ms = last;  // version 0 has one timeout for both
+    }
+  }
   sender.member_id_at = in.position();
   sender.member_id = read_string(in, layout->is_flexible);
   return sender;

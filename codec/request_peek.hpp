@@ -14,9 +14,10 @@ struct RequestSender {
   std::string_view client_id;
   // Of a member's requests in all group protocols, and of both kinds of offset commit.
   std::string_view group_id = {}, member_id = {};
-  std::string_view transactional_id = {};  // of Produce and TxnOffsetCommit
-  std::int32_t session_timeout_ms = 0;     // of JoinGroup
-  std::size_t member_id_at = 0;            // the cursor's position at the member id's length
+  std::string_view transactional_id = {};                         // of Produce and TxnOffsetCommit
+  std::int32_t session_timeout_ms = 0, rebalance_timeout_ms = 0;  // of JoinGroup
+  std::int32_t generation = -1;  // of a commit; a member's epoch in the newer protocols
+  std::size_t member_id_at = 0;  // the cursor's position at the member id's length
 };
 
 // Looks at the first bytes of a frame, at least a RequestHead. The views point into them.

@@ -90,7 +90,7 @@ std::vector<std::byte> ResponseStream::local_response(const PendingResponse& req
 bool ResponseStream::is_withholding() const {
   const auto& in_flight = setup_.in_flight;
   // With a request behind it, which came before the gate, the response leaves: that request has to end.
-  return part_ == Part::head && in_flight.size() == 1 && gate::withholds_response(setup_, in_flight.front());
+  return part_ == Part::head && in_flight.size() == 1 && gate::withholds_end_txn(setup_, in_flight.front());
 }
 
 // The answer to a token, which is one itself; or there is none, and the answer to the request behind it begins. That

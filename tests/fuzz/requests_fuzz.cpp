@@ -31,7 +31,8 @@ void requests(Input input) {
     require(whole.is_like(send(input, piece, view)), "cutting changes nothing");
     require(whole.bytes.size() <= input.size(), "nothing is added");
   }
-  const proxy::CarriedGroup group{"placeholder", 1, {{proxy::member_hash(""), "a"}, {proxy::member_hash("m"), "b"}}};
+  const proxy::CarriedGroup group{
+      "placeholder", 1, {{proxy::member_hash(""), {"a"}}, {proxy::member_hash("m"), {"b"}}}};
   const proxy::GroupOrders::Carried carried{{proxy::member_hash(""), group}, {proxy::member_hash("g"), group}};
   const proxy::GroupOrders carrying{{}, std::make_shared<const proxy::GroupOrders::Carried>(carried)};
   require(

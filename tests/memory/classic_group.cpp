@@ -188,7 +188,8 @@ kafka::GroupDescription ClassicGroup::describe() const {
     auto& one =
         described.members.emplace_back(kafka::GroupMember{member.request.client_id, member_host, {}, member.id()});
     one.instance_id = member.instance_id();
-    if (described.is_stable) one.topics = std::set{Subscription::parse(member.request.protocol.metadata).topic};
+    if (described.is_stable && member.request.protocol.type == "consumer")
+      one.topics = std::set{Subscription::parse(member.request.protocol.metadata).topic};
   }
   return described;
 }

@@ -60,7 +60,8 @@ kafka::GroupDescription ConsumerGroup::describe() const {
   kafka::GroupDescription described{};
   described.is_stable = !is_empty();
   for (const auto& [id, member] : members_) {
-    described.members.push_back({member.client_id, member_host, std::set{topic}, id, !member.assigned.empty(), false});
+    described.members.push_back(
+        {member.client_id, member_host, std::set{topic}, id, !member.assigned.empty(), false, {}, member.epoch});
     described.is_stable &= member.epoch == epoch_;
   }
   return described;

@@ -133,7 +133,8 @@ Groups::Group* Handler::joined_group(const std::string& id, std::optional<GroupT
   if (!joins_as) return groups.by_id.contains(id) ? &groups.by_id.at(id) : nullptr;
   auto& group = groups.by_id[id];
   if (group.is_empty()) group.type = *joins_as;
-  if (group.type != joins_as || !group.scripted.empty()) refuse(Code::inconsistent_group_protocol);
+  if (group.type != joins_as || !group.scripted.empty())
+    refuse(joins_as == GroupType::classic ? Code::inconsistent_group_protocol : Code::group_id_not_found);
   groups.joined.notify();
   return &group;
 }

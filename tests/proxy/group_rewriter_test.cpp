@@ -19,8 +19,8 @@ using support::to_hex;
 // As they are on the wire, independent of the program's table.
 namespace code {
 constexpr std::int16_t none = 0, coordinator_loading = 14, not_coordinator = 16, unknown_member_id = 25,
-                       illegal_generation = 22, rebalance_in_progress = 27, group_id_not_found = 69,
-                       fenced_instance_id = 82, fenced_member_epoch = 110;
+                       illegal_generation = 22, inconsistent_group_protocol = 23, rebalance_in_progress = 27,
+                       group_id_not_found = 69, fenced_instance_id = 82, fenced_member_epoch = 110;
 }
 
 const std::set<std::uint64_t> only_m{member_hash("m")};
@@ -32,8 +32,10 @@ struct Member : ClientView, support::Connection {
                    "first"},
         Connection({.view = this}) {}
 
-  void carry(const std::string& reserved_id) {
-    const GroupOrders::Carried carried{{member_hash("billing"), {"placeholder", 1, {{member_hash("m"), reserved_id}}}}};
+  void carry(const std::string& reserved_id, bool is_classic = true) {
+    if (!is_classic) groups.awaited_groups = {member_hash("billing")};
+    const GroupOrders::Carried carried{
+        {member_hash("billing"), {"placeholder", 1, {{member_hash("m"), {reserved_id, 4}}}, is_classic}}};
     groups.carried_groups = std::make_shared<const GroupOrders::Carried>(carried);
   }
 
@@ -121,7 +123,8 @@ TEST_CASE("a carried static member is not fenced by its own JoinGroup") {
   using enum codec::Code;
   using groups::Standing;
   CHECK(groups::commit_error(Standing::carried, fenced_instance_id) == rebalance_in_progress);
-  CHECK(groups::heartbeat_error(Gate::alert, Standing::carried, fenced_instance_id) == rebalance_in_progress);
+  CHECK(groups::heartbeat_error(Gate::alert, {.standing = Standing::carried}, fenced_instance_id) ==
+        rebalance_in_progress);
   CHECK(groups::commit_error(Standing::ordinary, fenced_instance_id) == fenced_instance_id);
 }
 
@@ -185,6 +188,18 @@ TEST_CASE("a carried member commits as the placeholder, so the coordinator can s
   CHECK(member.send(commit(3, "zombie"), 1).bytes == commit(3, "zombie"));
 }
 
+TEST_CASE("a carried member runs on at the new cluster until its rebalance is due") {
+  using enum Ownership;
+  Member member;
+  member.groups.is_rebalance_due = false;
+  member.carry("reserved");
+  CHECK(member.exchange(heartbeat(), heartbeat_response(25)) == heartbeat_response(0));
+  CHECK(member.exchange(heartbeat("other"), heartbeat_response(25)) == heartbeat_response(25));
+  member.carry("m", false);
+  CHECK(member.exchange(consumer_heartbeat(some), consumer_response(unstated, code::group_id_not_found)) ==
+        consumer_response(unstated));
+}
+
 TEST_CASE("a carried member joins and leaves the new cluster with its reserved id, in every version") {
   const auto version = GENERATE(range<Version>(0, 10));
   CAPTURE(version);
@@ -228,30 +243,57 @@ TEST_CASE("a JoinGroup that is held or in flight gets NOT_COORDINATOR before its
   CHECK(fields_of(out.bytes, codec::join_group::response, 9)["ErrorCode"].number == code::not_coordinator);
 }
 
-TEST_CASE("a member of the consumer protocol gives up its partitions, and gets them back after a cancellation") {
+TEST_CASE("a member of the consumer protocol keeps its partitions at the old cluster") {
   using enum Ownership;
   Member member;
-  member.gate = Gate::settling;
-  CHECK(member.exchange(consumer_heartbeat(unstated), consumer_response(unstated)) == consumer_response(none));
-  CHECK(member.exchange(consumer_heartbeat(unstated), consumer_response(some)) == consumer_response(some));
-  CHECK(member.exchange(consumer_heartbeat(some, true), consumer_response(some)) == consumer_response(none));
-  CHECK(member.usage.take_news().held.empty());
+  member.gate = Gate::draining;
+  CHECK(member.exchange(consumer_heartbeat(some, true), consumer_response(some)) == consumer_response(some));
+  CHECK(member.usage.report().poll_timeouts_ms.at(member_hash("m")) == 300'000);
+  member.send(consumer_heartbeat(unstated));
+  CHECK(gate::traffic_of(member.in_flight) == gate::Traffic::ending);
+}
 
-  member.send(consumer_heartbeat(none));
-  CHECK(member.receive(consumer_response(unstated)).bytes.empty());
-  CHECK(member.usage.take_news().held == only_m);
-  CHECK(gate::traffic_of(member.in_flight) == gate::Traffic::quiet);
-  SECTION("a request behind the withheld response is not blocked") {
-    CHECK(member.send(heartbeat()).bytes == heartbeat());
-    CHECK(member.receive(consumer_response(unstated)).bytes == consumer_response(unstated, code::coordinator_loading));
-    CHECK(member.usage.take_news().held == only_m);
-  }
-  SECTION("cancelled") {
-    member.gate = Gate::open;
-    CHECK(member.receive(consumer_response(unstated)).bytes == consumer_response(unstated, code::not_coordinator));
-    CHECK(member.exchange(consumer_heartbeat(none, true), consumer_response(some)) == consumer_response(some));
-    CHECK(member.usage.take_news().held.empty());
-  }
+TEST_CASE("a member of the consumer protocol gives up its partitions at the new cluster, and then waits to join") {
+  using enum Ownership;
+  Member member;
+  member.gate = Gate::alert;
+  member.carry("m", false);
+  const auto not_found = consumer_response(unstated, code::group_id_not_found);
+  CHECK(member.exchange(consumer_heartbeat(some, true, 3), not_found) == consumer_response(none));
+  CHECK(member.exchange(consumer_heartbeat(unstated), not_found) == consumer_response(none));
+  CHECK(member.usage.take_news().revoked.empty());
+  CHECK(member.exchange(consumer_heartbeat(none), not_found) == consumer_response(unstated, code::unknown_member_id));
+  CHECK(member.usage.take_news().revoked == only_m);
+
+  member.groups.awaited_groups.clear();
+  member.gate = GENERATE(Gate::alert, Gate::open);
+  CHECK(member.exchange(consumer_heartbeat(none, true, 0), not_found) ==
+        consumer_response(unstated, code::coordinator_loading));
+  CHECK(member.exchange(consumer_heartbeat(some), not_found) == consumer_response(unstated, code::unknown_member_id));
+}
+
+TEST_CASE(
+    "a member of the newer protocols commits as the placeholder only with its last epoch, and until its release") {
+  const auto commit = [](std::int32_t epoch, std::string_view id) {
+    return request_head(8, 9).string("billing").integer(epoch).string(id).null_string().array(0).no_tags().frame();
+  };
+  Member member;
+  member.carry("m", false);
+  CHECK(member.send(commit(4, "m")).bytes == commit(1, "placeholder"));
+  CHECK(member.send(commit(3, "m")).bytes == commit(3, "m"));
+  member.groups.awaited_groups.clear();
+  CHECK(member.send(commit(4, "m")).bytes == commit(4, "m"));
+  CHECK(groups::commit_error(groups::Standing::awaited, codec::Code::unknown_member_id) ==
+        codec::Code::stale_member_epoch);
+}
+
+TEST_CASE("a classic member that meets the placeholder of a newer protocol is told to retry") {
+  const auto refusal = [](std::int16_t error) { return codec::rebalance_error_response(11, 9, 7, codec::Code{error}); };
+  const auto inconsistent = refusal(code::inconsistent_group_protocol);
+  Member member;
+  CHECK(member.exchange(join(9, ""), inconsistent) == inconsistent);
+  member.carry("m", false);
+  CHECK(member.exchange(join(9, ""), inconsistent) == refusal(code::coordinator_loading));
 }
 
 TEST_CASE("a member of a former cluster's group is told to rejoin, unless it is joining") {
@@ -262,23 +304,22 @@ TEST_CASE("a member of a former cluster's group is told to rejoin, unless it is 
   CHECK(member.exchange(consumer_heartbeat(none, true, 0), not_found) == not_found);
 }
 
-TEST_CASE("a streams member gives up its tasks, and after a cancellation rejoins once it has none") {
+TEST_CASE("a streams member gives up its tasks, and after a failover to the former cluster rejoins once it has none") {
   using enum Ownership;
   const auto& message = codec::streams_group_heartbeat::response;
   const auto version = GENERATE(as<Version>(), 0, 1);
   const auto response = random_response(message, version, GENERATE(range<std::uint64_t>(0, 8)));
   Member member;
-  member.gate = Gate::settling;
-  auto emptied = member.exchange(streams_heartbeat(version, some, 2), response);
+  member.carry("m", false);
+  auto not_found = response;
+  codec::HeartbeatResponse::read(not_found, 88, version)->set_error_code(codec::Code::group_id_not_found);
+  auto emptied = member.exchange(streams_heartbeat(version, some, 2), not_found);
   const auto fields = fields_of(emptied, message, version);
   for (const auto* name : {"ActiveTasks", "StandbyTasks", "WarmupTasks"}) CHECK(fields[name].elements.empty());
   const auto mark = static_cast<std::int32_t>(fields["EndpointInformationEpoch"].number);
-  for (const auto ownership : {none, unstated}) {
-    member.exchange(streams_heartbeat(version, ownership, mark), response);
-    CHECK(member.usage.take_news().held == only_m);
-  }
+  CHECK((fields["ErrorCode"].number == 0 && fields["MemberId"].text() == "m" && fields["MemberEpoch"].number == 4));
 
-  member.gate = Gate::open;
+  member.groups = {};
   const auto error_after = [&](Ownership ownership, std::int32_t endpoint_epoch) {
     auto received = member.exchange(streams_heartbeat(version, ownership, endpoint_epoch), response);
     return fields_of(received, codec::streams_group_heartbeat::response, version)["ErrorCode"].number;

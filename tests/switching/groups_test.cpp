@@ -34,17 +34,17 @@ class GroupDeployment : public Deployment {
 
 }  // namespace
 
-TEST_CASE_METHOD(GroupDeployment, "members at both instances are handed over, and settle ends once they are held") {
+TEST_CASE_METHOD(GroupDeployment, "members at both instances are handed over, and settle waits for none of them") {
   options.settle = 20s;
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(SwitchPhase::settle));
   const auto began_at = clock.now();
   REQUIRE(reach(SwitchPhase::drain));
-  CHECK(clock.now() - began_at < 4s);  // a heartbeat's interval, and the commit
+  CHECK(clock.now() - began_at < 1s);
   const auto outcome = finish(*moving);
   INFO(outcome.text());
   REQUIRE(outcome.exit_code == 0);
-  CHECK(clock.now() - began_at < 10s);
+  CHECK(clock.now() - began_at < 17s);
   REQUIRE(outcome.report.group_handover);
   CHECK((outcome.report.group_handover->clean == 5 && outcome.report.group_handover->unclean == 0));
   expect_undisturbed_at(1);
@@ -88,19 +88,21 @@ TEST_CASE_METHOD(GroupDeployment, "a member that stops in any phase commits, and
   REQUIRE(reach(SwitchPhase::open));
   const auto opened_at = clock.now();
   REQUIRE(reach(SwitchPhase::idle));
-  CHECK(clock.now() - opened_at < 9s);
+  CHECK(clock.now() - opened_at < 16s);
   expect_all_clean(*moving);
 }
 
 TEST_CASE_METHOD(GroupDeployment, "the time to rejoin follows --settle, and no other group waits for a slow member") {
+  const std::string slow = GENERATE("search", "alerts");
   options.settle = 20s;
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(SwitchPhase::hold));
-  stalled() = {"search-1"};
-  run_for(10s);
-  CHECK(std::ranges::any_of(b.members("search"), kafka::is_placeholder));
-  for (const auto* group : {"billing", "books", "audit"})
-    CHECK(std::ranges::none_of(b.members(group), kafka::is_placeholder));
+  stalled() = {slow + "-1"};
+  run_for(20s);
+  for (const auto* group : {"billing", "search", "books", "alerts", "audit"}) {
+    CHECK(std::ranges::any_of(b.members(group), kafka::is_placeholder) == (group == slow));
+    CHECK((group == slow || environment().ledgers.at(group).has_owners()));
+  }
   CHECK(instances[0]->forwarding()->gate < proxy::Gate::quiet);
   run_for(20s);
   stalled() = {};
@@ -117,7 +119,7 @@ TEST_CASE_METHOD(GroupDeployment, "a member that was killed before the command h
   REQUIRE(reach(SwitchPhase::settle));
   const auto began_at = clock.now();
   REQUIRE(reach(SwitchPhase::idle));
-  CHECK(clock.now() - began_at < 9s);
+  CHECK(clock.now() - began_at < 16s);
   CHECK(finish(*moving).exit_code == 0);
   CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {"search"}});
   expect_undisturbed_at(1);
@@ -134,7 +136,7 @@ TEST_CASE_METHOD(GroupDeployment, "members whose sessions expire while the clien
   moving->cut_off({});
   REQUIRE(finish(*moving).exit_code == 0);
   CHECK(latest().attempt.handover.value().unclean_names ==
-        std::set<std::string>{"audit", "billing", "books", "search"});
+        std::set<std::string>{"alerts", "audit", "billing", "books", "search"});
   expect_clients_at(*this, 1);
 }
 
@@ -153,17 +155,15 @@ TEST_CASE_METHOD(GroupDeployment, "after a cancelled switch the groups go on at 
   CAPTURE(phase);
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(SwitchPhase::settle));
-  // Each phase is made to last: by a member that does not poll, an open transaction, or a slow destination.
-  if (phase == SwitchPhase::settle) stalled() = {"alerts-1"};
+  // Each phase is made to last: by an open transaction, or a slow destination.
   if (phase == SwitchPhase::drain) REQUIRE(a.add_to_transaction(proxied_user, "open", {topic_name, 0}));
   REQUIRE(reach(phase));
-  if (phase == SwitchPhase::hold) moving->cut_off({&b});
-  run_for(phase == SwitchPhase::settle ? 4s : 1s);
+  if (phase != SwitchPhase::drain) moving->cut_off({&b});
+  run_for(1s);
   REQUIRE(latest().phase == phase);
   const auto cancelling = begin(SwitchVerb::cancel);
   REQUIRE(run_until([&] { return !latest().attempt.cancelled.empty(); }));
   moving->cut_off({});
-  stalled() = {};
   a.end_transaction("open", false);
   CHECK(finish(*cancelling).exit_code == 0);
   CHECK_THAT(finish(*moving).error, mentions("cancelled"));

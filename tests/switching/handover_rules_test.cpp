@@ -63,11 +63,35 @@ TEST_CASE("without a placeholder, a member is late unless it is held, has left, 
   CHECK(late_members(group, history).empty());
 }
 
-TEST_CASE("a member of the consumer protocol stays held while it has no connection") {
-  MovingGroups groups{{"g", with_placeholder("g")}};
-  groups["g"].old.members[1].is_classic = false;
-  CHECK(still_held(groups, {member_hash("g-1"), member_hash("g-2")}) == std::set{member_hash("g-2")});
-  CHECK(still_held(groups, {}).empty());
+TEST_CASE(
+    "members of the newer protocols are carried with their ids and epochs, and classic ones beside them are not") {
+  auto group = with_placeholder("g");
+  auto seen = group.old;
+  seen.members[1].is_classic = false;
+  seen.members[1].epoch = 7;
+  update(group, {{"g", kafka::GroupType::consumer}, seen});
+  CHECK(group.protocol.type != "consumer");
+  CHECK(prepared(group, {}).members == std::vector<CarriedMember>{{member_hash("g-2"), "g-2", "", 7}});
+  CHECK((group.is_revoking() && !group.is_clean()));
+  CHECK(awaited_groups({{"g", group}}) == std::set{member_hash("g")});
+  update(group, {{"g"}, seen});
+  CHECK_FALSE(group.is_carried());
+}
+
+TEST_CASE("a member that leaves is late unless its poll timeout is known to outlast the pause") {
+  using namespace std::chrono_literals;
+  const auto lost = [](std::optional<std::chrono::milliseconds> poll_timeout, const MemberHashes& left) {
+    auto group = with_placeholder("g");
+    group.poll_timeout = poll_timeout;
+    group.gone["g-0"] = "app";
+    note_lost(group, left, 10s);
+    return group.late.size();
+  };
+  const MemberHashes left{member_hash("g-0"), member_hash("g-1")};
+  CHECK(lost(300s, left) == 0);
+  CHECK(lost(300s, {}) == 1);
+  CHECK(lost(10s, left) == 2);
+  CHECK(lost(std::nullopt, left) == 2);
 }
 
 TEST_CASE("new members with the same client id do not stand for carried ones") {
@@ -93,7 +117,7 @@ TEST_CASE("the journal keeps the groups of a switch and the instances' news of t
   State state;
   state.first_cluster = state.active = "a";
   CHECK(parse_switch_state(serialize(state)) == state);
-  state.attempt.groups = GroupPlan{{1, UINT64_MAX}, std::chrono::seconds(20)};
+  state.attempt.groups = GroupPlan{{1, UINT64_MAX}, std::chrono::seconds(20), {2}, true};
   state.attempt.handover = GroupTally{3, 1, {"a \"group\""}};
   state.attempt.members = state.attempt.standby_transactions = Blob{{1}, "name", 1, 7};
   state.attempt.fenced_topics = {"orders"};
@@ -102,11 +126,11 @@ TEST_CASE("the journal keeps the groups of a switch and the instances' news of t
   CHECK(parse_switch_state(serialize(state)) == state);
 
   Member instance;
-  instance.news = {{7, UINT64_MAX}, {8}, {9}};
+  instance.news = {{7, UINT64_MAX}, {8}, {9}, {10}};
   instance.faults = {"no port"};
   CHECK(parse_member(serialize(instance)) == instance);
 
-  const PreparedGroups groups{{"g", {"placeholder", 3}, {{UINT64_MAX, "r-1"}, {2, "", "pod"}}, {"r-2"}}};
+  const PreparedGroups groups{{"g", {"placeholder", 3}, {{UINT64_MAX, "r-1"}, {2, "", "pod", 5}}, {"r-2"}}};
   const auto read = parse_prepared_groups(serialize(groups)).value().at(0);
   CHECK(
       (read.members == groups[0].members && read.spare_ids == groups[0].spare_ids && read.placeholder.generation == 3));

@@ -19,6 +19,7 @@ TEST_CASE("clients notice no incident between two switches, at either cluster") 
     expect_command(world, 0, SwitchVerb::move, target);
     expect_command(world, 0, SwitchVerb::reverse);
     expect_clients_at(world, target);
+    world.run_for(2min);  // the quiet topic's own producer bypasses the proxy, soon after a switch
   }
 }
 

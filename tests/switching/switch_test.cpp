@@ -199,6 +199,7 @@ TEST_CASE("the journal's values are read back as written, and damaged ones are r
   proxy::ClientReport report{{1, UINT64_MAX}, {INT64_MAX}, false, {{{0, 2}, {"old"}}}};
   report.uses = {{"zoë", proxy::ClientUse::Kind::read_group, "billing"}};
   report.sessions_ms = {{UINT64_MAX, 45'000}};
+  report.poll_timeouts_ms = {{7, 300'000}};
   report.writers = {{"orders", {7}}};
   CHECK(switching::parse_client_report(switching::serialize(report)) == report);
   report.versions.begin()->second = {"\xff"};

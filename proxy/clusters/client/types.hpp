@@ -230,6 +230,7 @@ struct GroupMember {
   bool has_assignment = true;    // false: known to have no partitions or tasks
   bool is_classic = true;        // a group of the consumer protocol can have such members too
   std::string instance_id = {};  // of a static member of a classic group
+  std::int32_t epoch = -1;       // in the consumer and streams protocols
 };
 
 // What the members of a classic group have agreed on, with the metadata of one of them.

@@ -306,6 +306,7 @@ struct DescribeGroup : DescribeApi<GroupDescription> {
                        string_of(fields["MemberId"])};
     if (fields.declares("GroupInstanceId")) member.instance_id = string_of(fields["GroupInstanceId"]);
     if (!fields.declares("Assignment")) return member;
+    member.epoch = int32_of(fields["MemberEpoch"]);
     member.has_assignment = has_partitions(fields["Assignment"]);
     member.is_classic =
         fields.declares("MemberType") && !fields["MemberType"].name.empty() && fields["MemberType"].number == 0;

@@ -1,4 +1,4 @@
-// The requests with which a switch prepares a classic group for its members.
+// The requests with which a switch prepares a group for its members.
 #include "codec/membership_messages.hpp"
 #include "proxy/clusters/wire/wire_broker.hpp"
 

@@ -32,10 +32,11 @@ struct ClientReport {
   // The lowest version of each API on each open connection, with a few of the client ids.
   std::map<ApiVersion, std::set<std::string>> versions = {};
 
-  std::set<ClientUse> uses = {};                           // of the last minutes
-  std::map<std::uint64_t, std::int32_t> sessions_ms = {};  // of those classic members that were seen joining
-  std::int32_t request_size_max = 0;                       // on the open connections
-  std::set<std::int64_t> connected_producers = {};         // the last one of each
+  std::set<ClientUse> uses = {};                                // of the last minutes
+  std::map<std::uint64_t, std::int32_t> sessions_ms = {};       // of those classic members that were seen joining
+  std::map<std::uint64_t, std::int32_t> poll_timeouts_ms = {};  // likewise, of all protocols
+  std::int32_t request_size_max = 0;                            // on the open connections
+  std::set<std::int64_t> connected_producers = {};              // the last one of each
   // By topic: the producers that the brokers have seen writing, through the proxy or not.
   std::map<std::string, std::set<std::int64_t>> writers = {};
 
@@ -46,6 +47,7 @@ struct ClientReport {
     for (auto& [api, client_ids] : other.versions) versions[api].merge(client_ids);
     uses.merge(other.uses);
     sessions_ms.merge(other.sessions_ms);
+    poll_timeouts_ms.merge(other.poll_timeouts_ms);
     request_size_max = std::max(request_size_max, other.request_size_max);
     connected_producers.merge(other.connected_producers);
     for (auto& [topic, ids] : other.writers) writers[topic].merge(ids);
@@ -58,9 +60,10 @@ struct MemberNews {
   // So many hashes fit into one record of the journal.
   static constexpr std::size_t size_max = 30'000;
 
-  std::set<std::uint64_t> held = {};   // they have committed, and wait for their rebalance to end
-  std::set<std::uint64_t> heard = {};  // they have sent a request
-  std::set<std::uint64_t> left = {};   // they have sent LeaveGroup, which may not have reached a coordinator
+  std::set<std::uint64_t> held = {};     // they have committed, and wait for their rebalance to end
+  std::set<std::uint64_t> heard = {};    // they have sent a request
+  std::set<std::uint64_t> left = {};     // they have sent LeaveGroup, which may not have reached a coordinator
+  std::set<std::uint64_t> revoked = {};  // carried members of the newer protocols that own nothing any more
   bool operator==(const MemberNews&) const = default;
 };
 

@@ -34,14 +34,18 @@ void ClientUsage::note(std::set<Id> ClientReport::* ids, Id id) {
     current_.is_complete = false;
 }
 
-void ClientUsage::note_member(std::uint64_t member, std::int32_t session_ms) {
+void ClientUsage::note_member(std::uint64_t member, std::int32_t session_ms, std::int32_t poll_timeout_ms) {
   note(&ClientReport::members, member);
   const std::lock_guard lock(mutex_);
   if (!current_.members.contains(member)) return;
-  if (session_ms > 0)
-    current_.sessions_ms[member] = session_ms;
-  else if (const auto earlier = previous_.sessions_ms.find(member); earlier != previous_.sessions_ms.end())
-    current_.sessions_ms.insert(*earlier);
+  const auto keep = [&](auto timeouts, std::int32_t stated_ms) {
+    if (stated_ms > 0)
+      (current_.*timeouts)[member] = stated_ms;
+    else if (const auto earlier = (previous_.*timeouts).find(member); earlier != (previous_.*timeouts).end())
+      (current_.*timeouts).insert(*earlier);
+  };
+  keep(&ClientReport::sessions_ms, session_ms);
+  keep(&ClientReport::poll_timeouts_ms, poll_timeout_ms);
 }
 
 void ClientUsage::note_news(std::set<std::uint64_t> MemberNews::* members, std::uint64_t member) {
@@ -101,8 +105,13 @@ void ConnectionUsage::note_request(std::span<std::byte> bytes, std::string_view 
   const auto sender = codec::peek_sender(bytes);
   if (head.api_key == codec::api("SaslHandshake")) user_ = ClientUse::unknown_user;
   if (head.api_key == codec::api("SaslAuthenticate")) note_login(bytes, mechanism);
-  if (sender.session_timeout_ms > 0) session_ms_ = sender.session_timeout_ms;
-  if (!sender.member_id.empty()) usage_.note_member(member_hash(sender.member_id), std::exchange(session_ms_, 0));
+  if (sender.session_timeout_ms > 0) {
+    session_ms_ = sender.session_timeout_ms;
+    poll_timeout_ms_ = sender.rebalance_timeout_ms;
+  }
+  if (!sender.member_id.empty())
+    usage_.note_member(member_hash(sender.member_id), std::exchange(session_ms_, 0),
+                       std::exchange(poll_timeout_ms_, 0));
   note_use(ClientUse::Kind::read_group, sender.group_id);
   note_use(ClientUse::Kind::write_transactional_id, sender.transactional_id);
 

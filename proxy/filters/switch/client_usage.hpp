@@ -34,7 +34,7 @@ class ClientUsage {
 
   void age();
   ClientReport report() const;
-  // Who is held now, and who was heard or has left since the last call.
+  // Who is held now, and who was heard, has left or has revoked since the last call.
   MemberNews take_news();
 
  private:
@@ -42,7 +42,8 @@ class ClientUsage {
 
   template <typename Id>
   void note(std::set<Id> ClientReport::* ids, Id id);
-  void note_member(std::uint64_t member, std::int32_t session_ms);
+  // A timeout of 0 is not stated, so the member keeps the one that it had.
+  void note_member(std::uint64_t member, std::int32_t session_ms, std::int32_t poll_timeout_ms);
   void note_news(std::set<std::uint64_t> MemberNews::* members, std::uint64_t member);
 
   mutable std::mutex mutex_;
@@ -70,6 +71,8 @@ class ConnectionUsage {
   void note_held(std::uint64_t member) { held_member_.store(member, std::memory_order_relaxed); }
   void note_heard(std::uint64_t member) { usage_.note_news(&MemberNews::heard, member); }
   void note_left(std::uint64_t member) { usage_.note_news(&MemberNews::left, member); }
+  void note_revoked(std::uint64_t member) { usage_.note_news(&MemberNews::revoked, member); }
+  void note_poll_timeout(std::uint64_t member, std::int32_t timeout_ms) { usage_.note_member(member, 0, timeout_ms); }
 
  private:
   friend class ClientUsage;
@@ -91,7 +94,8 @@ class ConnectionUsage {
   std::int64_t producer_period_ = -1, uses_period_ = -1;                // in which these were noted
   std::vector<std::uint64_t> uses_;                                     // hashes, sorted
   std::string user_{ClientUse::no_login};
-  std::int32_t session_ms_ = 0;  // of the last JoinGroup request, whose member id may follow in the next request
+  // Of the last JoinGroup request, whose member id may follow in the next request.
+  std::int32_t session_ms_ = 0, poll_timeout_ms_ = 0;
 };
 
 }  // namespace proxy

@@ -24,10 +24,6 @@ inline bool withholds_end_txn(const StreamSetup& setup, const PendingResponse& p
          (setup.paused != nullptr && std::ranges::count(*setup.paused, pending.producer_id) > 0);
 }
 
-inline bool withholds_response(const StreamSetup& setup, const PendingResponse& pending) {
-  return withholds_end_txn(setup, pending) || groups::withholds_heartbeat(setup.gate, pending.api_key, pending.group);
-}
-
 // A request behind a withheld EndTxn waits too. Its response could not leave, so the hold would have to close the
 // connection, and the client would never learn that it has committed.
 inline bool holds_request(const StreamSetup& setup, std::int16_t api_key) {
@@ -54,8 +50,7 @@ inline Traffic traffic_of(const InFlight& in_flight) {
     const auto key = pending.api_key;
     if (key == codec::api("JoinGroup") || key == codec::api("SyncGroup"))
       is_behind_a_wait = true;
-    else if (key != codec::api("Fetch") && key != codec::api("EndTxn") && key != codec::api("ConsumerGroupHeartbeat") &&
-             !is_handshake(key) && !pending.is_token)
+    else if (key != codec::api("Fetch") && key != codec::api("EndTxn") && !is_handshake(key) && !pending.is_token)
       traffic = is_behind_a_wait ? Traffic::blocked : Traffic::ending;
   }
   return traffic;

@@ -20,7 +20,7 @@ bool is_commit(std::int16_t api_key) {
 
 codec::Code error_for_member(Gate gate, const PendingResponse& pending, codec::Code code) {
   switch (pending.api_key) {
-    case codec::api("Heartbeat"): return groups::heartbeat_error(gate, pending.group.standing, code);
+    case codec::api("Heartbeat"): return groups::heartbeat_error(gate, pending.group, code);
     case codec::api("OffsetCommit"): return groups::commit_error(pending.group.standing, code);
     case codec::api("TxnOffsetCommit"): return groups::transactional_commit_error(code);
     default: return groups::member_error(pending.group.standing, code);
@@ -39,8 +39,18 @@ const CarriedGroup* GroupRewriter::find_carried(std::uint64_t group, std::uint64
 groups::Standing GroupRewriter::standing_of(std::uint64_t group, std::uint64_t member) const {
   if (setup_.groups == nullptr) return groups::Standing::ordinary;
   if (setup_.groups->late_members.contains(member)) return groups::Standing::late;
-  if (find_carried(group, member) != nullptr) return groups::Standing::carried;
+  if (const auto* carried = find_carried(group, member)) {
+    if (carried->is_classic) return groups::Standing::carried;
+    if (setup_.groups->awaited_groups.contains(group)) return groups::Standing::awaited;
+  }
   return setup_.groups->revoking_groups.contains(group) ? groups::Standing::revoking : groups::Standing::ordinary;
+}
+
+// A placeholder can outlast its switch, or be left from one that a failover has ended.
+bool GroupRewriter::may_have_placeholder(std::uint64_t group) const {
+  if (setup_.gate != Gate::open) return true;
+  const auto* all = setup_.groups != nullptr ? setup_.groups->carried_groups.get() : nullptr;
+  return all != nullptr && all->contains(group) && !all->at(group).is_classic;
 }
 
 bool GroupRewriter::needs_prefix(std::int16_t api_key) {
@@ -78,27 +88,33 @@ groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
   const std::int16_t api_key = codec::load<codec::RequestHead>(frame).api_key;
   const auto sender = codec::peek_sender(frame);
   const auto group = member_hash(sender.group_id), member = member_hash(sender.member_id);
-  groups::Request request{.standing = standing_of(group, member)};
+  groups::Request request{.standing = standing_of(group, member), .group = group, .member = member};
+  if (setup_.groups != nullptr) request.is_rebalance_due = setup_.groups->is_rebalance_due;
+  const bool is_awaited = request.standing == groups::Standing::awaited;
   if (setup_.gate != Gate::open) usage_.note_heard(member);
   if (is_modern_heartbeat(api_key)) {
-    request.heartbeat = codec::read_heartbeat_request(frame);
-    if (request.heartbeat.member_epoch < 0 && setup_.gate != Gate::open) usage_.note_left(member);
-    if (const auto ownership = request.heartbeat.ownership; ownership != codec::Ownership::unstated)
-      usage_.note_held(ownership == codec::Ownership::none ? member : ConnectionUsage::nobody);
+    const auto& heartbeat = request.heartbeat = codec::read_heartbeat_request(frame);
+    if (heartbeat.rebalance_timeout_ms > 0) usage_.note_poll_timeout(member, heartbeat.rebalance_timeout_ms);
+    if (heartbeat.member_epoch < 0 && setup_.gate != Gate::open) usage_.note_left(member);
+    if (heartbeat.ownership == codec::Ownership::none && is_awaited) usage_.note_revoked(member);
   }
-  const auto* carried = request.standing == groups::Standing::carried ? find_carried(group, member) : nullptr;
-  if (carried == nullptr) return request;
+  if (request.standing != groups::Standing::carried && !is_awaited) return request;
 
+  const auto& carried = *find_carried(group, member);
+  const auto& own = carried.members.at(member);
   std::optional<std::vector<std::byte>> edited;
-  if (is_commit(api_key)) edited = codec::commit_as(frame, carried->placeholder_id, carried->generation);
-  if (needs_prefix(api_key)) edited = codec::with_member_id(frame, carried->members.at(member));
+  // An earlier epoch may be from before the member has lost its partitions and joined again.
+  if (is_commit(api_key) && (!is_awaited || sender.generation == own.epoch))
+    edited = codec::commit_as(frame, carried.placeholder_id, carried.generation);
+  if (needs_prefix(api_key)) edited = codec::with_member_id(frame, own.id);
   if (edited) frame = std::move(*edited);
   return request;
 }
 
 codec::Roles GroupRewriter::begin(const codec::Api& api, const PendingResponse& pending) {
   pending_ = &pending;
-  const bool is_carried = pending.group.standing == groups::Standing::carried;
+  const bool is_carried =
+      pending.group.standing == groups::Standing::carried || pending.group.standing == groups::Standing::awaited;
   if (api.key == codec::api("Heartbeat") || (api.key == codec::api("OffsetCommit") && has_switched_) ||
       (is_carried && (api.key == codec::api("SyncGroup") || api.key == codec::api("TxnOffsetCommit"))))
     return {codec::Role::error_code};
@@ -123,18 +139,28 @@ codec::ErrorCode GroupRewriter::edit(const codec::Api& api, const PendingRespons
   usage_.note_held(ConnectionUsage::nobody);
   const auto field = codec::join_error_field(response.frame(), pending.version);
   if (!field) return field.error();
-  codec::store_code(*field, groups::join_error(pending.group.standing, codec::load_code(*field)));
+  const auto code = groups::join_error(pending.group.standing, codec::load_code(*field));
+  codec::store_code(*field, may_have_placeholder(joining_group_) ? groups::admission_error(code) : code);
   return {};
 }
 
 codec::ErrorCode GroupRewriter::edit_heartbeat(const PendingResponse& pending, WholeResponse& response) {
   auto read = codec::HeartbeatResponse::read(response.frame(), pending.api_key, pending.version);
   if (!read) return read.error();
-  const auto reply = groups::reply_to_heartbeat(setup_.gate, has_switched_, pending.api_key, pending.group.heartbeat,
-                                                read->error_code(), read->has_assignment());
-  if (setup_.gate < Gate::settling || reply == groups::Reply()) usage_.note_held(ConnectionUsage::nobody);
-  read->set_error_code(reply.error_code);
-  if (reply.is_emptied) response.replace(read->with_empty_assignment(groups::emptied_endpoint_epoch));
+  const auto& request = pending.group;
+  const auto code = read->error_code();
+  const auto* carried = groups::stands_in(request, code) ? find_carried(request.group, request.member) : nullptr;
+  if (carried != nullptr) {
+    const auto& own = carried->members.at(request.member);
+    const auto endpoint_epoch =
+        request.is_rebalance_due ? groups::emptied_endpoint_epoch : request.heartbeat.endpoint_epoch;
+    response.replace(read->accepted(
+        {own.id, own.epoch, groups::alert_heartbeat_interval_ms, endpoint_epoch, request.is_rebalance_due}));
+  } else if (request.heartbeat.member_epoch != 0) {
+    read->set_error_code(groups::member_heartbeat_error(has_switched_, request.heartbeat, code));
+  } else if (may_have_placeholder(request.group)) {
+    read->set_error_code(groups::admission_error(code));
+  }
   return {};
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 #include <cstdint>
 
-#include "codec/api_names.hpp"
 #include "codec/error_codes.hpp"
 #include "codec/group_frames.hpp"
 #include "proxy/filters/switch/gate.hpp"
@@ -16,13 +15,23 @@ using codec::Code;
 inline constexpr std::int32_t emptied_endpoint_epoch = INT32_MIN;
 inline constexpr std::int32_t alert_heartbeat_interval_ms = 500;
 
-enum class Standing : std::uint8_t { ordinary, revoking, carried, late };  // see GroupOrders
+// See GroupOrders. `carried` is a classic member, and `awaited` is a carried one of the newer protocols.
+enum class Standing : std::uint8_t { ordinary, revoking, carried, awaited, late };
 
 // What the response to a member's request depends on.
 struct Request {
   codec::HeartbeatRequest heartbeat = {};  // of the consumer and streams protocols
   Standing standing = Standing::ordinary;
+  std::uint64_t group = 0, member = 0;  // see member_hash()
+  bool is_rebalance_due = true;         // see GroupOrders
 };
+
+// To a member that joins while its group may have a placeholder. That of the newer protocols has a protocol type of its
+// own, so the coordinator lets nobody in, with errors at which a client would give up.
+constexpr Code admission_error(Code code) {
+  const bool is_refused = code == Code::group_id_not_found || code == Code::inconsistent_group_protocol;
+  return is_refused ? Code::coordinator_load_in_progress : code;
+}
 
 // ---- The classic protocol
 
@@ -52,14 +61,16 @@ constexpr Code member_error(Standing standing, Code code) {
   return standing == Standing::carried && is_stale(code) ? Code::rebalance_in_progress : join_error(standing, code);
 }
 
-constexpr Code heartbeat_error(Gate gate, Standing standing, Code code) {
-  if (code == Code::none && is_rebalancing(gate, standing)) return Code::rebalance_in_progress;
-  return member_error(standing, code);
+constexpr Code heartbeat_error(Gate gate, const Request& request, Code code) {
+  if (code == Code::none && is_rebalancing(gate, request.standing)) return Code::rebalance_in_progress;
+  if (request.standing == Standing::carried && !request.is_rebalance_due && is_stale(code)) return Code::none;
+  return member_error(request.standing, code);
 }
 
 // After a switch. Any member has to rejoin, and would give up at GROUP_ID_NOT_FOUND.
 constexpr Code commit_error(Standing standing, Code code) {
   if (code == Code::group_id_not_found) code = Code::unknown_member_id;
+  if (standing == Standing::awaited && is_stale(code)) return Code::stale_member_epoch;
   return member_error(standing, code);
 }
 
@@ -70,45 +81,21 @@ constexpr Code transactional_commit_error(Code code) {
 
 // ---- The consumer and streams protocols
 
-// Until it gets a response, the member repeats that it owns nothing. That is how a cancelled switch finds it.
-constexpr bool withholds_heartbeat(Gate gate, std::int16_t api_key, const Request& request) {
-  return gate >= Gate::settling && api_key == codec::api("ConsumerGroupHeartbeat") &&
-         request.heartbeat.member_epoch >= 0 && request.heartbeat.ownership == codec::Ownership::none;
+// The proxy responds to an awaited member in the coordinator's place. When the rebalance is due it takes the member's
+// partitions, so the member commits as in any rebalance.
+constexpr bool stands_in(const Request& request, Code code) {
+  return request.standing == Standing::awaited && code == Code::group_id_not_found &&
+         request.heartbeat.member_epoch > 0 && request.heartbeat.ownership != codec::Ownership::none;
 }
 
-struct Reply {
-  Code error_code = Code::none;
-  bool is_emptied = false;  // it has an empty assignment
-
-  bool operator==(const Reply&) const = default;
-};
-
-// To a heartbeat that the coordinator has accepted. That sends an assignment only if it has changed, or the request has
-// all fields.
-constexpr Reply consumer_reply(Gate gate, const codec::HeartbeatRequest& request, bool has_assignment) {
-  const bool owns_none = request.ownership == codec::Ownership::none;
-  if (gate < Gate::settling)  // this error makes the member send all fields
-    return {owns_none && !request.has_all_fields && !has_assignment ? Code::not_coordinator : Code::none};
-  if (owns_none) return {Code::coordinator_load_in_progress};
-  // A member that owns nothing would not acknowledge an empty assignment, and so never learn of the real one.
-  return {.is_emptied = request.ownership == codec::Ownership::some || !has_assignment};
-}
-
-// This coordinator repeats an assignment only for a member that joins. Any error makes a member state its tasks, and
-// one that still has some must not lose them.
-constexpr Reply streams_reply(Gate gate, const codec::HeartbeatRequest& request) {
-  if (gate >= Gate::settling) return {.is_emptied = true};
-  if (request.endpoint_epoch != emptied_endpoint_epoch || request.member_epoch == 0) return {};
-  return {request.ownership == codec::Ownership::none ? Code::fenced_member_epoch : Code::coordinator_load_in_progress};
-}
-
-constexpr Reply reply_to_heartbeat(Gate gate, bool has_switched, std::int16_t api_key,
-                                   const codec::HeartbeatRequest& request, Code code, bool has_assignment) {
-  // A member of a former cluster's group would give up. For one that joins, the error is real.
-  if (code == Code::group_id_not_found && has_switched && request.member_epoch != 0) return {Code::unknown_member_id};
-  if (code != Code::none || request.member_epoch < 0) return {code};
-  return api_key == codec::api("StreamsGroupHeartbeat") ? streams_reply(gate, request)
-                                                        : consumer_reply(gate, request, has_assignment);
+// To any other heartbeat of a member that has joined.
+constexpr Code member_heartbeat_error(bool has_switched, const codec::HeartbeatRequest& request, Code code) {
+  // A member of a former cluster's group would give up.
+  if (code == Code::group_id_not_found && has_switched) return Code::unknown_member_id;
+  if (code != Code::none || request.member_epoch < 0 || request.endpoint_epoch != emptied_endpoint_epoch) return code;
+  // A failover has taken a streams member back to a coordinator that repeats an assignment only for one that joins. Any
+  // error makes a member state its tasks, and one that still has some must not lose them.
+  return request.ownership == codec::Ownership::none ? Code::fenced_member_epoch : Code::coordinator_load_in_progress;
 }
 
 }  // namespace proxy::groups

@@ -68,10 +68,14 @@ Async<> Ending::open() {
 
 Async<> Ending::follow_clients() {
   log::info("waiting for the groups to rejoin", {{"step", "open"}});
-  auto returning = handover_.await_return(rejoining_.emplace(journals_, state_));
+  const auto pause = [this] {
+    return std::chrono::ceil<std::chrono::milliseconds>(scheduler_.now() -
+                                                        lead_.held_since().value_or(scheduler_.now()));
+  };
+  auto returning = handover_.await_return(rejoining_.emplace(journals_, state_), pause());
   const auto failure = co_await failure_of(target_, lease, await_instances(target_, state_));
   if (!failure.empty()) report_.warn(found::replica_late, {}, "an instance has not followed yet: " + failure);
-  report_.writes_blocked_ms = (scheduler_.now() - lead_.held_since().value_or(scheduler_.now())) / 1ms;
+  report_.writes_blocked_ms = pause().count();
 
   auto fencing = finishes_within(scheduler_, topic_time_, fence_source());
   auto finishing = finish_topics();

@@ -65,6 +65,7 @@ Async<> Lead::decide() {
   next_ = in_phase(state_, Phase::commit);
   next_.attempt.tables = tables_;
   next_.attempt.members = members_;
+  next_.attempt.groups.value().awaited = awaited_groups(shared_.handover.groups());
   next_.attempt.handover = tally_of(shared_.handover.groups());
   co_await step("commit", "recording the decision", &Lead::advance);
 }
@@ -207,6 +208,7 @@ Async<> Lead::check_clients() {
   Handover::Settings settings{options_.settle, options_.timeout, [this] { return may_write(); }};
   co_await shared_.handover.begin(std::move(settings));
   const auto clients = co_await look_at_clients(source_);
+  shared_.handover.note_poll_timeouts(clients.seen);
   const ServiceQuestion question{&source_.site(), target_.site(), state_.transaction_version, command_.principals};
   const auto service = co_await survey_service(question, clients);
   cutover::Report judged;

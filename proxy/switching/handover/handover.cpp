@@ -31,7 +31,7 @@ Async<> Handover::begin(Settings settings) {
 // An instance repeats its news in several heartbeats.
 Async<> Handover::listen() {
   for (;; co_await scheduler_.sleep(50ms)) {
-    history_.held = still_held(groups_, history_.held);
+    history_.held.clear();
     for (auto& instance : journal_.members(running_silence)) {
       history_.held.merge(instance.news.held);
       history_.heard.merge(instance.news.heard);
@@ -46,15 +46,22 @@ Async<> Handover::look() {
   for (const auto& one : active) described[one.group.id] = &one.description;
   const kafka::GroupDescription empty;
   for (auto& [id, group] : groups_) {
-    if (revoking_) note_expelled(group, described.contains(id) ? *described.at(id) : empty, history_);
+    if (revoking_) note_gone(group, described.contains(id) ? *described.at(id) : empty, history_);
     group.old = {};
   }
   for (auto& one : active) {
     auto& group = groups_.try_emplace(one.group.id, MovingGroup{one.group}).first->second;
-    group.group = one.group;
-    if (!one.description.protocol.name.empty()) group.protocol = one.description.protocol;
-    group.old = std::move(one.description);
+    update(group, std::move(one));
   }
+}
+
+void Handover::note_poll_timeouts(const ClientReport& seen) {
+  for (auto& [id, group] : groups_)
+    for (const auto& member : group.old.members)
+      if (const auto found = seen.poll_timeouts_ms.find(member_hash(member.id)); found != seen.poll_timeouts_ms.end()) {
+        const std::chrono::milliseconds timeout(found->second);
+        group.poll_timeout = std::min(group.poll_timeout.value_or(timeout), timeout);
+      }
 }
 
 std::chrono::milliseconds Handover::lifetime() const {
@@ -137,7 +144,7 @@ Async<> Handover::reserve_ids() {
 
 Async<> Handover::reserve_ids(MovingGroup& group, std::size_t count) {
   try {
-    while (group.is_carried() && group.reserved_ids.size() < count) {
+    while (group.is_classic() && group.is_carried() && group.reserved_ids.size() < count) {
       auto id = co_await target_.reserve_member_id(group.group.id, group.protocol, lifetime(), settings_.guard);
       group.reserved_ids.push_back(std::move(id));
     }
@@ -151,7 +158,7 @@ PreparedGroups Handover::prepared_groups() const {
   PreparedGroups all;
   for (const auto& [id, group] : groups_) {
     if (!group.placeholder) continue;
-    auto& one = all.emplace_back(PreparedGroup{id, *group.placeholder, {}, group.reserved_ids});
+    auto& one = all.emplace_back(PreparedGroup{id, *group.placeholder, {}, group.reserved_ids, group.is_classic()});
     if (closed_.contains(id)) one = closed_.at(id);
   }
   return all;
@@ -161,10 +168,10 @@ PreparedGroups Handover::prepared_groups() const {
 
 // Streams does not commit during a rebalance, which cannot end once some of its members wait in a commit.
 bool Handover::is_settled(const MovingGroup& group, const std::set<std::string>& transactional_ids) const {
-  if (group.is_carried())
-    return group.old.is_stable || group.old.members.empty() || !is_exactly_once_streams(group, transactional_ids);
   if (group.lacks_placeholder() && !revoking_->contains(member_hash(group.group.id)))
     return false;  // it has just begun
+  if (!group.is_revoking())
+    return group.old.is_stable || group.old.members.empty() || !is_exactly_once_streams(group, transactional_ids);
   return std::ranges::all_of(group.late,
                              [this](const auto& entry) { return history_.is_silent(member_hash(entry.first)); });
 }
@@ -196,8 +203,7 @@ Async<> Handover::close() {
     if (entry.second.placeholder) closing.push_back(close(entry.second, coordinators != coordinators_));
   for (auto& one : closing) co_await one;
   coordinators_ = coordinators;
-  // A hold can outlast a short session, because it holds the heartbeats too.
-  for (auto& entry : groups_) entry.second.late.insert(entry.second.expelled.begin(), entry.second.expelled.end());
+  for (auto& entry : groups_) note_lost(entry.second, history_.left, settings_.settle);
 }
 
 // prepared() hands out the ids that were reserved last.
@@ -214,11 +220,14 @@ Async<> Handover::close(MovingGroup& group, bool may_have_lost_ids) {
 
 // ---- After it
 
-Async<> Handover::await_return(Rejoining& rejoining) {
+Async<> Handover::await_return(Rejoining& rejoining, std::chrono::milliseconds pause) {
   listening_ = {};
   std::vector<Async<>> waiting;
   for (auto& entry : groups_) waiting.push_back(await_return(entry.second, rejoining));
   for (auto& one : waiting) co_await one;
+  history_.left.insert(rejoining.left().begin(), rejoining.left().end());
+  // A hold can outlast a short session, because it holds the heartbeats too, and a poll's commit waits for its end.
+  for (auto& entry : groups_) note_lost(entry.second, history_.left, pause + settings_.settle);
 }
 
 Async<> Handover::await_return(MovingGroup& group, Rejoining& rejoining) {
@@ -228,12 +237,13 @@ Async<> Handover::await_return(MovingGroup& group, Rejoining& rejoining) {
     for (const auto& member : group.old.members)
       if (outcome.late.contains(member_hash(member.id))) group.late[member.id] = name_of(member, group.group);
   }
-  if (group.is_carried()) co_return;
+  if (group.is_classic() && group.is_carried()) co_return;
   MemberHashes members;
   for (const auto& member : group.old.members)
     if (const auto hash = member_hash(member.id); !history_.is_silent(hash) && !history_.left.contains(hash))
       members.insert(hash);
-  group.has_returned = co_await rejoining.await_any(group.group, members);
+  const bool has_members = co_await rejoining.await_any(group.group, members);
+  group.has_returned = group.has_returned && has_members;
 }
 
 Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups) {

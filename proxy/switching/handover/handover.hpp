@@ -23,7 +23,8 @@ class Handover {
   // ---- In `prepare`, which no client notices
   // Once all instances report what they hear.
   Async<> begin(Settings settings);
-  // Until each classic group has a placeholder or an obstacle, for which it has to be seen stable once.
+  void note_poll_timeouts(const ClientReport& seen);
+  // Until each group has a placeholder or an obstacle. A classic one has to be seen stable once.
   Async<> add_placeholders(Scheduler::Time deadline);
   // Until every member has been heard, at most for --settle since begin().
   Async<> await_heard();
@@ -33,8 +34,8 @@ class Handover {
   Async<> await_settled(Scheduler::Time deadline, std::set<std::string> transactional_ids);
   // In `hold`: decides which members are carried.
   Async<> close();
-  // In `open`: until all groups have returned, or their time has passed.
-  Async<> await_return(Rejoining& rejoining);
+  // In `open`: until all groups have returned, or their time has passed. Clients were held for `pause`.
+  Async<> await_return(Rejoining& rejoining, std::chrono::milliseconds pause);
 
   const MovingGroups& groups() const { return groups_; }
   // The groups with a placeholder. Before close(), all their ids are spare.

@@ -1,17 +1,26 @@
 #include "proxy/switching/handover/handover_rules.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "proxy/switching/journal/finding_types.hpp"
 
 namespace proxy::switching {
+namespace {
+
+// It has nothing to lose, and would not respond to an empty assignment.
+bool is_idle(const MovingGroup& group, const kafka::GroupMember& member) {
+  return !member.is_classic && !member.has_assignment && group.old.is_stable;
+}
+
+}  // namespace
 
 bool MovingGroup::has_classic_members() const {
   return std::ranges::any_of(old.members, &kafka::GroupMember::is_classic);
 }
 
 bool MovingGroup::is_clean() const {
-  return late.empty() && has_returned && (is_carried() || !has_classic_members());
+  return late.empty() && has_returned && !is_revoking() && (is_carried() || old.members.empty());
 }
 
 bool is_exactly_once_streams(const MovingGroup& group, const std::set<std::string>& transactional_ids) {
@@ -20,39 +29,55 @@ bool is_exactly_once_streams(const MovingGroup& group, const std::set<std::strin
   return group.protocol.name == "stream" && first != transactional_ids.end() && first->starts_with(prefix);
 }
 
-void note_expelled(MovingGroup& group, const kafka::GroupDescription& now, const MemberHistory& history) {
+// Kafka would convert a group whose placeholder has the protocol type `consumer` as soon as a new member joins.
+void update(MovingGroup& group, ActiveGroup seen) {
+  const bool was_classic = group.is_classic();
+  group.group = seen.group;
+  if (was_classic != group.is_classic() && !std::exchange(group.protocol, {}).name.empty())
+    group.obstacle = "it has changed its protocol during the switch";
+  if (!group.is_classic()) group.protocol = {std::string(kafka::placeholder_instance_id), "none"};
+  if (!seen.description.protocol.name.empty()) group.protocol = seen.description.protocol;
+  group.old = std::move(seen.description);
+}
+
+void note_gone(MovingGroup& group, const kafka::GroupDescription& now, const MemberHistory& history) {
   std::set<std::string_view> ids;
   for (const auto& member : now.members) ids.insert(member.id);
   for (const auto& member : group.old.members)
-    if (!ids.contains(member.id) && (group.is_carried() || !history.held.contains(member_hash(member.id))))
-      group.expelled[member.id] = name_of(member, group.group);
-  // The news of a LeaveGroup can arrive after the coordinator has acted on it.
-  std::erase_if(group.expelled, [&](const auto& entry) { return history.left.contains(member_hash(entry.first)); });
+    if (!ids.contains(member.id) && (group.carries(member) || !history.held.contains(member_hash(member.id))))
+      group.gone[member.id] = name_of(member, group.group);
+}
+
+void note_lost(MovingGroup& group, const MemberHashes& left, std::chrono::milliseconds longest_poll) {
+  const bool is_patient = group.poll_timeout > longest_poll;
+  for (const auto& entry : group.gone)
+    if (!is_patient || !left.contains(member_hash(entry.first))) group.late.insert(entry);
+  for (const auto& member : group.old.members)
+    if (!is_patient && left.contains(member_hash(member.id))) group.late[member.id] = name_of(member, group.group);
 }
 
 std::map<std::string, std::string> late_members(const MovingGroup& group, const MemberHistory& history) {
   std::map<std::string, std::string> late;
   for (const auto& member : group.old.members) {
     const auto hash = member_hash(member.id);
-    const bool is_idle = !member.is_classic && !member.has_assignment && group.old.is_stable;  // so it says nothing
-    const bool is_ready = group.is_carried() ? !history.is_silent(hash) : is_idle || history.held.contains(hash);
+    const bool is_ready =
+        is_idle(group, member) || (group.carries(member) ? !history.is_silent(hash) : history.held.contains(hash));
     if (!is_ready && !history.left.contains(hash)) late[member.id] = name_of(member, group.group);
   }
   return late;
 }
 
-MemberHashes still_held(const MovingGroups& groups, const MemberHashes& held) {
-  MemberHashes kept;
-  for (const auto& [id, group] : groups)
-    for (const auto& member : group.old.members)
-      if (const auto hash = member_hash(member.id); !member.is_classic && held.contains(hash)) kept.insert(hash);
-  return kept;
-}
-
 std::set<std::uint64_t> revoking_groups(const MovingGroups& groups) {
   std::set<std::uint64_t> hashes;
   for (const auto& [id, group] : groups)
-    if (!group.is_carried() && group.has_classic_members()) hashes.insert(member_hash(id));
+    if (group.is_revoking()) hashes.insert(member_hash(id));
+  return hashes;
+}
+
+std::set<std::uint64_t> awaited_groups(const MovingGroups& groups) {
+  std::set<std::uint64_t> hashes;
+  for (const auto& [id, group] : groups)
+    if (group.is_carried() && !group.is_classic()) hashes.insert(member_hash(id));
   return hashes;
 }
 
@@ -61,11 +86,15 @@ std::size_t dynamic_members(const MovingGroup& group) {
 }
 
 PreparedGroup prepared(const MovingGroup& group, const MemberHistory& history) {
-  PreparedGroup result{group.group.id, group.placeholder.value(), {}, group.reserved_ids};
-  if (!group.is_carried()) return result;
+  PreparedGroup result{group.group.id, group.placeholder.value(), {}, group.reserved_ids, group.is_classic()};
   for (const auto& member : group.old.members) {
     const auto hash = member_hash(member.id);
-    if (history.is_silent(hash) || history.left.contains(hash)) continue;
+    if (!group.carries(member) || is_idle(group, member) || history.is_silent(hash) || history.left.contains(hash))
+      continue;
+    if (!member.is_classic) {
+      result.members.push_back({hash, member.id, {}, member.epoch});
+      continue;
+    }
     auto& carried = result.members.emplace_back(CarriedMember{hash, {}, member.instance_id});
     if (carried.is_static()) continue;
     carried.reserved_id = result.spare_ids.at(result.spare_ids.size() - 1);
@@ -75,7 +104,7 @@ PreparedGroup prepared(const MovingGroup& group, const MemberHistory& history) {
 }
 
 std::vector<CarriedMember> absent_members(const PreparedGroup& group, const kafka::GroupDescription& there,
-                                          const MemberHashes& left) {
+                                          const MemberHashes& done) {
   std::set<std::string_view> ids, instance_ids;
   for (const auto& member : there.members) {
     ids.insert(member.id);
@@ -83,7 +112,7 @@ std::vector<CarriedMember> absent_members(const PreparedGroup& group, const kafk
   }
   std::vector<CarriedMember> absent;
   for (const auto& member : group.members)
-    if (!left.contains(member.former_id) &&
+    if (!done.contains(member.former_id) &&
         !(member.is_static() ? instance_ids.contains(member.instance_id) : ids.contains(member.reserved_id)))
       absent.push_back(member);
   return absent;
@@ -92,7 +121,7 @@ std::vector<CarriedMember> absent_members(const PreparedGroup& group, const kafk
 std::vector<std::string> unused_ids(const PreparedGroup& group, const kafka::GroupDescription& there) {
   auto ids = group.spare_ids;
   for (const auto& member : absent_members(group, there, {}))
-    if (!member.is_static()) ids.push_back(member.reserved_id);
+    if (group.is_classic && !member.is_static()) ids.push_back(member.reserved_id);
   return ids;
 }
 
@@ -114,15 +143,15 @@ void report_groups(const MovingGroups& groups, cutover::Report& report) {
   for (const auto& [id, group] : groups) {
     for (const auto& entry : group.late)
       report.warn(found::member_late, {entry.second},
-                  "has expired or not rebalanced in time, so it loses its partitions, and what it has not committed is "
-                  "read again",
-                  "If it is still running, raise --settle or its session.timeout.ms");
-    if (group.has_classic_members() && !group.is_carried())
+                  "has expired, has not rebalanced in time, or may have left because it could not poll. It loses its "
+                  "partitions, and what it has not committed is read again",
+                  "If it is still running, raise --settle, or its session.timeout.ms and max.poll.interval.ms");
+    if (group.is_revoking() || (!group.is_carried() && !group.old.members.empty()))
       report.warn(found::not_handed_over, {id},
                   "members that keep their partitions during a rebalance lose them, because " +
-                      (!group.is_classic()      ? "it mixes two protocols"
-                       : group.obstacle.empty() ? "it was in a rebalance all the time"
-                                                : group.obstacle));
+                      (!group.obstacle.empty() ? group.obstacle
+                       : group.is_carried()    ? "it mixes two protocols"
+                                               : "it was in a rebalance all the time"));
     if (!group.has_returned && group.late.empty())
       report.warn(found::not_rejoined, {id}, "its members have not been seen at the new cluster yet");
   }

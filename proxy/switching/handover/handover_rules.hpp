@@ -1,4 +1,5 @@
 #pragma once
+#include <chrono>
 #include <map>
 #include <optional>
 #include <set>
@@ -22,23 +23,26 @@ struct MemberHistory : MemberNews {
   bool is_silent(std::uint64_t member) const { return first.contains(member) && !heard.contains(member); }
 };
 
-// A classic group with a placeholder is carried: its members keep their partitions, and rebalance at the new cluster.
-// The members of any other group give up their partitions before they move.
+// A group with a placeholder is carried: its members keep their partitions, and rebalance at the new cluster. Classic
+// members of any other group, or of one that mixes protocols, give up their partitions before they move.
 struct MovingGroup {
   kafka::Group group;
   kafka::GroupDescription old = {};    // at the cluster that the clients leave
-  kafka::GroupProtocol protocol = {};  // when it was last seen stable
+  kafka::GroupProtocol protocol = {};  // of its placeholder; for a classic group, as it was last seen stable
   std::optional<kafka::Membership> placeholder = {};
   std::string obstacle = {};  // why a placeholder was refused, or is of no use
   std::vector<std::string> reserved_ids = {};
-  std::map<std::string, std::string> late = {};      // the members that lose their partitions: their names by their ids
-  std::map<std::string, std::string> expelled = {};  // likewise those that the old coordinator has lost since `settle`
-  bool has_returned = true;                          // false: its members have not been seen at the new cluster
+  std::map<std::string, std::string> late = {};  // the members that lose their partitions: their names by their ids
+  std::map<std::string, std::string> gone = {};  // likewise those that the old coordinator has lost since `settle`
+  std::optional<std::chrono::milliseconds> poll_timeout = {};  // the shortest that its members were seen to have
+  bool has_returned = true;  // false: its members have not been seen at the new cluster
 
   bool is_classic() const { return group.type == kafka::GroupType::classic; }
   bool has_classic_members() const;
-  bool lacks_placeholder() const { return is_classic() && !old.members.empty() && !placeholder && obstacle.empty(); }
-  bool is_carried() const { return is_classic() && placeholder && obstacle.empty(); }
+  bool lacks_placeholder() const { return !old.members.empty() && !placeholder && obstacle.empty(); }
+  bool is_carried() const { return placeholder && obstacle.empty(); }
+  bool carries(const kafka::GroupMember& member) const { return is_carried() && member.is_classic == is_classic(); }
+  bool is_revoking() const { return has_classic_members() && !(is_classic() && is_carried()); }
   bool is_clean() const;
 };
 
@@ -47,22 +51,25 @@ using MovingGroups = std::map<std::string, MovingGroup>;  // by id
 // Streams begins each transactional id with its group's.
 bool is_exactly_once_streams(const MovingGroup& group, const std::set<std::string>& transactional_ids);
 
+// Takes a new description of the group, which has members.
+void update(MovingGroup& group, ActiveGroup seen);
 // Notes the members that the old coordinator no longer has, without their having given up their partitions.
-void note_expelled(MovingGroup& group, const kafka::GroupDescription& now, const MemberHistory& history);
+void note_gone(MovingGroup& group, const kafka::GroupDescription& now, const MemberHistory& history);
+// Adds the members to MovingGroup::late that are gone without having left. A member leaves without a commit when it
+// exceeds max.poll.interval.ms, so leaving counts only if `longest_poll` is known to be shorter.
+void note_lost(MovingGroup& group, const MemberHashes& left, std::chrono::milliseconds longest_poll);
 // The members that would lose their partitions if the clients moved now, as in MovingGroup::late.
 std::map<std::string, std::string> late_members(const MovingGroup& group, const MemberHistory& history);
-// Those that stay held without another report. A member of the newer protocols gets nothing back during `settle`, and
-// may be between two connections, because its heartbeats time out.
-MemberHashes still_held(const MovingGroups& groups, const MemberHashes& held);
 std::set<std::uint64_t> revoking_groups(const MovingGroups& groups);
+std::set<std::uint64_t> awaited_groups(const MovingGroups& groups);
 // How many of its members need a reserved id.
 std::size_t dynamic_members(const MovingGroup& group);
 // Gives the reserved ids to the members that are carried. The group must have a placeholder, and enough of them.
 PreparedGroup prepared(const MovingGroup& group, const MemberHistory& history);
 
-// Those that the new coordinator does not have, and that have not said that they leave.
+// Those that the new coordinator does not have, and that are not `done`: they have left, or revoked their partitions.
 std::vector<CarriedMember> absent_members(const PreparedGroup& group, const kafka::GroupDescription& there,
-                                          const MemberHashes& left);
+                                          const MemberHashes& done);
 // The reserved ids that no member has at the new coordinator, which ends no rebalance while it remembers one.
 std::vector<std::string> unused_ids(const PreparedGroup& group, const kafka::GroupDescription& there);
 

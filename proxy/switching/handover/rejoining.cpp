@@ -16,16 +16,31 @@ Rejoining::Rejoining(Journals& journals, const State& state)
       scheduler_(journals.scheduler()),
       opened_(state),
       began_at_(scheduler_.now()),
+      due_at_(began_at_ + validation_time(state.attempt.groups->settle)),
       deadline_(began_at_ + rejoin_time(state.attempt.groups->settle)),
-      record_(scheduler_, [this] { return record_late_members(); }),
-      listening_(listen()) {}
+      record_(scheduler_, [this] { return record_progress(); }),
+      listening_(listen()),
+      beginning_(begin_rebalance()) {}
+
+Async<> Rejoining::begin_rebalance() {
+  for (co_await scheduler_.sleep_until(due_at_);; co_await scheduler_.sleep(100ms)) {
+    try {
+      co_await record_();
+      co_return;
+    } catch (const std::runtime_error& error) {
+      log::debug(error.what());
+    }
+  }
+}
 
 Async<> Rejoining::listen() {
   for (;; co_await scheduler_.sleep(50ms))
     for (auto& instance : journal_.members(running_silence)) {
-      left_.merge(instance.news.left);
+      left_.insert(instance.news.left.begin(), instance.news.left.end());
+      done_.merge(instance.news.left);
       if (instance.confirmed.term < opened_.rank.term) continue;
       for (const auto member : instance.news.heard) heard_at_[member] = scheduler_.now();
+      done_.merge(instance.news.revoked);
     }
 }
 
@@ -47,7 +62,7 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
       const auto there = co_await journal_.site().client.describe_group(classic);
       if (!is_releasing && std::ranges::none_of(there.members, kafka::is_placeholder)) co_return outcome;
       const auto is_expected = [this](const CarriedMember& member) { return is_awaited(member.former_id); };
-      if (!is_releasing && std::ranges::any_of(absent_members(group, there, left_), is_expected)) continue;
+      if (!is_releasing && std::ranges::any_of(absent_members(group, there, done_), is_expected)) continue;
       is_releasing = true;
       co_await release(group, there, outcome);
     } catch (const std::runtime_error& error) {
@@ -70,24 +85,30 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
 }
 
 // A dynamic member that comes later finds its reserved id gone. A static one could still join and claim partitions that
-// are another's by then, so the instances have to stop carrying it first.
+// are another's by then, so the instances have to stop carrying it first. In the newer protocols that holds for the
+// whole group, whose members join with their former ids.
 Async<> Rejoining::release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome) {
-  const auto absent = absent_members(group, there, left_);
+  const auto absent = absent_members(group, there, done_);
   for (const auto& member : absent) {
     outcome.late.insert(member.former_id);
     if (member.is_static()) late_static_members_.insert(member.former_id);
   }
-  if (std::ranges::any_of(absent, &CarriedMember::is_static)) co_await record_();
+  if (!group.is_classic) released_groups_.insert(member_hash(group.id));
+  if (!group.is_classic || std::ranges::any_of(absent, &CarriedMember::is_static)) co_await record_();
   auto ids = unused_ids(group, there);
   co_await journal_.site().client.remove_placeholder(group.id, ids);
   outcome.is_released = true;
 }
 
-Async<kafka::Nothing> Rejoining::record_late_members() {
+Async<kafka::Nothing> Rejoining::record_progress() {
   const auto state = current();
   auto next = successor(state);
   next.attempt.late_members.insert(late_static_members_.begin(), late_static_members_.end());
-  const bool is_recorded = next.attempt.late_members == state.attempt.late_members;
+  if (auto& plan = next.attempt.groups) {
+    std::erase_if(plan->awaited, [this](std::uint64_t group) { return released_groups_.contains(group); });
+    plan->is_rebalance_due = plan->is_rebalance_due || scheduler_.now() >= due_at_;
+  }
+  const bool is_recorded = next.attempt == state.attempt;
   if (!is_recorded) {
     const bool has_won = co_await journals_.advance(next);
     if (!has_won) throw RetriableError("the journal has changed meanwhile");
@@ -111,6 +132,7 @@ Async<bool> Rejoining::await_any(kafka::Group group, MemberHashes members) {
 }
 
 Async<> Rejoining::end(std::optional<GroupTally> tally) {
+  beginning_ = {};
   const auto next = rejoined(current(), std::move(tally), static_members_);
   co_await journals_.advance(next);
 }

@@ -19,30 +19,34 @@ class Rejoining {
   // `state` must have groups.
   Rejoining(Journals& journals, const State& state);
 
-  // Removes the placeholder once each carried member has joined, left, fallen silent or taken too long.
+  // Removes the placeholder once each carried member has joined, revoked, left, fallen silent or taken too long.
   Async<Outcome> await_carried(PreparedGroup group);
   // For a group whose members own nothing: whether one has arrived in time, or all have left.
   Async<bool> await_any(kafka::Group group, MemberHashes members);
   // Records in the journal that the time to rejoin is over.
   Async<> end(std::optional<GroupTally> tally);
 
+  const MemberHashes& left() const { return left_; }
+
  private:
   Async<> listen();
+  Async<> begin_rebalance();
   bool is_awaited(std::uint64_t member) const;
   Async<> release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome);
-  Async<kafka::Nothing> record_late_members();
+  Async<kafka::Nothing> record_progress();
   State current() const;
 
   Journals& journals_;
   Journal& journal_;  // of the new cluster
   Scheduler& scheduler_;
   const State opened_;
-  const Scheduler::Time began_at_, deadline_;
+  const Scheduler::Time began_at_, due_at_, deadline_;
   std::map<std::uint64_t, Scheduler::Time> heard_at_;
-  MemberHashes left_;
+  MemberHashes left_, done_;  // `done_` also has those that have revoked
+  std::set<std::uint64_t> released_groups_;
   MemberHashes static_members_, late_static_members_;
   Coalesced<kafka::Nothing> record_;
-  Async<> listening_;
+  Async<> listening_, beginning_;
 };
 
 }  // namespace proxy::switching

@@ -105,13 +105,15 @@ GroupOrders Instance::groups_of(const State& state) {
     GroupOrders::Carried carried;
     for (const auto& group : blob ? journals_.prepared_groups(state.attempt) : PreparedGroups()) {
       auto& one = carried[member_hash(group.id)] = {group.placeholder.member_id, group.placeholder.generation};
-      for (const auto& member : group.members) one.members[member.former_id] = member.reserved_id;
+      one.is_classic = group.is_classic;
+      for (const auto& member : group.members) one.members[member.former_id] = {member.reserved_id, member.epoch};
     }
     carried_ = carried.empty() ? nullptr : std::make_shared<const GroupOrders::Carried>(std::move(carried));
     carried_blob_ = blob;
   }
-  return {state.attempt.groups.value_or(GroupPlan()).revoking, blob == carried_blob_ ? carried_ : nullptr,
-          state.attempt.late_members};
+  auto plan = state.attempt.groups.value_or(GroupPlan());
+  return {std::move(plan.revoking), blob == carried_blob_ ? carried_ : nullptr, state.attempt.late_members,
+          std::move(plan.awaited), !state.attempt.groups || plan.is_rebalance_due};
 }
 
 void Instance::follow() {
@@ -182,7 +184,8 @@ void Instance::report_news() {
   if (phase_ == Phase::idle) return;
   if (phase_ < Phase::settle || phase_ > Phase::hold) taken.held.clear();
   auto news = news_.add(std::move(taken), scheduler_.now());
-  const bool is_urgent = news.held != member_.news.held || news.left != member_.news.left;
+  const bool is_urgent =
+      news.held != member_.news.held || news.left != member_.news.left || news.revoked != member_.news.revoked;
   member_.news = std::move(news);
   if (is_urgent) presence_.announce();
 }

@@ -11,7 +11,7 @@
 namespace proxy::switching {
 
 // What an instance's heartbeats say of the group members. Readers see only the last heartbeat, so a member that was
-// heard stays in the next few, and one that has left in all.
+// heard stays in the next few, and one that has left or revoked in all.
 class NewsWindow {
  public:
   MemberNews add(MemberNews news, Scheduler::Time now) {
@@ -19,18 +19,23 @@ class NewsWindow {
     std::erase_if(heard_at_, [&](const auto& entry) { return entry.second < now - window; });
     for (const auto member : std::exchange(news.heard, {}))
       if (heard_at_.size() < MemberNews::size_max || heard_at_.contains(member)) heard_at_[member] = now;
-    for (const auto member : news.left)
-      if (left_.size() < MemberNews::size_max) left_.insert(member);
+    keep(left_, news.left);
+    keep(revoked_, news.revoked);
     for (const auto& entry : heard_at_) news.heard.insert(news.heard.end(), entry.first);
-    news.left = left_;
     return news;
   }
 
   void forget_heard() { heard_at_.clear(); }
 
  private:
+  static void keep(std::set<std::uint64_t>& all, std::set<std::uint64_t>& latest) {
+    for (const auto member : latest)
+      if (all.size() < MemberNews::size_max) all.insert(member);
+    latest = all;
+  }
+
   std::map<std::uint64_t, Scheduler::Time> heard_at_;
-  std::set<std::uint64_t> left_;
+  std::set<std::uint64_t> left_, revoked_;
 };
 
 }  // namespace proxy::switching

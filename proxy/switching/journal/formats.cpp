@@ -69,7 +69,9 @@ void add_groups(json::object& object, const Attempt& attempt) {
     object["groups"] = {{"deferred", json::array()},
                         {"carried", json::array()},
                         {"revoking", json::value_from(groups->revoking)},
-                        {"settle_ms", groups->settle.count()}};
+                        {"settle_ms", groups->settle.count()},
+                        {"awaited", json::value_from(groups->awaited)},
+                        {"rebalance_due", groups->is_rebalance_due}};
   if (!attempt.late_members.empty()) object["late"] = json::value_from(attempt.late_members);
   if (const auto& tally = attempt.handover)
     object["handover"] = {
@@ -79,7 +81,9 @@ void add_groups(json::object& object, const Attempt& attempt) {
 void read_groups(const json::object& object, Attempt& attempt) {
   if (const auto* groups = object.if_contains("groups"))
     attempt.groups = {optional_field<std::set<std::uint64_t>>(*groups, "revoking"),
-                      std::chrono::milliseconds(optional_field<std::int32_t>(*groups, "settle_ms"))};
+                      std::chrono::milliseconds(optional_field<std::int32_t>(*groups, "settle_ms")),
+                      optional_field<std::set<std::uint64_t>>(*groups, "awaited"),
+                      optional_field<bool>(*groups, "rebalance_due")};
   if (object.contains("late")) attempt.late_members = set_in<std::uint64_t>(object, "late");
   if (const auto* tally = object.if_contains("handover"))
     attempt.handover = {field<std::int32_t>(*tally, "clean"), field<std::int32_t>(*tally, "unclean"),
@@ -154,7 +158,7 @@ Member read_member(const json::value& value) {
   member.report = blob_in(value, "report");
   using Hashes = std::set<std::uint64_t>;
   member.news = {optional_field<Hashes>(value, "held"), optional_field<Hashes>(value, "heard"),
-                 optional_field<Hashes>(value, "left")};
+                 optional_field<Hashes>(value, "left"), optional_field<Hashes>(value, "revoked")};
   member.is_retired = optional_field<bool>(value, "retired");
   member.faults = optional_field<std::vector<std::string>>(value, "faults");
   return member;
@@ -168,6 +172,7 @@ Pairing read_pairing(const json::value& value) {
 }
 
 ClientReport read_client_report(const json::value& value) {
+  using Timeouts = std::map<std::uint64_t, std::int32_t>;
   ClientReport report{set_in<std::uint64_t>(value, "members"), set_in<std::int64_t>(value, "producers"),
                       field<bool>(value, "complete")};
   for (const auto& one : value.at("apis").as_array())
@@ -177,8 +182,8 @@ ClientReport read_client_report(const json::value& value) {
     report.uses.insert({json::value_to<std::string>(one.at(0)),
                         ClientUse::Kind{json::value_to<std::uint8_t>(one.at(1))},
                         json::value_to<std::string>(one.at(2))});
-  for (const auto& one : optional_field<json::array>(value, "sessions_ms"))
-    report.sessions_ms[json::value_to<std::uint64_t>(one.at(0))] = json::value_to<std::int32_t>(one.at(1));
+  report.sessions_ms = optional_field<Timeouts>(value, "sessions_ms");
+  report.poll_timeouts_ms = optional_field<Timeouts>(value, "poll_timeouts_ms");
   report.request_size_max = optional_field<std::int32_t>(value, "request_size_max");
   report.connected_producers = optional_field<std::set<std::int64_t>>(value, "connected_producers");
   for (const auto& one : optional_field<json::array>(value, "writers"))
@@ -207,8 +212,9 @@ PreparedGroups read_prepared_groups(const json::value& value) {
                       {field<std::string>(one, "placeholder"), field<std::int32_t>(one, "generation")}});
     for (const auto& member : one.at("members").as_array())
       group.members.push_back({field<std::uint64_t>(member, "former"), field<std::string>(member, "reserved"),
-                               field<std::string>(member, "instance")});
+                               field<std::string>(member, "instance"), field<std::int32_t>(member, "epoch")});
     group.spare_ids = field<std::vector<std::string>>(one, "spare");
+    group.is_classic = field<bool>(one, "classic");
   }
   return groups;
 }
@@ -298,6 +304,7 @@ std::string serialize(const Member& member) {
                                       {"held", json::value_from(member.news.held)},
                                       {"heard", json::value_from(member.news.heard)},
                                       {"left", json::value_from(member.news.left)},
+                                      {"revoked", json::value_from(member.news.revoked)},
                                       {"faults", json::value_from(member.faults)},
                                       {"retired", member.is_retired}});
 }
@@ -324,10 +331,9 @@ std::string serialize(const ClientReport& report) {
     for (const auto& id : client_ids) clients.insert(as_ascii(id));
     apis.push_back(json::object{{"key", api.first}, {"lowest", api.second}, {"clients", json::value_from(clients)}});
   }
-  json::array uses, sessions, writers;
+  json::array uses, writers;
   for (const auto& use : report.uses)
     uses.push_back(json::array{as_text(use.user), static_cast<int>(use.kind), as_text(use.name)});
-  for (const auto& [member, session_ms] : report.sessions_ms) sessions.push_back(json::array{member, session_ms});
   for (const auto& [topic, ids] : report.writers)
     writers.push_back(json::object{{"topic", topic}, {"producers", json::value_from(ids)}});
   return json::serialize(json::object{{"version", format_version},
@@ -336,7 +342,8 @@ std::string serialize(const ClientReport& report) {
                                       {"complete", report.is_complete},
                                       {"apis", std::move(apis)},
                                       {"uses", std::move(uses)},
-                                      {"sessions_ms", std::move(sessions)},
+                                      {"sessions_ms", json::value_from(report.sessions_ms)},
+                                      {"poll_timeouts_ms", json::value_from(report.poll_timeouts_ms)},
                                       {"request_size_max", report.request_size_max},
                                       {"connected_producers", json::value_from(report.connected_producers)},
                                       {"writers", std::move(writers)}});
@@ -351,13 +358,16 @@ std::string serialize(const PreparedGroups& groups) {
   for (const auto& group : groups) {
     json::array members;
     for (const auto& member : group.members)
-      members.push_back(json::object{
-          {"former", member.former_id}, {"reserved", member.reserved_id}, {"instance", member.instance_id}});
+      members.push_back(json::object{{"former", member.former_id},
+                                     {"reserved", member.reserved_id},
+                                     {"instance", member.instance_id},
+                                     {"epoch", member.epoch}});
     all.push_back(json::object{{"id", group.id},
                                {"placeholder", group.placeholder.member_id},
                                {"generation", group.placeholder.generation},
                                {"members", std::move(members)},
-                               {"spare", json::value_from(group.spare_ids)}});
+                               {"spare", json::value_from(group.spare_ids)},
+                               {"classic", group.is_classic}});
   }
   return json::serialize(json::object{{"version", format_version}, {"groups", std::move(all)}});
 }

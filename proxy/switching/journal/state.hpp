@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -32,9 +33,16 @@ inline constexpr std::chrono::seconds member_heartbeat_time{6};
 // After this silence a member's changes have arrived or are lost, and another member takes its work over.
 inline constexpr std::chrono::seconds takeover_silence{5};
 
+// After the clients have moved, their groups rebalance this much later. A Java consumer validates its positions at a
+// new leader in its next poll, and leaves them out of its automatic commit until that has ended. One that polls less
+// often than it commits, by default every 5 s, has committed before.
+constexpr std::chrono::milliseconds validation_time(std::chrono::milliseconds settle) {
+  return std::min<std::chrono::milliseconds>(settle, std::chrono::seconds(5)) + std::chrono::seconds(2);
+}
+
 // After the clients have moved, a group waits this long for a member that sends heartbeats. Java needs a few polls.
 constexpr std::chrono::milliseconds rejoin_time(std::chrono::milliseconds settle) {
-  return std::chrono::seconds(15) + 2 * settle;
+  return validation_time(settle) + std::chrono::seconds(15) + 2 * settle;
 }
 
 enum class Phase {
@@ -78,6 +86,8 @@ struct GroupTally {
 struct GroupPlan {
   std::set<std::uint64_t> revoking = {};  // see GroupOrders
   std::chrono::milliseconds settle = {};  // the command's --settle
+  std::set<std::uint64_t> awaited = {};   // from `commit` on; see GroupOrders
+  bool is_rebalance_due = false;          // from validation_time() after the move on
   bool operator==(const GroupPlan&) const = default;
 };
 

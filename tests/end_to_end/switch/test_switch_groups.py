@@ -1,7 +1,6 @@
 """For groups, a switch is an ordinary rebalance. Members have the default heartbeats, and use both instances."""
 
 import contextlib
-import time
 import unittest
 
 from tests.end_to_end import admin
@@ -74,22 +73,11 @@ class Handover(SwitchCase):
             one.wait_for_progress()
 
     def test_held_members_go_on_at_the_old_cluster_after_a_cancellation_and_move_later(self):
-        late = "java44-consumer-auto-idle"
-        self.start_groups([*groups.names(loads=["lagging"]), late], DEFAULT_SESSION_MS)
+        self.start_groups(groups.names(loads=["lagging"]), DEFAULT_SESSION_MS)
         names = [f"java44-{protocol}-{one}" for protocol in ("classic", "streams") for one in ("defaults", "eos")]
         counters = self.enterContext(contextlib.closing(Counters(self.deployment, self.a, "4.4.0", 2000, names)))
         counters.wait_until_started()
         self.a.create_topic("batch-job")
-
-        with self.subTest("cancelled in settle"), self.groups.stalled(late):
-            command = self.begin_until("settle", *NO_LIMIT)
-            revoking = groups.names(protocols=("consumer",), loads=["lagging"])
-            self.groups.wait_for_all_members("revoked", now() - 1000, revoking)
-            time.sleep(DEFAULT_HEARTBEAT_MS / 1000)  # nothing shows that the other members are held
-            self.assertEqual(self.deployment.state()["phase"], "settle")
-            self.cancel(command)
-        for one in (self.groups, counters):
-            one.wait_for_progress()
 
         with self.subTest("cancelled in drain"), admin.transaction(self.a, "batch-job"):
             self.cancel(self.begin_until("drain", *NO_LIMIT, "--accept", "open_transaction"), self.groups, counters)
@@ -124,6 +112,22 @@ class Handover(SwitchCase):
         self.groups.wait_for_progress()
         self.assert_spared(punctual)
         self.assertEqual([self.groups.harm(group).skipped for group in late], [0, 0])
+
+    def test_no_group_waits_for_another_and_one_that_exceeds_its_poll_timeout_is_not_clean(self):
+        slow, impatient = "java44-consumer-manual-lagging", "java39-cooperative-auto-lagging-impatient"
+        punctual = groups.names(["librdkafka", "franz"], ["eager", "consumer"], ["manual"], ["lagging"])
+        self.start_groups([slow, impatient, *punctual], DEFAULT_SESSION_MS)
+        self.deployment.wait_until_switchable(self.b)
+        with self.groups.stalled(slow):
+            command = self.begin_until("settle", *NO_LIMIT)
+            with self.groups.stalled(impatient):
+                self.deployment.wait_for_phase("open")
+                self.groups.wait_for_all_members("read", now() + 20_000, punctual)
+                self.assertEqual(self.deployment.state()["phase"], "open")
+        report = self.deployment.result(command)
+        self.assert_handover(self.deployment, report, len(punctual) + 1, [impatient])
+        self.groups.wait_for_progress()
+        self.assert_spared([slow, *punctual])
 
     def test_two_connect_workers_keep_their_tasks_running(self):
         self.start(SHORT_SESSION_MS)

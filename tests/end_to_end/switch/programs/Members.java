@@ -46,6 +46,7 @@ public class Members extends Thread implements ConsumerRebalanceListener {
         "max.poll.records", 10));
     if (protocol.equals("consumer")) settings.put("group.protocol", protocol);
     else settings.put("session.timeout.ms", sessionMs);
+    if (group.endsWith("-impatient")) settings.put("max.poll.interval.ms", 8000);
     if (protocol.equals("static")) settings.put("group.instance.id", name);
     if (protocol.equals("cooperative")) {
       settings.put("partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
