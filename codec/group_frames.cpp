@@ -138,6 +138,14 @@ HeartbeatRequest read_heartbeat_request(std::span<std::byte> request) {
   return read;
 }
 
+void set_member_epoch(std::span<std::byte> request, std::int32_t epoch) {
+  const auto head = load<RequestHead>(request);
+  auto in = behind_head<RequestHead>(request);
+  read_sender(in, head.api_key, head.api_version);
+  const auto field = in.take(sizeof epoch);
+  if (in.good()) store(field, boost::endian::big_int32_t(epoch));
+}
+
 Result<HeartbeatResponse> HeartbeatResponse::read(std::span<std::byte> frame, std::int16_t api_key, Version version) {
   HeartbeatResponse response;
   response.frame_ = frame;

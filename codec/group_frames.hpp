@@ -44,6 +44,8 @@ struct HeartbeatRequest {
 
 // Of a malformed request, the fields before the fault.
 HeartbeatRequest read_heartbeat_request(std::span<std::byte> request);
+// A malformed request stays as it is.
+void set_member_epoch(std::span<std::byte> request, std::int32_t epoch);
 
 // What a response to a heartbeat says if it has no error.
 struct Acceptance {

@@ -287,6 +287,29 @@ TEST_CASE(
         codec::Code::stale_member_epoch);
 }
 
+TEST_CASE("a late member of the consumer protocol has to poll before it joins again") {
+  using enum Ownership;
+  Member member;
+  member.carry("m", false);
+  member.groups.awaited_groups.clear();
+  member.groups.late_members = only_m;
+  const auto unknown = consumer_response(unstated, code::unknown_member_id);
+  CHECK(member.exchange(consumer_heartbeat(unstated), unknown) == consumer_response(none));
+  CHECK(member.exchange(consumer_heartbeat(none), unknown) == unknown);
+}
+
+TEST_CASE("a member of the consumer protocol cannot convert a classic group while that is carried") {
+  using enum Ownership;
+  Member member;
+  member.carry("reserved");
+  member.gate = Gate::alert;
+  CHECK(member.send(consumer_heartbeat(none, true, 0)).bytes == consumer_heartbeat(none, true, INT32_MAX));
+  CHECK(member.receive(consumer_response(unstated, code::group_id_not_found)).bytes ==
+        consumer_response(unstated, code::coordinator_loading));
+  member.gate = Gate::open;
+  CHECK(member.send(consumer_heartbeat(none, true, 0)).bytes == consumer_heartbeat(none, true, 0));
+}
+
 TEST_CASE("a classic member that meets the placeholder of a newer protocol is told to retry") {
   const auto refusal = [](std::int16_t error) { return codec::rebalance_error_response(11, 9, 7, codec::Code{error}); };
   const auto inconsistent = refusal(code::inconsistent_group_protocol);

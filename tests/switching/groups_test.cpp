@@ -61,7 +61,8 @@ TEST_CASE_METHOD(GroupDeployment, "a member that does not poll is named, and the
   CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {group}});
   stalled() = {};
   expect_clients_at(*this, 1);
-  if (group != "billing") CHECK(has_logged(group + "-1 has lost its partitions"));  // an eager one gives them up
+  // The others give them up, and their commit is refused.
+  if (group == "search" || group == "books") CHECK(has_logged(group + "-1 has lost its partitions"));
   CHECK_FALSE(has_logged(group + "-2 has lost its partitions"));
 }
 

@@ -72,6 +72,9 @@ TEST_CASE(
   update(group, {{"g", kafka::GroupType::consumer}, seen});
   CHECK(group.protocol.type != "consumer");
   CHECK(prepared(group, {}).members == std::vector<CarriedMember>{{member_hash("g-2"), "g-2", "", 7}});
+  MemberHistory returned;
+  returned.left = {member_hash("g-2")};
+  CHECK(prepared(group, returned).members.size() == 1);
   CHECK((group.is_revoking() && !group.is_clean()));
   CHECK(awaited_groups({{"g", group}}) == std::set{member_hash("g")});
   update(group, {{"g"}, seen});

@@ -29,11 +29,14 @@ codec::Code error_for_member(Gate gate, const PendingResponse& pending, codec::C
 
 }  // namespace
 
-const CarriedGroup* GroupRewriter::find_carried(std::uint64_t group, std::uint64_t member) const {
+const CarriedGroup* GroupRewriter::find_group(std::uint64_t group) const {
   const auto* all = setup_.groups != nullptr ? setup_.groups->carried_groups.get() : nullptr;
-  if (all == nullptr) return nullptr;
-  const auto found = all->find(group);
-  return found != all->end() && found->second.members.contains(member) ? &found->second : nullptr;
+  return all != nullptr && all->contains(group) ? &all->at(group) : nullptr;
+}
+
+const CarriedGroup* GroupRewriter::find_carried(std::uint64_t group, std::uint64_t member) const {
+  const auto* found = find_group(group);
+  return found != nullptr && found->members.contains(member) ? found : nullptr;
 }
 
 groups::Standing GroupRewriter::standing_of(std::uint64_t group, std::uint64_t member) const {
@@ -48,9 +51,8 @@ groups::Standing GroupRewriter::standing_of(std::uint64_t group, std::uint64_t m
 
 // A placeholder can outlast its switch, or be left from one that a failover has ended.
 bool GroupRewriter::may_have_placeholder(std::uint64_t group) const {
-  if (setup_.gate != Gate::open) return true;
-  const auto* all = setup_.groups != nullptr ? setup_.groups->carried_groups.get() : nullptr;
-  return all != nullptr && all->contains(group) && !all->at(group).is_classic;
+  const auto* found = find_group(group);
+  return setup_.gate != Gate::open || (found != nullptr && !found->is_classic);
 }
 
 bool GroupRewriter::needs_prefix(std::int16_t api_key) {
@@ -96,7 +98,13 @@ groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
     const auto& heartbeat = request.heartbeat = codec::read_heartbeat_request(frame);
     if (heartbeat.rebalance_timeout_ms > 0) usage_.note_poll_timeout(member, heartbeat.rebalance_timeout_ms);
     if (heartbeat.member_epoch < 0 && setup_.gate != Gate::open) usage_.note_left(member);
-    if (heartbeat.ownership == codec::Ownership::none && is_awaited) usage_.note_revoked(member);
+    if (is_awaited && (heartbeat.ownership == codec::Ownership::none || heartbeat.member_epoch < 0))
+      usage_.note_revoked(member);
+    // The coordinator would convert a classic group for this member, and give it partitions that carried members own.
+    const auto* found = find_group(group);
+    request.is_join_deferred =
+        heartbeat.member_epoch == 0 && setup_.gate != Gate::open && found != nullptr && found->is_classic;
+    if (request.is_join_deferred) codec::set_member_epoch(frame, INT32_MAX);
   }
   if (request.standing != groups::Standing::carried && !is_awaited) return request;
 
@@ -150,7 +158,9 @@ codec::ErrorCode GroupRewriter::edit_heartbeat(const PendingResponse& pending, W
   const auto& request = pending.group;
   const auto code = read->error_code();
   const auto* carried = groups::stands_in(request, code) ? find_carried(request.group, request.member) : nullptr;
-  if (carried != nullptr) {
+  if (request.is_join_deferred) {
+    read->set_error_code(codec::Code::coordinator_load_in_progress);
+  } else if (carried != nullptr && carried->members.at(request.member).epoch >= request.heartbeat.member_epoch) {
     const auto& own = carried->members.at(request.member);
     const auto endpoint_epoch =
         request.is_rebalance_due ? groups::emptied_endpoint_epoch : request.heartbeat.endpoint_epoch;

@@ -37,6 +37,7 @@ class GroupRewriter final : public ResponseRewriter {
  private:
   const CarriedGroup* find_carried(std::uint64_t group, std::uint64_t member) const;
   groups::Standing standing_of(std::uint64_t group, std::uint64_t member) const;
+  const CarriedGroup* find_group(std::uint64_t group) const;
   bool may_have_placeholder(std::uint64_t group) const;
   codec::ErrorCode edit_heartbeat(const PendingResponse& pending, WholeResponse& response);
 

@@ -24,6 +24,7 @@ struct Request {
   Standing standing = Standing::ordinary;
   std::uint64_t group = 0, member = 0;  // see member_hash()
   bool is_rebalance_due = true;         // see GroupOrders
+  bool is_join_deferred = false;        // the coordinator has got another epoch, which it refuses
 };
 
 // To a member that joins while its group may have a placeholder. That of the newer protocols has a protocol type of its
@@ -83,8 +84,11 @@ constexpr Code transactional_commit_error(Code code) {
 
 // The proxy responds to an awaited member in the coordinator's place. When the rebalance is due it takes the member's
 // partitions, so the member commits as in any rebalance.
+// A late member has lost them already. Without a rebalance listener it would join again in the middle of a batch, and
+// commit that with its new epoch.
 constexpr bool stands_in(const Request& request, Code code) {
-  return request.standing == Standing::awaited && code == Code::group_id_not_found &&
+  const bool is_unknown = code == Code::group_id_not_found || code == Code::unknown_member_id;
+  return (request.standing == Standing::awaited || request.standing == Standing::late) && is_unknown &&
          request.heartbeat.member_epoch > 0 && request.heartbeat.ownership != codec::Ownership::none;
 }
 

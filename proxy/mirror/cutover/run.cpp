@@ -38,7 +38,8 @@ Async<> Run::repeat(std::string name, std::string description, std::function<Asy
     try {
       co_return co_await attempt();
     } catch (const kafka::Error& error) {
-      if (!error.is_retriable()) throw;
+      // Retention, a client or a mirror can move a log start while a step reads there.
+      if (!error.is_retriable() && error.code() != kafka::Code::offset_out_of_range) throw;
       last_error_ = error.what();
     } catch (const RetriableError& error) {
       last_error_ = error.what();

@@ -101,11 +101,13 @@ Async<> Conclusion::await_groups(State state) {
   Async<> fencing;  // the next step between switches repeats it if it fails or has not ended
   if (!state.is_former_fenced && journals_.find(state.former) != nullptr)
     fencing = fence_former(journals_, presence_, state);
+  auto finishing = failure_of(journals_.of(state.active), tidying_timeout, finish_promotions(state));
   Rejoining rejoining(journals_, state);
   std::vector<Async<Rejoining::Outcome>> waiting;
   for (auto& group : journals_.prepared_groups(state.attempt))
     waiting.push_back(rejoining.await_carried(std::move(group)));
   co_await gather(std::move(waiting));
+  co_await finishing;  // otherwise `reverse` would be refused although the switch has ended
   co_await rejoining.end(std::nullopt);
 }
 

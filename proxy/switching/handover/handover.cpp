@@ -57,11 +57,11 @@ Async<> Handover::look() {
 
 void Handover::note_poll_timeouts(const ClientReport& seen) {
   for (auto& [id, group] : groups_)
-    for (const auto& member : group.old.members)
-      if (const auto found = seen.poll_timeouts_ms.find(member_hash(member.id)); found != seen.poll_timeouts_ms.end()) {
-        const std::chrono::milliseconds timeout(found->second);
-        group.poll_timeout = std::min(group.poll_timeout.value_or(timeout), timeout);
-      }
+    for (const auto& member : group.old.members) {
+      const auto found = seen.poll_timeouts_ms.find(member_hash(member.id));
+      const std::chrono::milliseconds timeout(found != seen.poll_timeouts_ms.end() ? found->second : 0);
+      group.poll_timeout = std::min(group.poll_timeout.value_or(timeout), timeout);
+    }
 }
 
 std::chrono::milliseconds Handover::lifetime() const {
@@ -240,7 +240,7 @@ Async<> Handover::await_return(MovingGroup& group, Rejoining& rejoining) {
   if (group.is_classic() && group.is_carried()) co_return;
   MemberHashes members;
   for (const auto& member : group.old.members)
-    if (const auto hash = member_hash(member.id); !history_.is_silent(hash) && !history_.left.contains(hash))
+    if (const auto hash = member_hash(member.id); !history_.is_silent(hash) && !history_.has_left(member))
       members.insert(hash);
   const bool has_members = co_await rejoining.await_any(group.group, members);
   group.has_returned = group.has_returned && has_members;

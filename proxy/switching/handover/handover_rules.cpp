@@ -62,7 +62,7 @@ std::map<std::string, std::string> late_members(const MovingGroup& group, const 
     const auto hash = member_hash(member.id);
     const bool is_ready =
         is_idle(group, member) || (group.carries(member) ? !history.is_silent(hash) : history.held.contains(hash));
-    if (!is_ready && !history.left.contains(hash)) late[member.id] = name_of(member, group.group);
+    if (!is_ready && !history.has_left(member)) late[member.id] = name_of(member, group.group);
   }
   return late;
 }
@@ -89,7 +89,7 @@ PreparedGroup prepared(const MovingGroup& group, const MemberHistory& history) {
   PreparedGroup result{group.group.id, group.placeholder.value(), {}, group.reserved_ids, group.is_classic()};
   for (const auto& member : group.old.members) {
     const auto hash = member_hash(member.id);
-    if (!group.carries(member) || is_idle(group, member) || history.is_silent(hash) || history.left.contains(hash))
+    if (!group.carries(member) || is_idle(group, member) || history.is_silent(hash) || history.has_left(member))
       continue;
     if (!member.is_classic) {
       result.members.push_back({hash, member.id, {}, member.epoch});

@@ -21,6 +21,10 @@ struct MemberHistory : MemberNews {
 
   // It may be dead, or have missed a rebalance. A member that has joined since has done neither.
   bool is_silent(std::uint64_t member) const { return first.contains(member) && !heard.contains(member); }
+  // A member of the newer protocols keeps its id if it joins again.
+  bool has_left(const kafka::GroupMember& member) const {
+    return left.contains(member_hash(member.id)) && (member.is_classic || member.epoch <= 0);
+  }
 };
 
 // A group with a placeholder is carried: its members keep their partitions, and rebalance at the new cluster. Classic
@@ -34,7 +38,7 @@ struct MovingGroup {
   std::vector<std::string> reserved_ids = {};
   std::map<std::string, std::string> late = {};  // the members that lose their partitions: their names by their ids
   std::map<std::string, std::string> gone = {};  // likewise those that the old coordinator has lost since `settle`
-  std::optional<std::chrono::milliseconds> poll_timeout = {};  // the shortest that its members were seen to have
+  std::optional<std::chrono::milliseconds> poll_timeout = {};  // the shortest of its members; 0 if one is unknown
   bool has_returned = true;  // false: its members have not been seen at the new cluster
 
   bool is_classic() const { return group.type == kafka::GroupType::classic; }

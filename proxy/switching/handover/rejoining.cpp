@@ -36,12 +36,16 @@ Async<> Rejoining::begin_rebalance() {
 Async<> Rejoining::listen() {
   for (;; co_await scheduler_.sleep(50ms))
     for (auto& instance : journal_.members(running_silence)) {
-      left_.insert(instance.news.left.begin(), instance.news.left.end());
-      done_.merge(instance.news.left);
+      left_.merge(instance.news.left);
       if (instance.confirmed.term < opened_.rank.term) continue;
       for (const auto member : instance.news.heard) heard_at_[member] = scheduler_.now();
-      done_.merge(instance.news.revoked);
+      revoked_.merge(instance.news.revoked);
     }
+}
+
+std::vector<CarriedMember> Rejoining::absent_from(const PreparedGroup& group,
+                                                  const kafka::GroupDescription& there) const {
+  return absent_members(group, there, group.is_classic ? left_ : revoked_);
 }
 
 // A client needs a few seconds to find its new coordinator, and then sends heartbeats even between two polls.
@@ -62,7 +66,7 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
       const auto there = co_await journal_.site().client.describe_group(classic);
       if (!is_releasing && std::ranges::none_of(there.members, kafka::is_placeholder)) co_return outcome;
       const auto is_expected = [this](const CarriedMember& member) { return is_awaited(member.former_id); };
-      if (!is_releasing && std::ranges::any_of(absent_members(group, there, done_), is_expected)) continue;
+      if (!is_releasing && std::ranges::any_of(absent_from(group, there), is_expected)) continue;
       is_releasing = true;
       co_await release(group, there, outcome);
     } catch (const std::runtime_error& error) {
@@ -88,10 +92,10 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
 // are another's by then, so the instances have to stop carrying it first. In the newer protocols that holds for the
 // whole group, whose members join with their former ids.
 Async<> Rejoining::release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome) {
-  const auto absent = absent_members(group, there, done_);
+  const auto absent = absent_from(group, there);
   for (const auto& member : absent) {
     outcome.late.insert(member.former_id);
-    if (member.is_static()) late_static_members_.insert(member.former_id);
+    if (member.is_static() || !group.is_classic) late_members_.insert(member.former_id);
   }
   if (!group.is_classic) released_groups_.insert(member_hash(group.id));
   if (!group.is_classic || std::ranges::any_of(absent, &CarriedMember::is_static)) co_await record_();
@@ -103,7 +107,7 @@ Async<> Rejoining::release(const PreparedGroup& group, kafka::GroupDescription t
 Async<kafka::Nothing> Rejoining::record_progress() {
   const auto state = current();
   auto next = successor(state);
-  next.attempt.late_members.insert(late_static_members_.begin(), late_static_members_.end());
+  next.attempt.late_members.insert(late_members_.begin(), late_members_.end());
   if (auto& plan = next.attempt.groups) {
     std::erase_if(plan->awaited, [this](std::uint64_t group) { return released_groups_.contains(group); });
     plan->is_rebalance_due = plan->is_rebalance_due || scheduler_.now() >= due_at_;

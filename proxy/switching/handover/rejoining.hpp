@@ -31,6 +31,7 @@ class Rejoining {
  private:
   Async<> listen();
   Async<> begin_rebalance();
+  std::vector<CarriedMember> absent_from(const PreparedGroup& group, const kafka::GroupDescription& there) const;
   bool is_awaited(std::uint64_t member) const;
   Async<> release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome);
   Async<kafka::Nothing> record_progress();
@@ -42,9 +43,9 @@ class Rejoining {
   const State opened_;
   const Scheduler::Time began_at_, due_at_, deadline_;
   std::map<std::uint64_t, Scheduler::Time> heard_at_;
-  MemberHashes left_, done_;  // `done_` also has those that have revoked
+  MemberHashes left_, revoked_;
   std::set<std::uint64_t> released_groups_;
-  MemberHashes static_members_, late_static_members_;
+  MemberHashes static_members_, late_members_;
   Coalesced<kafka::Nothing> record_;
   Async<> listening_, beginning_;
 };

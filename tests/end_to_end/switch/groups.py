@@ -2,8 +2,8 @@
 
 A group is named LIBRARY-PROTOCOL-COMMITS-LOAD, and reads the topic LOAD. A library's program has the arguments
 DIRECTORY BOOTSTRAP SESSION_MS GROUP..., and its events are `read`, `revoked`, `lost` and `threw`, with the details
-GROUP MEMBER and more. Manual commits are synchronous, and follow each poll. The suffix `-impatient` gives Java's members
-a short max.poll.interval.ms.
+GROUP MEMBER and more. Manual commits are synchronous, and follow each poll. The suffix `-impatient` gives Java's
+members a short max.poll.interval.ms.
 """
 
 import collections
