@@ -203,8 +203,9 @@ struct Mirror final : Copy {
   std::optional<std::chrono::milliseconds> log_start_delay = {};  // up to 30 days; unset: as last given, or 0
   Seeding seeding = Seeding::automatic;
   Backfill backfill = Backfill::automatic;
-  bool acls = false;    // whether the ACLs of the selected topics and groups are synced
-  bool quotas = false;  // whether client quotas are synced
+  bool holds_offsets = true;  // whether a group's offset waits for all that was written before its commit
+  bool acls = false;          // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;        // whether client quotas are synced
 
   const char* kind() const override { return "mirror"; }
 };

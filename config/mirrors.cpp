@@ -53,9 +53,26 @@ Parsed<std::string> parse_mirror_name(std::string_view text) {
 
 Mirror read_mirror(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
   const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "groups", "topic_prefix", "group", "rate_max",
-                         "memory_max", "session_timeout", "follow_log_start", "log_start_delay", "replication_factor",
-                         "start", "seeding", "backfill", "pipelining", "acls", "quotas"});
+                        {"name",
+                         "source",
+                         "topics",
+                         "exclude",
+                         "groups",
+                         "topic_prefix",
+                         "group",
+                         "rate_max",
+                         "memory_max",
+                         "session_timeout",
+                         "follow_log_start",
+                         "log_start_delay",
+                         "replication_factor",
+                         "start",
+                         "seeding",
+                         "backfill",
+                         "pipelining",
+                         "hold_offsets",
+                         "acls",
+                         "quotas"});
   Mirror mirror;
   read_copy(reader, node, section, config, names, mirror);
   read_mirror_settings(section, mirror);
@@ -93,6 +110,7 @@ void read_mirror_settings(const Section& section, Mirror& mirror) {
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("backfill", mirror.backfill, parse_backfill);
+  section.read("hold_offsets", mirror.holds_offsets, parse_hold_offsets);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
 }
@@ -158,6 +176,11 @@ Parsed<bool> parse_follow_log_start(std::string_view text) {
 Parsed<bool> parse_pipelining(std::string_view text) {
   if (auto parsed = parse_switch(text); parsed.value) return parsed;
   return {{}, "is not a value of pipelining: use on or off"};
+}
+
+Parsed<bool> parse_hold_offsets(std::string_view text) {
+  if (auto parsed = parse_switch(text); parsed.value) return parsed;
+  return {{}, "is not a value of hold_offsets: use on or off"};
 }
 
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {

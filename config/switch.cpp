@@ -10,10 +10,10 @@ namespace config {
 void read_switch(Reader& reader, const Section& root, Config& config,
                  const std::function<Destination(const Entry&)>& read_peer) {
   const Entry& entry = *root.find("switch");
-  const Section section(
-      reader, *entry.value, entry.key->place,
-      {"peer", "topics", "exclude", "rate_max", "memory_max", "session_timeout", "follow_log_start", "log_start_delay",
-       "replication_factor", "start", "seeding", "backfill", "pipelining", "acls", "quotas", "delete_copies_after"});
+  const Section section(reader, *entry.value, entry.key->place,
+                        {"peer", "topics", "exclude", "rate_max", "memory_max", "session_timeout", "follow_log_start",
+                         "log_start_delay", "replication_factor", "start", "seeding", "backfill", "pipelining",
+                         "hold_offsets", "acls", "quotas", "delete_copies_after"});
   auto& switching = config.switching.emplace();
   if (const Entry* peer = section.find("peer")) switching.peer = read_peer(*peer);
   section.read("delete_copies_after", switching.delete_copies_after, [](std::string_view text) {

@@ -62,6 +62,27 @@ STANDBY_BUGS = [
         "limit",
     ),
     Bug("Ready without a look at the ISR", "proxy/mirror/lifecycle/copy_settings.cpp", " || !has_quorum", ""),
+    Bug("an offset that does not wait", "proxy/mirror/sync/group_sync.cpp", "co_await barrier_->pass();",
+        "co_await clusters_.scheduler.yield();"),
+    Bug(
+        "a purge that does not wait",
+        "proxy/mirror/sync/log_start_sync.cpp",
+        "barrier_ != nullptr && settings.is_purged_by_applications()",
+        "false",
+    ),
+    Bug(
+        "an original that becomes a copy",
+        "proxy/mirror/lifecycle/lineage.cpp",
+        "if (std::ranges::count(lineage, copy) > 0) return true;",
+        "",
+    ),
+    Bug(
+        "a history that follows a late source",
+        "proxy/mirror/lifecycle/copy_settings.cpp",
+        "settings.history_ends = record->history_ends;",
+        "",
+    ),
+    Bug("a backfill that nobody ends", "proxy/mirror/instance/mirror_job.cpp", "co_await watch.run();", "co_return;"),
 ]
 MERGE_BUGS = [
     Bug("a match without the ID", "proxy/merge/destination_scan.cpp", "there.producer_id != *stored_id", "false"),
@@ -94,9 +115,9 @@ SWITCH_BUGS = [
     Bug(
         "a commit without its fencing",
         "proxy/filters/switch/group_rewriter.cpp",
-        "codec::commit_as(frame, carried->placeholder_id, carried->generation)",
+        "codec::commit_as(frame, carried.placeholder_id, carried.generation)",
         'api_key == 28 ? codec::commit_as(frame, "", -1) '
-        ": codec::commit_as(frame, carried->placeholder_id, carried->generation)",
+        ": codec::commit_as(frame, carried.placeholder_id, carried.generation)",
     ),
     Bug(
         "a group with a late member that is called clean",

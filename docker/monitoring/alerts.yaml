@@ -199,6 +199,23 @@ groups:
           description: >-
             After a failover, consumers would repeat or skip records. `mirrorpid status` names the groups. Usually the
             copy lags, or the group is active at the destination.
+      - alert: MirrorpidOffsetsHeld
+        expr: max by (job, mirror, topic, partition) (mirrorpid_mirror_offset_hold_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.topic }}-{{ $labels.partition }} has held back group offsets for {{ $value | humanizeDuration }}."
+          description: >-
+            After a failover, groups would read that much again. `mirrorpid status` says why the partition is not
+            copied: usually an open transaction or a backlog. If it cannot be copied, exclude its topic.
+      - alert: MirrorpidBackfillStuck
+        expr: max by (job, mirror) (mirrorpid_mirror_backfills_stuck) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A copy of the mirror {{ $labels.mirror }} does not get its replicas back after a backfill."
+          description: >-
+            One broker has its only records at the destination. The mirror's log names the topic and the remedy.
       - alert: MirrorpidPromotionUnfinished
         expr: max by (job, mirror) (mirrorpid_mirror_topics{state="promoting"}) > 0
         for: 5m

@@ -70,7 +70,7 @@ int verify(MirrorCommand command);
 // Whether the topics are ready for a failover, and what one would lose.
 int status(MirrorCommand command);
 
-// The options of `promote`, `failover` and `reverse`.
+// The options of `promote`, `failover`, `release` and `reverse`.
 struct CutoverCommand : MirrorCommand {
   enum class Part { whole, prepare, commit, cancel };  // of `promote`
 
@@ -83,8 +83,9 @@ struct CutoverCommand : MirrorCommand {
   std::chrono::milliseconds timeout = std::chrono::seconds(90);  // for each wait
 };
 int promote(CutoverCommand command);
-// The source may have no bootstrap servers.
+// For these two, the source may have no bootstrap servers.
 int failover(CutoverCommand command);
+int release(CutoverCommand command);
 // The command's source is the promoted cluster.
 int reverse(CutoverCommand command);
 

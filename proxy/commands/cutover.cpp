@@ -63,6 +63,10 @@ int failover(CutoverCommand command) {
                      [&](cutover::Context& context) { return cutover::make_failover(context, command.is_forced); });
 }
 
+int release(CutoverCommand command) {
+  return run_command("release", command, cutover::make_release);
+}
+
 int reverse(CutoverCommand command) {
   return run_command("reverse", command, [&](cutover::Context& context) {
     return cutover::make_reversal(context, {command.recopies, command.diverged_file});

@@ -84,6 +84,9 @@ boost::json::array groups_json(const GroupComparison& comparison) {
 }
 
 std::string describe(const GroupDifference& difference) {
+  if (difference.is_before_start)
+    return fmt::format("{} has offset {} at the source, and its copy began late, at {}",
+                       to_string(difference.partition), difference.source, difference.destination);
   return fmt::format("{} has offset {} at the source and {} at the destination", to_string(difference.partition),
                      difference.source, difference.destination < 0 ? "none" : std::to_string(difference.destination));
 }

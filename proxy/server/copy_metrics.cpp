@@ -118,6 +118,14 @@ void add_mirror_series(CopySeries& series, const MirrorStatus& status) {
   series.gauge("group_behind_seconds",
                "The longest time that a commit seen at the source has not reached the destination.",
                groups.behind_seconds);
+  const std::chrono::duration<double> now = std::chrono::system_clock::now().time_since_epoch();
+  constexpr auto hold_help = "For how long group offsets have been waiting for a partition's copy.";
+  if (status.offset_holds.empty()) series.gauge("offset_hold_seconds", hold_help, 0);
+  for (const auto& hold : status.offset_holds)
+    series.gauge("offset_hold_seconds", hold_help, std::max(now.count() - static_cast<double>(hold.since) / 1000, 0.0),
+                 {{"topic", hold.partition.topic}, {"partition", std::to_string(hold.partition.partition)}});
+  series.gauge("backfills_stuck", "Copies that do not get their replicas back after a backfill.",
+               status.stuck_backfills.size());
   series.gauge("partitions_falling_behind", "Partitions whose source makes holes faster than the mirror can fill them.",
                status.falling_behind());
   series.gauge("held_offsets", "Offsets that copies still have, although the source begins after them.",

@@ -34,6 +34,7 @@ class Instance {
         id_(++world.processes),
         job_(job_of(route)),
         clients_(world, route, faults),
+        tending_(job_->tend_destination(clients_.destination)),
         task_(run()) {}
 
   bool is_replaced() const {
@@ -84,6 +85,7 @@ class Instance {
       if (!is_finished) outcome = MirrorOutcome::failed;
     }
     outcome_ = outcome;
+    tending_ = {};
     membership_ = {};
     if (group_ != nullptr) group_->members.erase(id_);
     if (group_ != nullptr) publish_members();
@@ -184,7 +186,7 @@ class Instance {
   MirrorOutcome outcome_ = MirrorOutcome::running;
   std::string group_name_;
   std::unique_ptr<proxy::Instance> engine_;
-  Async<> membership_, task_;
+  Async<> membership_, tending_, task_;
 };
 
 class Service final : public MirrorProcess {

@@ -40,7 +40,7 @@ Route route(Cluster& from, Cluster& to);
 // A merge of all topics, through a listener of a source that owns its region.
 Route merge_route(World& world, Cluster& from, Cluster& to);
 
-enum class Verb { promote, prepare, commit, cancel, promote_unfenced, failover, reverse, recopy };
+enum class Verb { promote, prepare, commit, cancel, promote_unfenced, failover, reverse, recopy, release };
 
 struct Outcome {
   int exit_code = -1;

@@ -1,4 +1,4 @@
-add_library(standby_run OBJECT random_run.cpp)
+add_library(standby_run OBJECT operator_walk.cpp pipeline.cpp random_run.cpp)
 target_link_libraries(standby_run PUBLIC standby)
 target_precompile_headers(standby_run REUSE_FROM kafka_client_lib)
 
@@ -8,7 +8,8 @@ target_link_libraries(standby_simulation PRIVATE standby_run standby)
 add_folder_tests(standby backfill_test.cpp lineage_test.cpp
   deletion_test.cpp holes_test.cpp operations_test.cpp ownership_test.cpp platforms_test.cpp
   readiness_test.cpp records_test.cpp remedies_test.cpp
-  internal_topics_test.cpp own_settings_test.cpp recreation_test.cpp late_start_test.cpp held_records_test.cpp)
+  internal_topics_test.cpp own_settings_test.cpp recreation_test.cpp late_start_test.cpp held_records_test.cpp
+  held_offsets_test.cpp release_test.cpp)
 target_link_libraries(standby_tests PRIVATE standby_run)
 compile_together(standby_tests)
 

@@ -1,4 +1,6 @@
 // The first copy of a history with many holes, from its plan until all replicas are in sync.
+#include "proxy/mirror/sync/backfill.hpp"
+#include "proxy/mirror/lifecycle/replicas.hpp"
 #include "proxy/mirror/preflight/estimate.hpp"
 #include "tests/copy/pair.hpp"
 
@@ -70,13 +72,10 @@ TEST_CASE("a backfill takes the followers of the partition with holes, and is no
   pair.start_backfill();
   CHECK(pair.b.replicas(plain_orders).size() == 3);
   CHECK(pair.b.topic_config("orders").value("min.insync.replicas") == "1");
-  pair.b.stop_broker(3);
-  REQUIRE(pair.run_until([&] { return pair.state(pair.b, "orders") == State::replicating; }));
-  pair.run_for(1min);
-  CHECK(pair.state(pair.b, "orders") == State::replicating);
-  CHECK_THAT(pair.expect_status({"seeding"}), mentions("lack replicas"));
+  pair.mirror.reset();
+  CHECK_THAT(pair.status(pair.forth).text, mentions("lack replicas"));
   pair.expect(3, Verb::promote, pair.forth);
-  pair.b.start_broker(3);
+  pair.mirror = start_mirror(pair, pair.forth);
   pair.check_finished();
 }
 
@@ -112,17 +111,75 @@ TEST_CASE("a failover during a backfill gives the replicas back") {
   pair.check_restored();
 }
 
-TEST_CASE("a failover is unfinished while a backfilled partition lacks a replica, but the topic takes writes") {
+TEST_CASE("with a follower down, a backfill ends as an ordinary under-replicated copy") {
   History pair;
   pair.start_backfill();
-  pair.a.stop();
   pair.b.stop_broker(3);
-  CHECK_THAT(pair.expect(1, Verb::failover, pair.forth), mentions("2 of 3 replicas in sync"));
+  SECTION("the mirror") {
+    REQUIRE(pair.has_copy(pair.a, pair.b));
+  }
+  SECTION("a failover, which says that the end was not confirmed") {
+    pair.mirror.reset();
+    pair.a.stop();
+    CHECK_THAT(pair.expect(0, Verb::failover, pair.forth), mentions("may be at wrong offsets"));
+  }
   CHECK(pair.b.accepts_writes("User:admin", orders));
   CHECK(pair.b.topic_config("orders").value("min.insync.replicas") == "2");
-  pair.b.start_broker(3);
-  pair.expect(0, Verb::failover, pair.forth);
+  CHECK(pair.b.replicas(orders) == Nodes{1, 2, 3});
+}
+
+TEST_CASE("a backfill ends without its source, and its end stays unconfirmed until that returns") {
+  History pair(3000);
+  pair.network.latency_min = pair.network.latency_max = 50ms;
+  pair.start_backfill();
+  REQUIRE(pair.run_until([&] { return pair.b.log_end(orders) > 100; }));
+  const bool is_whole = GENERATE(false, true);
+  is_whole ? pair.a.stop() : pair.a.stop_broker(pair.a.leader(orders));
+  if (is_whole && GENERATE(false, true)) pair.mirror = start_mirror(pair, pair.forth);
+  pair.run_for(7min);
   pair.check_restored();
+  if (!is_whole) return;
+  CHECK(pair.status(pair.forth).notes.contains("unconfirmed_end"));
+  pair.network.latency_min = pair.network.latency_max = 1ms;
+  pair.a.start();
+  pair.check_finished();
+  CHECK_FALSE(pair.record(pair.b, "orders").value().is_end_unconfirmed);
+}
+
+TEST_CASE("a backfill whose only replica is down is stuck, and names the remedy") {
+  History pair;
+  pair.start_backfill();
+  const auto only = pair.b.leader(orders);
+  pair.b.stop_broker(only);
+  pair.run_for(12min);
+  CHECK(pair.mirror->status().stuck_backfills == Codes{"orders"});
+  CHECK_THAT(pair.status(pair.forth).text, mentions("--election-type unclean"));
+  pair.b.start_broker(only);
+  pair.check_finished();
+  pair.run_for(20s);
+  CHECK(pair.mirror->status().stuck_backfills.empty());
+}
+
+TEST_CASE("the replicas after a backfill keep the operator's placement, and prefer running brokers") {
+  const auto placed = [](Nodes present, const Nodes& running) {
+    return proxy::placement_after_backfill(std::move(present), {1, 2, 3}, running, 0);
+  };
+  CHECK(placed({1}, {1, 2, 3, 4}) == Nodes{1, 2, 3});
+  CHECK(placed({1}, {1, 2}) == Nodes{1, 2, 3});
+  CHECK(placed({1}, {1, 2, 4}) == Nodes{1, 2, 4});
+  CHECK(placed({4}, {1, 2, 3, 4}) == Nodes{4, 2, 3});
+  CHECK(placed({1, 4}, {1, 2, 3, 4}) == Nodes{1, 4, 2});
+  CHECK(placed({4, 1}, {1, 2, 3, 4}) == Nodes{4, 2, 3});  // the move is in progress
+  CHECK(placed({2}, {1, 2, 3, 4}) == Nodes{2, 3, 4});
+  CHECK(placed({4, 5, 6}, {1, 2, 3, 4}) == Nodes{4, 5, 6});
+}
+
+TEST_CASE("a backfill is chosen by the time that it saves") {
+  CHECK(proxy::saves_time({3100, 1e6}, 0));
+  CHECK_FALSE(proxy::saves_time({2900, 1e6}, 0));
+  CHECK_FALSE(proxy::saves_time({3100, 500e9}, 0));
+  CHECK(proxy::saves_time({2e6, 500e9}, 0));
+  CHECK_FALSE(proxy::saves_time({3100, 500e6}, 1 << 20));
 }
 
 TEST_CASE("a destination that refuses reassignments gets a pipelined backlog") {
@@ -194,17 +251,18 @@ TEST_CASE("a backfill gives the replicas back to a copy that cannot finish") {
   CHECK_FALSE(pair.status(pair.forth).is_ready());
 }
 
-TEST_CASE("a backfill gives the replicas back when its source topic is deleted") {
+TEST_CASE("a backfill gives the replicas back when its topic is deleted or excluded") {
   History pair;
   pair.start_backfill();
-  pair.a.delete_topic("orders");
-  if (GENERATE(false, true)) {
-    pair.mirror.reset();
-    pair.mirror = start_mirror(pair, pair.forth);
-  }
-  pair.run_for(4min);
+  if (GENERATE(false, true))
+    pair.a.delete_topic("orders");
+  else
+    pair.forth.config.exclude = {"orders"};
+  pair.mirror.reset();
+  pair.mirror = start_mirror(pair, pair.forth);
+  pair.run_for(6min);
   pair.check_restored();
-  CHECK(pair.has_logged("the source topic was deleted"));
+  CHECK(pair.has_logged("the backfill ends early"));
 }
 
 TEST_CASE("no backfill begins while a broker of the copy is down") {
@@ -228,15 +286,25 @@ TEST_CASE("a mirror that takes over the end of a chain finishes its backfill") {
   pair.check_finished();
 }
 
-TEST_CASE("the operator can replace a broker that a backfilled partition waits for") {
+TEST_CASE("the operator can move the single replica, and retire its broker") {
   History pair(100, {}, 4);
   pair.start_backfill();
-  pair.b.stop_broker(3);
-  pair.run_for(6min);
-  CHECK(pair.has_logged("give it another with kafka-reassign-partitions.sh"));
-  pair.b.reassign(orders, {1, 2, 4});
+  const auto retired = pair.b.leader(orders);
+  pair.b.reassign(orders, {4, retired});
+  pair.b.stop_broker(retired);
+  pair.b.reassign(orders, {4});
   REQUIRE(pair.has_copy(pair.a, pair.b));
-  CHECK(pair.b.replicas(orders) == Nodes{1, 2, 4});
+  CHECK(pair.b.replicas(orders).size() == 3);
+  CHECK(std::ranges::count(pair.b.replicas(orders), retired) == 0);
+}
+
+TEST_CASE("a replica that the operator has added while no mirror ran stays") {
+  History pair(100, {}, 4);
+  pair.start_backfill();
+  pair.mirror.reset();
+  pair.b.reassign(orders, {1, 4});
+  CHECK(pair.copy_once(pair.forth) == 0);
+  CHECK(pair.b.replicas(orders) == Nodes{1, 4, 2});
 }
 
 TEST_CASE("a backfill gives a prepared topic its own min.insync.replicas back") {

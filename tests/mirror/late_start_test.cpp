@@ -138,4 +138,64 @@ TEST_CASE("a recopy refuses to delete the history, and copies everything once th
   CHECK(pair.a.read(orders) == pair.b.read(orders));
 }
 
+TEST_CASE("a whole copy keeps the last history when a late one becomes its source") {
+  Pair pair;
+  auto &c = pair.add(named("c")), &d = pair.add(named("d"));
+  pair.create_orders();
+  pair.forth.config.start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  REQUIRE(pair.copy_once(route(pair.a, c)) == 0);
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  auto onward = route(pair.b, c);
+  if (GENERATE(false, true)) {
+    REQUIRE(pair.copy_once(route(pair.b, d)) == 0);
+    onward = route(d, c);
+  }
+  pair.a.stop();
+  pair.expect(0, Verb::failover, pair.forth);
+  onward.config.follow_log_start = true;
+  pair.mirror = start_mirror(pair, onward);
+  pair.run_for(3min);
+  CHECK(c.log_start(orders) == 0);
+  CHECK(has_all_records(*onward.from, c, "orders"));
+  CHECK_THAT(pair.status(onward).text, !mentions("delete it at the destination"));
+}
+
+TEST_CASE("a failover sets a group that is before a late copy to its start, and verify does not call it in sync") {
+  Pair pair;
+  start_late(pair);
+  pair.a.commit("billing", orders, 3);
+  pair.a.commit("search", orders, 15);
+  pair.run_for(10s);
+  CHECK(pair.verify(pair.forth) != 0);
+  pair.a.stop();
+  const auto text = pair.expect(0, Verb::failover, pair.forth);
+  CHECK_THAT(text, mentions("group billing is at offset 3 of orders-0, and resumes at 10") && !mentions("search"));
+  CHECK_THAT(text, !mentions("delete"));
+  CHECK((pair.b.committed("billing", orders) == 10 && pair.b.committed("search", orders) == 15));
+}
+
+TEST_CASE("a deleted copy with the start latest is made again from where it began") {
+  Pair pair;
+  start_late(pair);
+  pair.b.delete_topic("orders");
+  pair.run_for(2min);
+  CHECK(pair.b.read(orders).size() == 10);
+}
+
+TEST_CASE("status does not advise deleting a copy that has the only history") {
+  Pair pair;
+  start_late(pair);
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.mirror = start_mirror(pair, pair.back);
+  pair.run_for(1min);
+  CHECK_FALSE(proxy::recopy_advice({.follows_log_start = true, .history_ends = {10}}).starts_with("To copy"));
+  CHECK(pair.record(pair.a, "orders").value().history_ends == std::vector<std::int64_t>{10});
+  CHECK_THAT(pair.status(pair.back).text, !mentions("delete it at the destination"));
+}
+
 }  // namespace standby

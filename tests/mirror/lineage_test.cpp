@@ -129,4 +129,83 @@ TEST_CASE("a source that returns with a new id is named, and the remedies lead b
   CHECK(has_all_records(pair.b, pair.a, "orders"));
 }
 
+TEST_CASE("a pattern never writes to the topic that its source descends from") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders({{"retention.ms", "86400000"}});
+  pair.start();
+  auto back = pair.back;
+  SECTION("two sites mirror each other") {}
+  SECTION("the copy is promoted") {
+    pair.expect(0, Verb::failover, pair.forth);
+  }
+  SECTION("a copy of the promoted copy") {
+    pair.expect(0, Verb::failover, pair.forth);
+    REQUIRE(pair.copy_once(route(pair.b, c)) == 0);
+    back = route(c, pair.a);
+  }
+  SECTION("the original is recreated") {
+    pair.a.delete_topic("orders");
+    pair.a.create_topic("orders", 1, 1);
+  }
+  const auto settings = pair.a.topic_config("orders").values;
+  const auto end = pair.a.log_end(orders);
+  back.config.follow_log_start = true;
+  CHECK_THAT(pair.dry_run(back).text(), mentions("its copy") || mentions("would return there"));
+  const auto opposite = start_mirror(pair, back);
+  pair.run_for(1min);
+  back.from->delete_records(orders, 5);
+  pair.run_for(1min);
+  CHECK(pair.has_logged("left out"));
+  CHECK_FALSE(pair.record(pair.a, "orders"));
+  CHECK(pair.a.topic_config("orders").values == settings);
+  CHECK((pair.a.log_start(orders) == 0 && pair.a.log_end(orders) == end));
+}
+
+TEST_CASE("two topics that are recorded as each other's copies lose no records, until one is released") {
+  Pair pair;
+  pair.create_orders();
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  auto named_back = pair.back;
+  named_back.config.topics = {"orders"};
+  named_back.config.follow_log_start = true;
+  REQUIRE(pair.copy_once(named_back) == 0);
+  const auto opposite = start_mirror(pair, pair.back);
+  pair.b.delete_records(orders, 5);
+  pair.run_for(1min);
+  CHECK(pair.a.log_start(orders) == 0);
+  CHECK(pair.has_logged("Run `mirrorpid release` in the cluster that applications write to"));
+  pair.expect(0, Verb::release, pair.back);
+  CHECK(pair.state(pair.a, "orders") == State::promoted);
+}
+
+TEST_CASE("after a move, an old mirror that names a new topic leaves its original alone") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.b.create_topic("new", 1, 1);
+  pair.fill(pair.b, {"new", 0}, 10);
+  pair.mirror.reset();
+  REQUIRE(pair.copy_once(pair.back) == 0);
+  pair.forth.config.topics = {"new"};
+  pair.mirror = start_mirror(pair, pair.forth);
+  pair.run_for(1min);
+  CHECK_FALSE(pair.record(pair.b, "new"));
+}
+
+TEST_CASE("a reversed topic that somebody deletes and creates again is still copied") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  pair.mirror.reset();
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.a.delete_topic("orders");
+  pair.a.create_topic("orders", 1, 1);
+  pair.mirror = start_mirror(pair, pair.back);
+  CHECK(pair.has_copy(pair.b, pair.a));
+}
+
 }  // namespace standby

@@ -180,7 +180,9 @@ TEST_CASE("the first cluster of two promotions becomes a copy once its fence is 
   CHECK_THAT(pair.expect(3, Verb::reverse, route(c, pair.a)), mentions("lift the fence by hand"));
   pair.a.alter_config("orders", {{}, {"max.message.bytes", "flush.ms"}});
   pair.fill(c, orders, 10);
-  CHECK(pair.copy_once(route(c, pair.a)) == 0);
+  auto named_back = route(c, pair.a);
+  named_back.config.topics = {"orders"};
+  CHECK(pair.copy_once(named_back) == 0);
   CHECK(has_all_records(c, pair.a, "orders"));
 }
 

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "tests/copy/oracle.hpp"
+#include "tests/mirror/operator_walk.hpp"
+#include "tests/mirror/pipeline.hpp"
 
 namespace standby {
 namespace {
@@ -14,6 +16,13 @@ using Operation = Acl::Operation;
 using Phase = TopicRecord::Phase;
 
 constexpr const char* group = "billing";
+
+// The topics of the operator's walk have mirrors of their own.
+Route main_route(Cluster& from, Cluster& to) {
+  auto path = route(from, to);
+  path.config.exclude = {OperatorWalk::topics};
+  return path;
+}
 
 // Plays the operator, the applications and the faults.
 class RandomRun {
@@ -32,6 +41,8 @@ class RandomRun {
       oracle_->check_records();
       require(!world_.has_logged("internal error"), "an internal error was logged");
     }
+    if (one_in(2)) OperatorWalk(world_, clusters_, counts_).run();
+    oracle_->check_records();
   }
 
  private:
@@ -54,6 +65,7 @@ class RandomRun {
     }
     live_ = clusters_[0];
     for (int i = one_in(3) ? 2 : 1; i > 0; --i) create_topic("orders-" + std::to_string(i));
+    if (one_in(3)) pipeline_.emplace(world_, *live_);
     if (has_acls_) create_acls();
     oracle_.emplace(world_, clusters_, topics_);
     parents_[clusters_[1]] = live_;
@@ -96,7 +108,7 @@ class RandomRun {
     auto& instances = mirrors_[copy];
     instances.clear();
     for (int count = one_in(6) ? 2 : 1; count > 0; --count)
-      instances.push_back(start_mirror(world_, route(*parents_.at(copy), *copy)));
+      instances.push_back(start_mirror(world_, main_route(*parents_.at(copy), *copy)));
   }
 
   // A child of the live cluster, or sometimes the end of a chain.
@@ -127,7 +139,9 @@ class RandomRun {
   }
 
   bool is_level(const Cluster& copy) {
-    return std::ranges::all_of(topics_, [&](const std::string& topic) {
+    auto topics = topics_;
+    if (pipeline_) topics.insert(topics.end(), Pipeline::topics.begin(), Pipeline::topics.end());
+    return std::ranges::all_of(topics, [&](const std::string& topic) {
       if (world_.state(copy, topic) != State::mirroring) return false;
       for (TopicPartition partition{topic, 0}; partition.partition < live_->partitions(topic); ++partition.partition)
         if (partition.partition >= copy.partitions(topic) || copy.log_end(partition) != live_->log_end(partition))
@@ -182,7 +196,7 @@ class RandomRun {
   // ---- Commands
 
   Outcome run(Verb verb, Cluster& from, Cluster& to) {
-    const auto command = start_command(world_, verb, route(from, to));
+    const auto command = start_command(world_, verb, main_route(from, to));
     require(watch([&] { return command->outcome().has_value(); }), "a command does not end");
     return *command->outcome();
   }
@@ -205,7 +219,7 @@ class RandomRun {
     for (const auto& [verb, from, to] : commands) {
       if (!running.empty()) pass(world_.clock.between(0s, 9s));
       running.emplace_back(
-          start_command(world_, verb, route(*from, *to)),
+          start_command(world_, verb, main_route(*from, *to)),
           one_in(2) ? world_.clock.now() + world_.clock.between(0s, one_in(2) ? 12s : 8s) : memory::Time::max());
       add_faults(*running.back().first);
     }
@@ -311,18 +325,21 @@ class RandomRun {
       await_readiness(*source, *standby);
     if (down > 0) standby->stop_broker(down);
     if (one_in(2)) pass(4s);
-    const bool is_ready = world_.status(route(*source, *standby)).is_ready();
+    const bool is_ready = world_.status(main_route(*source, *standby)).is_ready();
     ++counts_[is_ready ? "ready" : "not ready"];
     if (is_ready) require_copied(*source, *standby, "status says ready");
     // The ACLs are all that a failover cannot do without.
     if (!is_ready && down > 0) standby->start_broker(down);
     if (!is_ready) await_readiness(*source, *standby);
     if (!is_ready || one_in(2)) write();
+    if (pipeline_) run_pipeline(*standby);
     source->stop();
     oracle_->has_failed_over = true;
     if (!is_ready || down == 0) run_badly({{Verb::failover, source, standby}});
     require_exit(run(Verb::failover, *source, *standby), 0, "failover after ready");
     ++counts_["failovers"];
+    require(!pipeline_ || Pipeline::skipped_inputs(*standby) == 0, "the failover has skipped input");
+    if (pipeline_) resume_pipeline(*standby);
     if (down > 0 && !standby->is_running(down)) standby->start_broker(down);
     require_only_writer(*standby);
 
@@ -333,15 +350,40 @@ class RandomRun {
       ++counts_["rebuilt sources"];
     } else {
       source->start();
+      if (pipeline_) Pipeline::resume(*source);
     }
     pass(world_.clock.between(0s, 8s));
     oracle_->check_records();
     move_to(*standby, true);
   }
 
+  // Up to the moment at which the source is lost: steadily, with an instance that hangs, or while the mirror catches
+  // up.
+  void run_pipeline(Cluster& standby) {
+    ++counts_["failovers of a pipeline"];
+    pipeline_->aborted_per_step = one_in(3) ? 300 : 0;
+    pipeline_->run_at(*live_);
+    pass(world_.clock.between(1s, 10s));
+    const bool pauses = one_in(2);
+    if (pauses) mirrors_[&standby].clear();
+    if (pauses) pass(world_.clock.between(20s, 50s));
+    if (one_in(2)) Pipeline::hang(world_, *live_, Pipeline::topics.at(one_in(3) ? 1 : 2));
+    pass(world_.clock.between(0s, 8s));
+    if (pauses) start_mirror_to(&standby);
+    pass(world_.clock.between(0s, 35s));
+    pipeline_->stop();
+  }
+
+  void resume_pipeline(Cluster& promoted) {
+    pipeline_->run_at(promoted);
+    watch([&] { return Pipeline::is_drained(promoted); }, 2min);
+    pipeline_->stop();
+  }
+
   void await_readiness(Cluster& source, Cluster& standby) {
-    for (int attempt = 0; !world_.status(route(source, standby)).is_ready(); ++attempt) {
-      require(attempt < 10, "the standby does not become ready");
+    for (int attempt = 0; !world_.status(main_route(source, standby)).is_ready(); ++attempt) {
+      if (attempt == 10)
+        throw Violation("the standby does not become ready: " + world_.status(main_route(source, standby)).text);
       pass(10s);
     }
   }
@@ -378,7 +420,7 @@ class RandomRun {
     await_copies();
     mirrors_[&promoted].clear();
     require_only_writer(promoted);
-    if (one_in(3) && world_.verify(route(promoted, *former)) == 0)
+    if (one_in(3) && world_.verify(main_route(promoted, *former)) == 0)
       require_copied(promoted, *former, "verify says the same");
   }
 
@@ -401,7 +443,7 @@ class RandomRun {
     standby->delete_records(partition, standby->log_end(partition));
     if (has_all_records(*live_, *standby, topics_[0])) return;
     ++counts_["damaged copies"];
-    const auto path = route(*live_, *standby);
+    const auto path = main_route(*live_, *standby);
     require(!world_.status(path).is_ready(), "status says ready for a copy that lacks records");
     require(world_.verify(path) != 0, "verify says the same for a copy that lacks records");
     require_exit(run(Verb::promote, *live_, *standby), 3, "promoting a copy that lacks records");
@@ -427,6 +469,7 @@ class RandomRun {
   std::vector<std::string> topics_;
   std::set<std::string> size_limited_;
   std::optional<Oracle> oracle_;
+  std::optional<Pipeline> pipeline_;
   int records_ = 0;
   std::vector<std::string> transacted_;
   Async<> producer_;

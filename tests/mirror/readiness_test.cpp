@@ -95,14 +95,14 @@ TEST_CASE("a destination where groups cannot commit is not ready") {
   pair.expect_status({});
 }
 
-TEST_CASE("a copy with fewer replicas in sync than its source demands is reported") {
+TEST_CASE("a copy with fewer replicas in sync than its source demands is not ready") {
   Pair pair;
   pair.create_orders({{"min.insync.replicas", "3"}}, 1, 3);
   pair.start();
   pair.b.stop_broker(1);
-  CHECK(pair.status(pair.forth).notes.contains("weaker_copy"));
+  CHECK(pair.status(pair.forth).reasons.contains("weaker_copy"));
   pair.b.start_broker(1);
-  CHECK_FALSE(pair.status(pair.forth).notes.contains("weaker_copy"));
+  CHECK_FALSE(pair.status(pair.forth).reasons.contains("weaker_copy"));
 }
 
 TEST_CASE("the dry run finds a policy that forbids the topic records") {

@@ -94,6 +94,9 @@ tests:
     input_series:
       - {series: 'mirrorpid_mirror_group_behind_seconds{mirror="stuck"}', values: 0+60x20}
       - {series: 'mirrorpid_mirror_group_behind_seconds{mirror="busy"}', values: 3x20}
+      - {series: 'mirrorpid_mirror_offset_hold_seconds{mirror="stuck", topic="t", partition="0"}', values: 0x8 60+60x12}
+      - {series: 'mirrorpid_mirror_offset_hold_seconds{mirror="busy", topic="t", partition="0"}', values: 20x20}
+      - {series: 'mirrorpid_mirror_backfills_stuck{mirror="stuck"}', values: 0x8 1x12}
       - {series: 'mirrorpid_mirror_partitions{mirror="stuck", state="waiting"}', values: 2x20}
       - {series: 'mirrorpid_mirror_partitions{mirror="busy", state="waiting"}', values: 0x9 2x3 0x6}
       - {series: 'mirrorpid_mirror_topics{mirror="stuck", state="promoting"}', values: 1x20}
@@ -103,7 +106,9 @@ tests:
       - expr: count by (alertname, mirror) (ALERTS{alertstate="firing", mirror!=""})
         eval_time: 12m
         exp_samples:
+          - {labels: '{alertname="MirrorpidBackfillStuck", mirror="stuck"}', value: 1}
           - {labels: '{alertname="MirrorpidGroupsBehind", mirror="stuck"}', value: 1}
+          - {labels: '{alertname="MirrorpidOffsetsHeld", mirror="stuck"}', value: 1}
           - {labels: '{alertname="MirrorpidPartitionsWaiting", mirror="stuck"}', value: 1}
           - {labels: '{alertname="MirrorpidPromotionUnfinished", mirror="stuck"}', value: 1}
 

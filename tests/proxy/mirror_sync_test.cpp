@@ -256,7 +256,7 @@ TEST_CASE("a topic record of version 1 keeps its stored form") {
 }
 
 TEST_CASE("a topic record of a later release, or a damaged one, is not understood") {
-  CHECK_FALSE(parse_with(R"("version":1)", R"("version":3)"));
+  CHECK_FALSE(parse_with(R"("version":1)", R"("version":4)"));
   CHECK_FALSE(parse_with("rolling", "unheard_of"));
   CHECK_FALSE(parse_with(R"("adopted":true,)", ""));
   CHECK_FALSE(parse_with("[7]", R"(["7"])"));

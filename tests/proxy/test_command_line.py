@@ -33,7 +33,7 @@ class Help(unittest.TestCase):
         groups = run("--help")[1].partition("Subcommands:\n\n")[2].split("\n\n")
         listed = {group.split()[0]: re.findall(r"(?m)^  (\w+) ", group) for group in groups}
         self.assertEqual(list(listed), ["Merge", "Mirror", "Move", "Inspect"])
-        self.assertEqual(listed["Move"], ["promote", "failover", "reverse", "switch"])
+        self.assertEqual(listed["Move"], ["promote", "failover", "reverse", "release", "switch"])
 
 
 class Mistakes(CommandCase):

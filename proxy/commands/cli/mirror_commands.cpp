@@ -48,6 +48,9 @@ Options mirror_options() {
           {"--follow-log-start", "on|off",
            "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
           {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
+          {"--hold-offsets", "on|off",
+           "Sync a group's offset only after all that was written before its commit, so that a failover skips no input "
+           "(default: on)"},
           {"--seeding", "auto|always|never",
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
            "transaction markers (default: auto)"},
@@ -71,6 +74,7 @@ int run_mirror(const Arguments& arguments) {
   read_copy_options(arguments, command, command.mirror);
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
+  arguments.read("--hold-offsets", command.mirror.holds_offsets, config::parse_hold_offsets);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
   arguments.read("--backfill", command.mirror.backfill, config::parse_backfill);
   command.has_trial = arguments.has("--trial");
@@ -125,6 +129,12 @@ int run_failover(const Arguments& arguments) {
   refuse_switch_file(command, "switch --failover");
   command.is_forced = arguments.has("--force");
   return failover(std::move(command));
+}
+
+int run_release(const Arguments& arguments) {
+  auto command = read_cutover(arguments, SourceServers::optional);
+  if (command.switch_file) throw UsageError("this file has `switch`, which needs its copies: use --to instead");
+  return release(std::move(command));
 }
 
 int run_reverse(const Arguments& arguments) {
@@ -200,6 +210,14 @@ std::vector<Command> mirror_commands() {
        .operands = Operands::topics,
        .examples = {"reverse --from b:9092 --to a:9092 orders"},
        .run = run_reverse},
+      {.name = "release",
+       .summary = "Make copies ordinary topics, as for staging; the source is not changed",
+       .task = Task::move,
+       .usages = {"--to HOST:PORT [OPTIONS] TOPIC...", from_file},
+       .options = cutover_options({}),
+       .operands = Operands::topics,
+       .examples = {"release --to staging:9092 orders"},
+       .run = run_release},
   };
 }
 

@@ -35,6 +35,8 @@ class Job {
   virtual Async<> connect(kafka::Client& source, kafka::Client& destination) = 0;
   // After a failed attempt: the status of a job that needs its source no more.
   virtual Async<std::optional<MirrorStatus>> retired_status(kafka::Client&) { co_return std::nullopt; }
+  // The work that must go on while the source does not respond. It runs from before connect() until it is cancelled.
+  virtual Async<> tend_destination(kafka::Client&) { co_return; }
 
   // The instances' consumer group at the source.
   virtual std::string group(const std::string& destination_id) const = 0;

@@ -115,6 +115,12 @@ struct GroupStatus {
   std::string problem = {};
 };
 
+// A partition whose copy the groups' offsets are waiting for.
+struct OffsetHold {
+  TopicPartition partition;  // at the source
+  std::int64_t since;        // milliseconds since 1970
+};
+
 // How a merge maps its source's producer IDs, if no listener does that.
 struct MappingStatus {
   std::string cluster_id;
@@ -140,6 +146,8 @@ struct MirrorStatus {
   std::vector<TopicStatus> topics;
   std::vector<TopicProblem> topic_problems;  // the worst first
   std::vector<GroupStatus> groups;
+  std::vector<OffsetHold> offset_holds;
+  std::set<std::string> stuck_backfills;  // by the names of the copies
   std::set<std::string> older_instances;  // members of the group that run an older release
   std::optional<MappingStatus> mapping;
   std::vector<Finding> findings;  // of a merge; their subject is a topic, or they have none

@@ -15,6 +15,13 @@ inline std::int64_t offset_of(const std::vector<std::int64_t>& offsets, std::int
   return index < offsets.size() ? offsets[index] : 0;
 }
 
+inline std::vector<std::int64_t> later_offsets(std::vector<std::int64_t> one, const std::vector<std::int64_t>& other) {
+  one.resize(std::max(one.size(), other.size()));
+  for (std::size_t i = 0; i < other.size(); ++i) one[i] = std::max(one[i], other[i]);
+  while (!one.empty() && one.back() == 0) one.pop_back();
+  return one;
+}
+
 // Where and when applications moved from a topic to its copy.
 struct Cutover {
   std::vector<std::int64_t> offsets = {};  // by partition; below them the two logs have the same records
@@ -73,6 +80,19 @@ struct TopicSettings {
   std::int64_t first_offset(std::int32_t partition, std::int64_t source_start) const {
     return std::max(source_start, offset_of(retention.start_offsets, partition));
   }
+  // The guard before every deletion of a copy's records, while its source begins at `source_start`. A source that began
+  // later has not deleted the history. That goes with the first later record that it does delete.
+  bool may_delete_before(std::int32_t partition, std::int64_t source_start) const {
+    return follows_log_start && source_start > offset_of(history_ends, partition);
+  }
+  // Whether the guard or the operator may have kept records in the copy that the source lacks.
+  bool may_have_last_records() const {
+    return !history_ends.empty() || !follows_log_start || log_start_delay.count() > 0;
+  }
+  // Without retention, records go only when an application has processed them, as in a repartition topic of Streams.
+  bool is_purged_by_applications() const {
+    return retention.retention_ms < 0 && retention.retention_bytes < 0 && !is_source_compacted;
+  }
   // How many offsets a copy that follows the log start still has before its source's.
   std::int64_t held_offsets(std::int32_t partition, std::int64_t source_start, std::int64_t copy_start,
                             std::int64_t copy_end) const {
@@ -108,6 +128,8 @@ struct ReplicationContext {
   std::function<void(log::Level, std::string_view, log::Fields)> log;
   bool may_pipeline = true;                              // see DestinationWriter
   config::Origin origin = config::Origin::command_line;  // of the mirror, for remedies
+  // Ends when a copy may be emptied whose source is purged by applications. May be empty.
+  std::function<Async<>()> before_emptying = {};
   // Limits the padding records in flight, and with that their memory and their share of the brokers.
   mutable Semaphore padding{scheduler, 2'000'000};
 };

@@ -9,6 +9,8 @@ namespace {
 // Release 0.3 would drop the keys of a late start or a backfill, and with them the history or the replicas. It leaves
 // version 2 alone.
 constexpr std::int64_t plain_version = 1, extended_version = 2;
+// Release 0.4 would take a released topic for a promoted one, and let `reverse` make the live source its copy.
+constexpr std::int64_t released_version = 3;
 
 template <typename T>
 boost::json::array to_array(const std::vector<T>& values) {
@@ -63,6 +65,8 @@ TopicRecord::MirrorOptions read_options(const boost::json::value& json) {
                                      json.at("acls").as_bool(), json.at("quotas").as_bool()};
   for (const auto& [key, value] : json.as_object()) {
     if (key == "name") options.name = value.as_string();
+    if (key == "hold_offsets") options.holds_offsets = value.as_bool();
+    if (key == "starts_latest") options.starts_latest = value.as_bool();
     if (key == "source") options.source = read_strings(value);
   }
   return options;
@@ -104,6 +108,9 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "seed_ends") record.seed_ends = read_offsets(value);
     if (key == "replicas") record.replicas = read_replicas(value);
     if (key == "upstream") record.upstream = read_upstream(value);
+    if (key == "ancestors") record.ancestors = read_upstream(value);
+    if (key == "end_unconfirmed") record.is_end_unconfirmed = value.as_bool();
+    if (key == "released") record.is_released = value.as_bool();
     if (key == "mirror") record.mirror = read_options(value);
     if (key == "owner") record.owner = value.as_string();
     if (key == "unfenced") record.unfenced = read_unfenced(value);
@@ -132,6 +139,8 @@ void TopicRecord::MirrorOptions::add(const MirrorOptions& other) {
   if (name.empty() || !other.name.empty()) source = other.source;  // a file outlives a command line
   for (const auto& pattern : other.groups)
     if (std::ranges::count(groups, pattern) == 0) groups.push_back(pattern);
+  if (!other.groups.empty()) holds_offsets = other.holds_offsets;
+  starts_latest = starts_latest || other.starts_latest;
   acls = acls || other.acls;
   quotas = quotas || other.quotas;
 }
@@ -163,7 +172,9 @@ std::string serialize(const TopicRecord& record) {
   const auto& mirror = record.mirror;
   const bool is_plain = record.start_offsets.empty() && record.history_ends.empty() && !record.replicas;
   boost::json::object json{
-      {"version", is_plain ? plain_version : extended_version},
+      {"version", record.is_released ? released_version
+                  : is_plain         ? plain_version
+                                     : extended_version},
       {"state", to_string(record.state)},
       {"source_cluster_id", record.source_cluster_id},
       {"source_topic", record.source_topic},
@@ -185,6 +196,11 @@ std::string serialize(const TopicRecord& record) {
         {"source", to_array(mirror.source)}}},
       {"generation", record.generation},
   };
+  if (mirror.holds_offsets) json["mirror"].as_object()["hold_offsets"] = true;
+  if (mirror.starts_latest) json["mirror"].as_object()["starts_latest"] = true;
+  if (!record.ancestors.empty()) json["ancestors"] = to_json(record.ancestors);
+  if (record.is_end_unconfirmed) json["end_unconfirmed"] = true;
+  if (record.is_released) json["released"] = true;
   if (record.replicas) json["replicas"] = to_json(*record.replicas);
   if (!record.upstream.empty()) json["upstream"] = to_json(record.upstream);
   if (!record.owner.empty()) json["owner"] = record.owner;
@@ -215,7 +231,8 @@ std::optional<TopicRecord> parse_topic_record(std::string_view text) {
     const auto string = [&](const char* key) { return std::string(json.at(key).as_string()); };
     const auto state = parse_state(string("state"));
     const auto& version = json.at("version");
-    if ((version != plain_version && version != extended_version) || !state) return std::nullopt;
+    if ((version != plain_version && version != extended_version && version != released_version) || !state)
+      return std::nullopt;
     TopicRecord record{string("source_cluster_id"),
                        string("source_topic"),
                        mapping::TopicId::parse(string("source_topic_id")).value(),

@@ -63,6 +63,8 @@ struct TopicRecord {
     bool quotas = false;
     std::string name = {};                 // in its configuration file
     std::vector<std::string> source = {};  // its bootstrap servers
+    bool holds_offsets = false;
+    bool starts_latest = false;
 
     // Takes the group and the source of `other`, and syncs what either does.
     void add(const MirrorOptions& other);
@@ -99,12 +101,15 @@ struct TopicRecord {
   std::optional<kafka::Configs> unrestored = {};
   std::optional<Replicas> replicas = {};  // from the plan of a backfill until all of them are in sync again
   std::vector<Upstream> upstream = {};    // what the source is a copy of, the nearest first
+  std::vector<Upstream> ancestors = {};   // what the source descends from through a promotion
+  bool is_end_unconfirmed = false;        // no mirror has compared the logs since a backfill
+  bool is_released = false;               // promoted by `release`, so the source is still the live topic
   std::int64_t retention_lowered_at = 0;  // when that was first seen at the source, while it is being delayed
   std::string held_retention = {};        // the real retention.ms of a source that its promotion has left at -1
 
   // By partition, the records before which only one of the two topics has. `reverse` swaps these.
   std::vector<std::int64_t> start_offsets = {};  // only the source: this topic began late
-  std::vector<std::int64_t> history_ends = {};   // only this topic: the source began late
+  std::vector<std::int64_t> history_ends = {};   // only this topic: the source began later
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

@@ -68,6 +68,7 @@ bool is_valid_change(const std::optional<TopicRecord>& before, const std::option
 }
 
 TopicRecord in_state(TopicRecord record, TopicRecord::State state) {
+  if (record.state == replicating && state == mirroring) record.is_end_unconfirmed = true;
   record.state = state;
   if (!row_of(state).has_owner) record.owner.clear();
   if (state == mirroring) {
@@ -75,6 +76,7 @@ TopicRecord in_state(TopicRecord record, TopicRecord::State state) {
     record.replicas.reset();
   }
   if (state == mirroring || state == promoting) {
+    record.is_released = false;
     record.cutover = {};
     record.promoted_starts.clear();
     record.unrestored.reset();

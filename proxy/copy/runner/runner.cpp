@@ -54,6 +54,7 @@ class Runner::Run {
 
   Async<> run_until_stopped() {
     auto task = work();
+    auto tending = job_.tend_destination(destination_);
     while (!is_stopping_ && !is_replaced()) {
       const auto began_at = loop_.now();
       publish();
@@ -64,6 +65,7 @@ class Runner::Run {
       co_await loop_.wait(changed_, loop_.now() + interval);
     }
     task = {};
+    tending = {};
     if (is_replaced()) co_return end_work();
     bool is_finished = true;
     if (instance_) {

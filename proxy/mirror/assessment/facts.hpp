@@ -38,6 +38,7 @@ struct PartitionFacts {
   std::optional<std::int64_t> source_end = {}, destination_end = {};
   std::optional<std::int64_t> held = {};         // offsets that the copy has before the source's log start
   std::optional<std::int64_t> behind_ms = {};    // the age of the oldest record that is not copied
+  std::optional<std::int64_t> holding_ms = {};   // the same, if it was still not copied after the wait for the groups
   std::optional<std::int64_t> reported_at = {};  // set if `source_end` is from `report`, and not measured
   Progress progress = Progress::unknown;
   LastKnown report = {};
@@ -110,6 +111,10 @@ struct ClusterFacts {
 
 inline constexpr const char* offsets_topic_name = "__consumer_offsets";
 
+inline TopicSettings settings_of(const TopicFacts& topic) {
+  return topic_settings(topic.topic, topic.destination.record, topic.source.config, topic.destination.config);
+}
+
 // One of the mirror's own topics that a failover writes to.
 struct OwnTopicFacts {
   std::string name;
@@ -136,6 +141,14 @@ struct Facts {
   std::vector<CheckError> errors = {};
 
   std::string remedy(Remedy remedy) const { return text_of(remedy, request.config.origin); }
+  bool holds_offsets() const {
+    return std::ranges::any_of(topics, [](const TopicFacts& topic) { return topic.options.holds_offsets; });
+  }
+  // Whether a running mirror may be holding back offsets.
+  bool has_held_groups() const {
+    const auto is_behind = [](const GroupDifference& one) { return one.destination < one.source; };
+    return holds_offsets() && instances > 0U && std::ranges::any_of(groups.differences, is_behind);
+  }
   bool has_source() const { return !source.id.empty(); }
   // `failover` takes hints from a source that responds, but never depends on it.
   bool uses_source() const { return has_source() && request.purpose != Purpose::failover; }

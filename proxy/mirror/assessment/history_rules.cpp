@@ -27,7 +27,21 @@ void assess_new_copy(const Facts& facts, const TopicFacts& topic, Collector& fin
                                       : "it returns to a former source, so it is copied whole in spite of `start`");
 }
 
-void assess_held_records(const TopicFacts& topic, Collector& findings) {
+bool is_incomplete(const TopicFacts& topic) {
+  return topic.has_divergence() ||
+         std::ranges::count(topic.partitions, PartitionFacts::Progress::behind, &PartitionFacts::progress) > 0;
+}
+
+// Without its source, the copy is all that is left.
+std::string late_start_remedy(const Facts& facts, const TopicFacts& topic) {
+  if (!facts.uses_source() || standing_of(facts, topic) != Standing::copy || topic.has_divergence()) return "";
+  return (is_compacted(topic.source.config)
+              ? "The source is compacted now, so the copy lacks keys. "
+              : "A new copy has the history if the mirror runs with the start `earliest`. ") +
+         recopy_advice(settings_of(topic)) + ".";
+}
+
+void assess_held_records(const Facts& facts, const TopicFacts& topic, Collector& findings) {
   const auto& record = *topic.destination.record;
   std::int64_t held = 0;
   for (const auto& partition : topic.partitions) held += partition.held.value_or(0);
@@ -43,6 +57,10 @@ void assess_held_records(const TopicFacts& topic, Collector& findings) {
         "If they were erased, the mirror's log has the remedy.");
   else if (record.log_start_delay.count() > 0)
     add("because of log_start_delay", "A mirror deletes them when that has passed.");
+  else if (topic.options.holds_offsets && settings_of(topic).is_purged_by_applications() &&
+           std::ranges::any_of(facts.topics, is_incomplete))
+    add("because its deletions wait until the mirror's other topics are copied",
+        "Let those be copied, or exclude them.");
 }
 
 void assess_former_source(const TopicFacts& topic, Collector& findings, bool recopies) {
@@ -78,15 +96,11 @@ void assess_history(const Facts& facts, Collector& findings) {
       assess_new_copy(facts, topic, findings);
     if (!record || !record->is_copied()) continue;
     if (!record->start_offsets.empty())
-      findings.add(
-          Kind::late_start, topic.topic.name,
-          "the copy began late, so only the source has the earlier records, and a consumer that has not read "
-          "them is reset at the destination",
-          topic.source.exists() && is_compacted(topic.source.config)
-              ? "The source is compacted now, so the copy lacks keys. To copy them, delete the copy and mirror "
-                "the topic again."
-              : "To copy the history too, delete the copy and mirror the topic with the start `earliest`.");
-    assess_held_records(topic, findings);
+      findings.add(Kind::late_start, topic.topic.name,
+                   "the copy began late, so only the source has the earlier records, and a consumer that has not read "
+                   "them is reset at the destination",
+                   late_start_remedy(facts, topic));
+    assess_held_records(facts, topic, findings);
   }
   for (const auto& one : facts.groups.before_start)
     findings.add(Kind::group_before_start, one.group,

@@ -100,6 +100,19 @@ Async<> LogMeter::measure_lag(TopicFacts& topic, std::int32_t index, Scheduler::
     facts.behind_ms = std::max<std::int64_t>(scheduler_.timestamp() - since, 0);
 }
 
+Async<> LogMeter::measure_hold(TopicFacts& topic, std::int32_t index, Scheduler::Duration elapsed) {
+  auto& facts = partition_of(topic, index);
+  if (facts.progress != Progress::behind && facts.progress != Progress::in_transaction) co_return;
+  if (facts.progress == Progress::in_transaction && index < topic.topic.destination_partitions) {
+    const TopicPartition copy{topic.topic.destination_name, index};
+    const auto end = co_await destination_.offset(copy, OffsetSpec::high_watermark);
+    if (end >= facts.source_end) co_return;
+    facts.holding_ms = facts.behind_ms.value_or(0) + elapsed / 1ms;
+  } else {
+    facts.holding_ms = facts.behind_ms.value_or(elapsed / 1ms);
+  }
+}
+
 Async<> LogMeter::recall_lag(TopicFacts& topic, std::int32_t index) {
   const TopicPartition copy{topic.topic.destination_name, index};
   const auto end = co_await destination_.offset(copy, OffsetSpec::high_watermark);

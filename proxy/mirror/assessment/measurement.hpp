@@ -25,6 +25,8 @@ class LogMeter {
   Async<> measure_lag(TopicFacts& topic, std::int32_t index, Scheduler::Duration patience);
 
   // Takes the source's end from the mirror's last report.
+  // After measure_lag(), which began `elapsed` ago.
+  Async<> measure_hold(TopicFacts& topic, std::int32_t index, Scheduler::Duration elapsed);
   Async<> recall_lag(TopicFacts& topic, std::int32_t index);
 
   // For `reverse`: compares the former source, which is the destination, with the cutover.

@@ -83,6 +83,10 @@ void assess_destination(const Facts& facts, Collector& findings) {
 }
 
 void assess_groups(const Facts& facts, Collector& findings) {
+  constexpr auto held_or_skipped =
+      "They wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups that "
+      "it "
+      "does not select, or that have members at the destination.";
   const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
   if (std::ranges::any_of(facts.topics, has_groups) && !unavailable_partitions(facts, facts.offsets_topic).empty())
     findings.add(Kind::unavailable, offsets_topic_name,
@@ -102,8 +106,29 @@ void assess_groups(const Facts& facts, Collector& findings) {
                    "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
     else
       findings.add(Kind::group_behind, one.group, "the group's latest offsets are not at the destination",
-                   facts.remedy(Remedy::sync_groups));
+                   facts.has_held_groups() ? held_or_skipped : facts.remedy(Remedy::sync_groups));
   }
+  std::int64_t reread = 0;
+  for (const auto& topic : facts.topics)
+    for (const auto& partition : topic.partitions)
+      if (is_a_copy(topic.destination.record)) reread += std::min(partition.report.reread, INT64_MAX - reread);
+  const auto may_skip = [](const TopicFacts& topic) {
+    const auto& record = topic.destination.record;
+    return is_a_copy(record) && !topic.has_divergence() && !record->mirror.groups.empty() &&
+           !record->mirror.holds_offsets;
+  };
+  if (std::ranges::any_of(facts.topics, may_skip))
+    findings.add(
+        Kind::may_skip, "",
+        "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
+        "Run this release with hold_offsets on.");
+  else if (!facts.uses_source() && facts.holds_offsets())
+    findings.add(
+        Kind::reread, "",
+        reread == 0 ? "groups resume at the offsets that were last synced, and read a few seconds of input again"
+                    : fmt::format("groups read at least {} offsets again, because their later commits were waiting for "
+                                  "records that have not arrived",
+                                  reread));
   for (const auto& group : facts.groups.unchecked)
     findings.add(Kind::groups_unchecked, group, "a cluster has no API for the offsets of share groups",
                  facts.remedy(Remedy::avoid_share_group));

@@ -16,9 +16,15 @@ Standing standing_of(const Facts& facts, const TopicFacts& topic) {
     if (topic.stored && topic.destination.permissions.is_hidden) return hidden;
     if (record_for_mirror(topic.stored, topic.topic, facts.source.id)) return promoted_deleted;
     if (is_copied_back && back->is_copied() && back->source_topic == topic.topic.destination_name) return original;
-    if (!topic.destination.exists())
-      return returns_to(facts.destination.id, facts.request.config, topic.topic, back) ? returning : missing;
   }
+  const MirrorTarget target{facts.destination.id, topic.stored, topic.destination.config};
+  const bool is_of_source = record && (record->source_cluster_id == facts.source.id || !record->is_synced());
+  const bool is_judged =
+      !topic.destination.exists() || (facts.uses_source() && facts.request.purpose != Purpose::reverse);
+  if (is_judged && !is_of_source && !is_fenced(topic.destination.config) &&
+      returns_to(target, facts.request.config, topic.topic, back))
+    return returning;
+  if (!record && !topic.destination.exists()) return missing;
   if (record && record->is_promoted() && is_superseded(*record, back)) return promoted_back;
   if (is_fenced(topic.destination.config)) return former_source;
   if (!record) return unrecorded;
@@ -119,6 +125,8 @@ std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& 
   if (!topic.destination.exists() && (!promoted || promoted->is_copied())) return std::nullopt;
   if (!promoted || !promoted->is_promoted())
     return Obstacle{"it was not promoted to this command's source", facts.remedy(Remedy::check_direction)};
+  if (promoted->is_released)
+    return Obstacle{"it was released, so the destination still has the live topic", "Exclude it"};
   if (promoted->state == State::committed)
     return Obstacle{"its promotion is unfinished", facts.remedy(Remedy::repeat_promotion)};
   if (promoted->source_topic != topic.topic.name) return Obstacle{prefix_obstacle};
@@ -143,11 +151,11 @@ std::optional<Obstacle> reversal_obstacle(const Facts& facts, const TopicFacts& 
   const bool has_fenced = promoted->unfenced || (record && record->phase() == Phase::reversing);
   if ((!owner.empty() && owner != fence_owner(facts.source.id, topic.topic.name)) ||
       (is_fenced(topic.destination.config) && !has_fenced))
-    return Obstacle{
-        "it is fenced at the destination by a promotion to another cluster",
-        "If that is unfinished, cancel it. "
-        "Otherwise reverse from that cluster, or lift the fence by hand and start a mirror: see \"The fence\" in "
-        "the manual"};
+    return Obstacle{"it is fenced at the destination by a promotion to another cluster",
+                    "If that is unfinished, cancel it. "
+                    "Otherwise reverse from that cluster, or lift the fence by hand and start a mirror that names the "
+                    "topic: see \"The fence\" in "
+                    "the manual"};
   return std::nullopt;
 }
 

@@ -66,16 +66,29 @@ class Survey {
     for (auto& check : std::exchange(checks, {})) co_await check;
 
     const auto cohorts = form_cohorts();
+    const auto began_at = source_.scheduler().now();
     for (const auto& cohort : cohorts) checks.push_back(check_cohort(cohort));
     if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse)
       checks.push_back(attempt("ACLs and quotas", check_access(cohorts)));
     for (auto& check : checks) co_await check;
-    if (purpose_ == Purpose::status) co_await attempt("progress reports", renew_reports());
     count_instances();
+    if (purpose_ == Purpose::status)
+      co_await attempt("group offsets", find_holds(source_.scheduler().now() - began_at));
+    if (purpose_ == Purpose::status) co_await attempt("progress reports", renew_reports());
     co_await attempt("groups and transactions", check_applications());
   }
 
  private:
+  // Most transactions that were open at first have ended while the survey waited for the groups.
+  Async<> find_holds(Scheduler::Duration elapsed) {
+    if (!facts_.has_held_groups()) co_return;
+    std::vector<Async<>> measuring;
+    for (auto& topic : facts_.topics)
+      for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index)
+        measuring.push_back(meter_.measure_hold(topic, index, elapsed));
+    for (auto& one : measuring) co_await one;
+  }
+
   // The reason why a partition is behind may have changed while the survey waited for it.
   Async<> renew_reports() {
     std::map<TopicPartition, PartitionFacts*> behind;

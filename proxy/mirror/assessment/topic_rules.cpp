@@ -7,6 +7,7 @@
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/replicas.hpp"
+#include "proxy/mirror/sync/backfill_end.hpp"
 
 namespace proxy::assessment {
 namespace {
@@ -78,8 +79,13 @@ class TopicRules {
         return add(Kind::promoted_deleted, "it was promoted and then deleted", Remedy::discard_promotion);
       case Standing::original:
         return add(unless_others_are_copies(Kind::original, Kind::some_original),
-                   "the destination has the original, and the source its copy", Remedy::swap_clusters);
-      case Standing::returning: return add(Kind::left_out, returning_reason, "Exclude it, or name it to restore it.");
+                   "the destination has the original, and the source its copy",
+                   has_copies_ ? "Exclude it." : facts_.remedy(Remedy::swap_clusters));
+      case Standing::returning:
+        return add(unless_others_are_copies(Kind::original, Kind::left_out), returning_reason,
+                   is_a_copy(topic_.source.record)     ? "Exclude it, or name it to restore it."
+                   : topic_.source.record->is_released ? "Exclude it."
+                                                       : make_copy());
       case Standing::hidden:
         return add(Kind::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
       case Standing::missing:
@@ -114,6 +120,10 @@ class TopicRules {
   }
 
   void assess_promoted() {
+    if (record_->is_released && record_->state == State::promoted)
+      return add(
+          Kind::released, "it was released, and is an ordinary topic now",
+          "Exclude it. If its records are not needed, delete it at the destination, and a mirror copies it again.");
     if (record_->state == State::committed)
       add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
           Remedy::finish_commit);
@@ -166,6 +176,11 @@ class TopicRules {
       add(Kind::first_copy, unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
                                                               "acks=all means one replica"
                                                             : ""));
+    if (record_->is_end_unconfirmed || (is_backfill(record_->state) && !facts_.uses_source()))
+      add(Kind::unconfirmed_end,
+          "no mirror has compared the copy with its source since a backfill, so its last records may be at wrong "
+          "offsets",
+          "Run `mirrorpid verify` when the source responds.");
     if (record_->state == State::cancelling)
       add(Kind::promoting, "a promotion is being cancelled, and the source may refuse writes",
           Remedy::finish_cancellation);
@@ -181,7 +196,14 @@ class TopicRules {
     for (const auto index : unavailable_partitions(facts_, topic_.destination))
       findings_.add(Kind::unavailable, to_string(TopicPartition{topic_.topic.destination_name, index}),
                     "the partition has no leader or too few replicas in sync at the destination, and refuses writes",
-                    "Start its brokers.");
+                    record_ && record_->replicas && record_->replicas->assignment.contains(index) && lacks_leader(index)
+                        ? lost_replica_remedy
+                        : "Start its brokers.");
+  }
+
+  bool lacks_leader(std::int32_t index) const {
+    return !facts_.destination.brokers.contains(
+        topic_.destination.metadata.leaders.at(static_cast<std::size_t>(index)).node);
   }
 
   void assess_settings() {
@@ -206,8 +228,8 @@ class TopicRules {
     const auto is_below = [&](std::int64_t in_sync) { return in_sync < std::min(min_in_sync, replicas); };
     const bool is_backfilled = record_ && record_->replicas;
     if (!is_backfilled && std::ranges::any_of(copy.metadata.in_sync_counts, is_below))
-      add(Kind::weaker_copy, "the copy has fewer replicas in sync than the source's min.insync.replicas",
-          "Start its brokers.");
+      add(Kind::too_few_replicas, "the copy has fewer replicas in sync than the source's min.insync.replicas",
+          "Start its brokers, or add replicas with kafka-reassign-partitions.sh.");
     for (const auto& line : disputed_settings(source.config)) add(Kind::disputed_default, line, "Set it on the topic.");
     if (standing_ == Standing::copy && record_->state == State::mirroring && !topic_.has_divergence()) {
       const auto needed = desired_config(real_config(source.config, source.record), {Retention::source});
@@ -244,7 +266,8 @@ class TopicRules {
                     facts_.remedy(Remedy::resolve_divergence));
     if (partition.lost_offset)
       findings_.add(Kind::records_deleted, name, "the copy has lost records at its start that the source still has",
-                    "`mirrorpid verify` gives the offsets. To copy the topic again, delete it at the destination.");
+                    "`mirrorpid verify` gives the offsets. " + recopy_advice(settings_of(topic_)) + ".");
+    assess_hold(name, partition);
     if (record_ && !partition.lag()) add(Kind::unknown_lag, "the lag is unknown");
     if (!partition.divergence.empty() || !topic_.destination.exists()) return;
 
@@ -272,6 +295,21 @@ class TopicRules {
     else if (is_behind)
       add(Kind::lagging, "the copy did not catch up within 10 s",
           "Wait for the mirror. Its log and status page show what limits it.");
+  }
+
+  void assess_hold(const std::string& name, const PartitionFacts& partition) {
+    if (!facts_.has_held_groups()) return;
+    const auto* remedy = partition.progress == Progress::in_transaction
+                             ? "Find its open transaction with kafka-transactions.sh, and let that commit or abort it."
+                             : "Remove the cause, or exclude its topic.";
+    if (!partition.divergence.empty())
+      findings_.add(Kind::offsets_held, name, "it holds back the groups' offsets for as long as it is not a copy",
+                    remedy);
+    else if (partition.holding_ms)
+      findings_.add(Kind::offsets_held, name,
+                    fmt::format("its oldest record that is not copied has held back the groups' offsets for {} s",
+                                *partition.holding_ms / 1000),
+                    remedy);
   }
 
   void assess_fence() {

@@ -135,7 +135,7 @@ class Activation {
     const TopicPartition partition{work.topic, index};
     const auto i = static_cast<std::size_t>(index);
     if (std::ranges::binary_search(work.unavailable, index)) {
-      work.obstacle = to_string(partition) + " has no leader or too few replicas in sync";
+      if (work.obstacle.empty()) work.obstacle = to_string(partition) + " has no leader or too few replicas in sync";
       co_return;
     }
     const auto permit = co_await readers_.acquire(1);

@@ -1,9 +1,10 @@
-// `failover`: promotes copies as they are, without their source.
+// `failover` and `release`: promote copies as they are, without their source.
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
+#include "proxy/mirror/cutover/group_starts.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
 
 namespace proxy::cutover {
@@ -17,16 +18,21 @@ bool needs_failover(const assessment::Facts& facts, const assessment::TopicFacts
          (standing == Standing::promoted && topic.destination.record->state == State::committed);
 }
 
+// Which topic the applications use afterwards.
+enum class Live { copy, source };
+
 // Its cutover offsets are found when the partitions are sealed.
-TopicRecord committed(TopicRecord record, std::int64_t timestamp) {
+TopicRecord committed(TopicRecord record, std::int64_t timestamp, Live live) {
   if (record.state != State::committed) record.cutover = {{}, timestamp};
+  record.is_released = record.is_released || live == Live::source;
   return in_state(std::move(record), State::committed);
 }
 
 class Failover final : public Operation {
  public:
-  Failover(Context& context, bool is_forced)
+  Failover(Context& context, Live live, bool is_forced)
       : context_(context),
+        live_(live),
         request_{.config = context.config, .purpose = assessment::Purpose::failover, .is_forced = is_forced},
         report_(context.run.report),
         destination_(context.destination),
@@ -45,6 +51,8 @@ class Failover final : public Operation {
                     "append one marker to each partition, which shuts out late writes of mirrors",
                     "restore the real settings and write access"};
     defer_left_out();
+    co_await move_groups_to_starts(destination_, group_patterns(), pending_, kafka::AdminMode::validate_only, report_);
+    if (live_ == Live::source) co_return plan_release();
     report_.warn(found::data_loss, {},
                  "records that were not copied are missing, and transactions may have arrived in part");
     // The instances of a switch fence it when it returns.
@@ -62,21 +70,47 @@ class Failover final : public Operation {
       if (!record || record->phase() == TopicRecord::Phase::reversing)
         throw FatalError("the record of topic " + topic.destination_name + " has changed meanwhile");
       if (record->state != State::promoted)
-        changes[topic.destination_name] = {record, committed(*record, destination_.scheduler().timestamp())};
+        changes[topic.destination_name] = {record, committed(*record, destination_.scheduler().timestamp(), live_)};
     }
     std::erase_if(pending_, [&](const SelectedTopic& topic) { return !changes.contains(topic.destination_name); });
-    report_.advice = "Repeat the command to finish the failover.";
+    report_.advice = "Repeat the command to finish.";
     Claim claim(destination_.scheduler(), records_);
     auto step = context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
     co_await step;
+    co_await claim.await_exclusive();
+    co_await move_groups_to_starts(destination_, group_patterns(), pending_, kafka::AdminMode::apply, report_);
     const auto applications = context_.config.is_of_switch() ? Applications::held : Applications::running;
     co_await activate(context_.run, destination_, records_, claim, pending_, applications);
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
-    if (!left_out_.empty()) throw FatalError("not all topics have failed over: " + left_out_.front().text());
+    if (live_ == Live::source)
+      report_.advice = "Exclude the topics from their mirror, or stop it. To copy one again, delete it at " +
+                       context_.destination_address() + " and mirror it.";
+    if (!left_out_.empty())
+      throw FatalError((live_ == Live::source ? "not all topics are released: " : "not all topics have failed over: ") +
+                       left_out_.front().text());
   }
 
  private:
+  // What the assessment says about a lost source does not apply.
+  void plan_release() {
+    for (auto& warning : report_.findings.take(Severity::warning))
+      if (!warning.is(type_of(assessment::Kind::source_responds)) && !warning.is(type_of(assessment::Kind::reread)))
+        report_.findings.add(std::move(warning));
+    report_.warn(found::data_loss, {},
+                 "records that are not copied yet will be missing, and transactions may have arrived in part");
+    for (const auto& topic : facts_.topics)
+      if (const auto& record = topic.destination.record; record && record->phase() == TopicRecord::Phase::promoting)
+        report_.refuse(type_of(assessment::Kind::promoting), {topic.topic.name},
+                       "a promotion may have fenced its source", facts_.remedy(Remedy::finish_promotion));
+  }
+
+  std::vector<std::string> group_patterns() const {
+    std::set<std::string> patterns;
+    for (const auto& topic : facts_.topics) patterns.insert(topic.options.groups.begin(), topic.options.groups.end());
+    return {patterns.begin(), patterns.end()};
+  }
+
   // A topic that cannot fail over must not hold up the others, so the command fails for it only at the end.
   void defer_left_out() {
     for (auto& problem : report_.findings.take(Severity::problem)) {
@@ -104,6 +138,7 @@ class Failover final : public Operation {
   }
 
   Context& context_;
+  const Live live_;
   assessment::Request request_;
   Report& report_;
   kafka::Client& destination_;
@@ -116,7 +151,11 @@ class Failover final : public Operation {
 }  // namespace
 
 std::unique_ptr<Operation> make_failover(Context& context, bool is_forced) {
-  return std::make_unique<Failover>(context, is_forced);
+  return std::make_unique<Failover>(context, Live::copy, is_forced);
+}
+
+std::unique_ptr<Operation> make_release(Context& context) {
+  return std::make_unique<Failover>(context, Live::source, false);
 }
 
 }  // namespace proxy::cutover

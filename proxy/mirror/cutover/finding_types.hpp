@@ -17,6 +17,7 @@ inline constexpr FindingType other_source{"source_replaced", "topic {} ", ": "};
 
 // While the topics move
 inline constexpr FindingType group_ahead{"group_ahead", "group {} "};
+inline constexpr FindingType group_before_start{"group_before_start", "group {} "};
 inline constexpr FindingType fence_unconfirmed{"fence_unconfirmed"};
 inline constexpr FindingType transaction_hangs{"transaction_hangs", "transactional id {} "};
 inline constexpr FindingType stays_fenced{"source_fenced", "topic {} "};

@@ -42,6 +42,9 @@ std::unique_ptr<Operation> make_cancellation(Context& context);
 // `is_forced`: although an instance of an older release was last seen.
 std::unique_ptr<Operation> make_failover(Context& context, bool is_forced);
 
+// A failover after which the source stays the live topic.
+std::unique_ptr<Operation> make_release(Context& context);
+
 // The context's source is the promoted cluster.
 struct ReversalOptions {
   bool recopies = false;

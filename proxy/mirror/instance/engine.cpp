@@ -43,14 +43,16 @@ TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<Topi
 
 }  // namespace
 
-Engine::Engine(const config::Mirror& config, Job::Setting setting)
+Engine::Engine(const config::Mirror& config, Job::Setting setting, const BackfillWatch::Stuck& stuck_backfills)
     : clusters_(config, setting.source, setting.destination, std::move(setting.lease)),
       topics_(clusters_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
       assignment_(clusters_, topics_),
-      groups_(clusters_),
-      log_starts_(clusters_),
+      stuck_backfills_(stuck_backfills),
+      barrier_(clusters_, topics_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
+      groups_(clusters_, clusters_.holds_offsets() ? &barrier_ : nullptr),
+      log_starts_(clusters_, clusters_.holds_offsets() ? &barrier_ : nullptr),
       access_(clusters_),
-      reporter_(clusters_, topics_, assignment_),
+      reporter_(clusters_, topics_, assignment_, groups_),
       record_task_(clusters_.records.watch()),
       topic_task_(topics_.run([this, subscribe = std::move(setting.subscribe)](std::set<std::string> ready) {
         assignment_.update();
@@ -60,6 +62,7 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting)
       log_start_task_(log_starts_.run([this] { return assignment_.copied(); })),
       access_task_(access_.run()) {
   clusters_.is_service = !setting.is_once;
+  if (clusters_.holds_offsets()) clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
 }
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
@@ -79,6 +82,16 @@ bool Engine::is_retired() const {
   return promoted > 0 && promoted + topics_.count(MirroredTopic::State::left_out) == topics_.topics().size();
 }
 
+// Offsets that are held back are no failure: the copy has all that it may have.
+Async<bool> Engine::sync_groups_finally(const CopiedPartitions& copied, std::chrono::seconds patience,
+                                        std::chrono::seconds timeout) {
+  groups_.wait_for_barrier(patience);
+  const bool is_synced = co_await sync_finally(clusters_, groups_, copied, "group offsets", timeout);
+  if (is_synced && groups_.is_held())
+    clusters_.warn("the latest group offsets are not synced, because records from before their commits are not copied");
+  co_return is_synced;
+}
+
 Async<MirrorOutcome> Engine::copy_once() {
   MirrorProgress progress(clusters_, topics_, assignment_, *this);
   CatchUp catch_up(progress, *this, clusters_.source, clusters_.config.name);
@@ -88,7 +101,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   access_task_ = {};
   auto access = access_.sync_now();
   auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
-  const bool has_groups = co_await sync_finally(clusters_, groups_, result.copied, "group offsets", 120s);
+  const bool has_groups = co_await sync_groups_finally(result.copied, 10s, 120s);
   const bool has_log_starts = co_await pending;
   co_await access;
   if (!access_.problem().text.empty())
@@ -97,8 +110,12 @@ Async<MirrorOutcome> Engine::copy_once() {
     throw FatalError(topics_.selection()->unmatched_message());
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
     throw FatalError(
-        fmt::format("topics that were promoted at the destination ({}) are not copied: exclude them", promoted));
-  co_return has_groups&& has_log_starts ? result.outcome() : MirrorOutcome::failed;
+        fmt::format("topics that were promoted at the destination ({}) are not copied: exclude them. A released one is "
+                    "copied again once you delete it there",
+                    promoted));
+  if (!has_groups || !has_log_starts) co_return MirrorOutcome::failed;
+  const auto outcome = result.outcome();
+  co_return outcome == MirrorOutcome::copied&& groups_.is_held() ? MirrorOutcome::copied_committed : outcome;
 }
 
 Async<> Engine::close() {
@@ -123,6 +140,9 @@ Async<> Engine::close() {
                                                              clusters_.scheduler.now() < deadline &&
                                                              std::ranges::any_of(partitions, is_starting);)
     co_await clusters_.scheduler.sleep(50ms);
+  // Once the replicators are closed, the offsets of a source that is being written to cannot pass the barrier.
+  if (clusters_.is_service && clusters_.holds_offsets() && is_member() && !is_retired())
+    co_await finishes_within(clusters_.scheduler, 3s, groups_.sync_now(assignment_.copied()));
   co_await assignment_.close(partitions);
   co_await reporter_.close();
   const auto padded = std::ranges::count_if(partitions, [this](const TopicPartition& partition) {
@@ -148,7 +168,7 @@ Async<bool> Engine::finish(MirrorOutcome outcome) {
   if (unknown > 0)
     log::error(fmt::format("group offsets are not synced for {} partitions whose position is unknown", unknown),
                {{"mirror", clusters_.config.name}});
-  const bool is_synced = co_await sync_finally(clusters_, groups_, copied, "group offsets", 15s);
+  const bool is_synced = co_await sync_groups_finally(copied, 1s, 15s);
   co_return is_synced&& unknown == 0;
 }
 
@@ -166,6 +186,8 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   status.is_retired = is_retired();
   if (status.is_retired) return status;  // the source may be gone for good, which is no longer a problem
   status.groups = groups_.statuses();
+  status.offset_holds = barrier_.holds();
+  status.stuck_backfills = stuck_backfills_;
   status.older_instances = reporter_.older_members();
   for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})
     if (status.problem.empty()) status.problem = problem.text;

@@ -15,7 +15,7 @@ inline constexpr const char* no_final_group_sync =
 class Engine final : public Instance {
  public:
   // Starts the tasks.
-  Engine(const config::Mirror& config, Job::Setting setting);
+  Engine(const config::Mirror& config, Job::Setting setting, const BackfillWatch::Stuck& stuck_backfills);
 
   void assign(const std::vector<TopicPartition>& partitions) override;
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) override;
@@ -31,12 +31,16 @@ class Engine final : public Instance {
  private:
   // Whether every selected topic has been promoted, so that nothing is left to do.
   bool is_retired() const;
+  Async<bool> sync_groups_finally(const CopiedPartitions& copied, std::chrono::seconds patience,
+                                  std::chrono::seconds timeout);
   void describe_topics(MirrorStatus& status) const;
   std::string idle_reason(const std::string& membership_error) const;
 
   MirrorClusters clusters_;
   TopicSync topics_;
   Assignment assignment_;
+  const BackfillWatch::Stuck& stuck_backfills_;
+  CopyBarrier barrier_;
   GroupSync groups_;
   LogStartSync log_starts_;
   AccessSync access_;

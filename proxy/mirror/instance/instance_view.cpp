@@ -80,6 +80,9 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status) {
   add(blocked, "partition", "blocked or stopped");
   add(unknown, "partition", "of unknown lag");
   add(behind, "partition", late);
+  const auto held_since = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch() - Seconds(behind_max));
+  if (!status.offset_holds.empty() && status.offset_holds.front().since < held_since.count())
+    obstacles.push_back("group offsets are held back by " + to_string(status.offset_holds.front().partition));
   add(GroupTotals(status).behind, "group", late);
   if (!status.older_instances.empty())
     obstacles.push_back(fmt::format("an older release is running: {}", fmt::join(status.older_instances, ", ")));

@@ -21,6 +21,12 @@ Async<std::optional<MirrorStatus>> MirrorJob::retired_status(kafka::Client& dest
   return proxy::retired_status(config_, destination);
 }
 
+Async<> MirrorJob::tend_destination(kafka::Client& destination) {
+  stuck_backfills_.clear();
+  BackfillWatch watch(config_, destination, stuck_backfills_);
+  co_await watch.run();
+}
+
 std::string MirrorJob::group(const std::string& destination_id) const {
   return group_of(config_, destination_id);
 }
@@ -33,7 +39,7 @@ std::unique_ptr<Instance> MirrorJob::start(Setting setting) {
     setting.lease = [may_write = may_write_, lease = std::move(setting.lease)] {
       return may_write() ? lease() : std::nullopt;
     };
-  return std::make_unique<Engine>(config_, std::move(setting));
+  return std::make_unique<Engine>(config_, std::move(setting), stuck_backfills_);
 }
 
 std::string MirrorJob::unstarted_problem() const {

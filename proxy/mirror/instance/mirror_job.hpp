@@ -14,6 +14,7 @@ class MirrorJob final : public Job {
   const char* activity() const override { return "mirroring"; }
   Async<> connect(kafka::Client& source, kafka::Client& destination) override;
   Async<std::optional<MirrorStatus>> retired_status(kafka::Client& destination) override;
+  Async<> tend_destination(kafka::Client& destination) override;
   std::string group(const std::string& destination_id) const override;
   std::unique_ptr<Instance> start(Setting setting) override;
   std::string unstarted_problem() const override;
@@ -21,6 +22,7 @@ class MirrorJob final : public Job {
  private:
   const config::Mirror config_;
   const std::function<bool()> may_write_;
+  std::set<std::string> stuck_backfills_;
 };
 
 }  // namespace proxy

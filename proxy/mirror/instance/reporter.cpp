@@ -4,10 +4,12 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
-Reporter::Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment)
+Reporter::Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment,
+                   const GroupSync& groups)
     : clusters_(clusters),
       topics_(topics),
       assignment_(assignment),
+      groups_(groups),
       topic_(report_topic(clusters.destination, clusters.config.name)),
       observed_at_(clusters.scheduler.timestamp()),
       report_task_(run()),
@@ -34,6 +36,8 @@ Async<> Reporter::run() {
 
 void Reporter::observe_partitions(bool renews) {
   const auto previous = std::exchange(observed_at_, clusters_.scheduler.timestamp());
+  const auto rereads =
+      groups_.is_held() ? groups_.rereads(assignment_.copied()) : std::map<TopicPartition, std::int64_t>();
   auto next = partition_reports_.begin();
   assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
     if (next == partition_reports_.end() || next->first != partition) {
@@ -52,6 +56,8 @@ void Reporter::observe_partitions(bool renews) {
     known.problem = status.reason;
     known.remedy = status.remedy;
     known.holes = status.holes;
+    const auto reread = rereads.empty() ? rereads.end() : rereads.find(clusters_.at_destination(partition));
+    known.reread = reread == rereads.end() ? 0 : reread->second;
     known.is_stopped = status.state == PartitionStatus::State::stopped;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
     const bool has_moved = known.source_end != report.known.source_end || status.copy != report.copy;
@@ -59,7 +65,7 @@ void Reporter::observe_partitions(bool renews) {
     const bool is_idle = status.lag() == 0;
     if (is_idle) known.timestamp = std::max(known.timestamp, status.reached_timestamp);
     const bool has_news = known.problem != report.known.problem || known.holes != report.known.holes ||
-                          known.is_stopped != report.known.is_stopped;
+                          known.is_stopped != report.known.is_stopped || known.reread != report.known.reread;
     if (has_moved || has_news || ((renews || !is_idle) && known != report.known))
       report = {status.copy, std::move(known)};
   });

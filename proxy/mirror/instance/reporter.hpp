@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/mirror/instance/assignment.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/sync/group_sync.hpp"
 
 namespace proxy {
 
@@ -8,7 +9,7 @@ namespace proxy {
 // does not report, so an outage of the source leaves the last values in place.
 class Reporter {
  public:
-  Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment);
+  Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment, const GroupSync& groups);
 
   void note_rebalance();
   // Ends the task with a last report, within a few seconds.
@@ -34,6 +35,7 @@ class Reporter {
   MirrorClusters& clusters_;
   const TopicSync& topics_;
   const Assignment& assignment_;
+  const GroupSync& groups_;
   InternalTopic topic_;
   std::map<TopicPartition, Report> partition_reports_;  // by source name
   std::map<std::string, Report> topic_reports_;         // by destination name

@@ -109,6 +109,8 @@ PartitionLink MirrorClusters::link(const TopicPartition& partition, std::shared_
 
 TopicRecord::MirrorOptions MirrorClusters::options() const {
   TopicRecord::MirrorOptions options{group, config.groups, config.acls, config.quotas};
+  options.holds_offsets = holds_offsets();
+  options.starts_latest = config.start.kind == config::Start::Kind::latest;
   if (config.is_from_file()) options.name = config.name;
   for (const auto& server : config.source.bootstrap_servers) options.source.push_back(to_string(server));
   return options;

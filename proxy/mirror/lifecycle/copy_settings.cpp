@@ -14,7 +14,8 @@ std::optional<TopicRecord> record_for_mirror(const std::optional<TopicRecord>& s
   const bool is_of_topic = stored->destination_topic_id == topic.destination_id;
   const bool is_of_source = stored->source_cluster_id == source_cluster_id;
   // Applications that delete a promoted topic, to reset it for example, must not get the old source's records again.
-  if (stored->is_promoted() && is_of_source && stored->source_topic_id == topic.id) return stored;
+  if (stored->is_promoted() && !stored->is_released && is_of_source && stored->source_topic_id == topic.id)
+    return stored;
   return is_of_topic && (is_of_source || !stored->is_synced()) ? stored : std::nullopt;
 }
 

@@ -13,13 +13,54 @@ std::vector<TopicRecord::Upstream> lineage_of(const std::optional<TopicRecord>& 
   return lineage;
 }
 
-bool returns_to(const std::string& destination_id, const config::Mirror& mirror, const SelectedTopic& topic,
+std::vector<TopicRecord::Upstream> ancestors_of(const std::optional<TopicRecord>& record) {
+  constexpr std::size_t count_max = 16;
+  if (!record) return {};
+  std::vector<TopicRecord::Upstream> all, ancestors;
+  if (!is_a_copy(record)) {
+    all = record->upstream;
+    all.insert(all.begin(), {record->source_cluster_id, record->source_topic});
+  }
+  all.insert(all.end(), record->ancestors.begin(), record->ancestors.end());
+  for (const auto& one : all)
+    if (ancestors.size() < count_max && std::ranges::count(ancestors, one) == 0) ancestors.push_back(one);
+  return ancestors;
+}
+
+bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const SelectedTopic& topic,
                 const std::optional<TopicRecord>& source_record) {
-  const auto is_renamed = [&](const TopicRecord::Upstream& one) {
-    return one.cluster_id == destination_id && one.topic != topic.destination_name;
-  };
   const auto is_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == topic.name; };
-  return std::ranges::any_of(lineage_of(source_record), is_renamed) && std::ranges::none_of(mirror.topics, is_name);
+  if (!source_record) return false;
+  if (std::ranges::any_of(mirror.topics, is_name))
+    return (target.has_taken_over || source_record->generation > 0) && source_record->is_copied() &&
+           topic.destination_partitions > 0 && source_record->source_topic_id == topic.destination_id;
+  const TopicRecord::Upstream copy{target.cluster_id, topic.destination_name};
+  const auto lineage = lineage_of(source_record);
+  if (topic.destination_partitions == 0)
+    return std::ranges::count(lineage, target.cluster_id, &TopicRecord::Upstream::cluster_id) > 0;
+  if (std::ranges::count(lineage, copy) > 0) return true;
+
+  // After a promotion, only `reverse` can say that the former source is no longer live. It leaves a record there.
+  const auto& stored = target.stored;
+  if (stored &&
+      (stored->destination_topic_id == topic.destination_id ||
+       (is_a_copy(stored) && stored->source_topic_id == topic.id) || stored->phase() == TopicRecord::Phase::reversing))
+    return false;
+  const bool is_new_copy =
+      has_settings_of_copy(target.config) && source_record->source_topic_id != topic.destination_id;
+  return !is_new_copy && std::ranges::count(ancestors_of(source_record), copy) > 0;
+}
+
+bool has_taken_over(const StoredRecords& records, const std::string& source_cluster_id) {
+  return std::ranges::any_of(records, [&](const auto& entry) {
+    const auto& record = entry.second;
+    return record && record->source_cluster_id == source_cluster_id &&
+           (record->is_promoted() || record->generation > 0);
+  });
+}
+
+std::vector<std::int64_t> beginnings_of(const TopicRecord& record) {
+  return later_offsets(record.initial_offsets, record.start_offsets);
 }
 
 bool is_in_chain(const TopicRecord& copy, const TopicRecord::Upstream& source,

@@ -36,18 +36,28 @@ Async<std::int64_t> real_min_in_sync(kafka::Client& client, std::string topic, s
   co_return number_of(real, min_in_sync_key, 0);
 }
 
-Async<> reassign_back(kafka::Client& client, TopicPartition partition, Nodes wanted, std::size_t present,
-                      kafka::SendGuard guard) {
-  try {
-    co_await client.reassign(partition, wanted, guard);
-  } catch (const kafka::Error& error) {
-    const bool is_refused = !error.is_retriable() || error.code() == kafka::Code::invalid_replica_assignment;
-    if (!is_refused) throw;
-    if (present >= wanted.size()) co_return;  // it never lost them, or the operator has given it others
-    throw BlockedError(fmt::format(
-        "{} has too few replicas after its backfill, and cannot get brokers {} back ({}). Remove the cause, or give it "
-        "{} replicas with kafka-reassign-partitions.sh",
-        to_string(partition), fmt::join(wanted, ", "), error.what(), wanted.size()));
+bool has_node(const Nodes& nodes, std::int32_t node) {
+  return std::ranges::count(nodes, node) > 0;
+}
+
+// Returns the replicas that the partition is getting. The controller refuses a broker that is no longer registered.
+Async<Nodes> reassign_back(kafka::Client& client, TopicPartition partition, Nodes wanted, Nodes present, Nodes running,
+                           kafka::SendGuard guard) {
+  for (;;) {
+    try {
+      co_await client.reassign(partition, wanted, guard);
+      co_return wanted;
+    } catch (const kafka::Error& error) {
+      const bool is_invalid = error.code() == kafka::Code::invalid_replica_assignment;
+      if (error.is_retriable() && !is_invalid) throw;
+      if (present.size() >= wanted.size()) co_return present;  // it never lost them
+      const auto is_gone = [&](std::int32_t node) { return !has_node(running, node) && !has_node(present, node); };
+      if (is_invalid && std::erase_if(wanted, is_gone) > 0) continue;
+      throw BlockedError(fmt::format(
+          "{} has too few replicas after its backfill, and cannot get brokers {} ({}). Remove the cause, or give it "
+          "{} replicas with kafka-reassign-partitions.sh",
+          to_string(partition), fmt::join(wanted, ", "), error.what(), wanted.size()));
+    }
   }
 }
 
@@ -101,32 +111,62 @@ Async<> shrink_replicas(kafka::Client& client, std::string topic, TopicRecord::R
   for (auto& request : pending) co_await request;
 }
 
+// The backfill had left the first recorded broker, unless a leader had changed. If the partition has another one now,
+// the operator may be retiring that.
+Nodes placement_after_backfill(Nodes present, const Nodes& recorded, const Nodes& running, std::int32_t partition) {
+  if (present.size() >= recorded.size()) return present;
+  const auto is_foreign = [&](std::int32_t node) { return !has_node(recorded, node); };
+  // During a reassignment, the replicas that are being removed come last.
+  if (present.size() > 1 && present.back() == recorded.front() && std::ranges::any_of(present, is_foreign))
+    present.pop_back();
+  Nodes candidates(recorded.begin() + 1, recorded.end());
+  for (std::size_t i = 0; i < running.size(); ++i)
+    if (const auto node = running[(i + static_cast<std::size_t>(partition)) % running.size()]; is_foreign(node))
+      candidates.push_back(node);
+  candidates.push_back(recorded.front());
+  std::ranges::stable_partition(candidates, [&](std::int32_t node) { return has_node(running, node); });
+  for (const auto node : candidates)
+    if (present.size() < recorded.size() && !has_node(present, node)) present.push_back(node);
+  return std::ranges::is_permutation(present, recorded) ? recorded : present;
+}
+
 Async<std::string> restore_replicas(kafka::Client& client, std::string topic, TopicRecord::Replicas replicas,
                                     kafka::SendGuard guard) {
   if (!has_followers(replicas)) co_return "";
   const auto metadata = co_await client.topic(topic, kafka::Freshness::refreshed);
-  std::vector<Async<>> pending;
-  std::string lagging;
-  std::int64_t fewest = INT64_MAX;  // replicas in sync, of the partitions that lack some
+  Nodes running;
+  for (const auto& entry : client.metadata().brokers) running.push_back(entry.first);
+  std::map<std::int32_t, Async<Nodes>> pending;
   for (const auto& [partition, nodes] : replicas.assignment) {
-    const auto index = index_in(metadata, partition);
-    const auto& present = metadata.replicas[index];
+    const auto& present = metadata.replicas[index_in(metadata, partition)];
     // The same replicas may be from before they were removed. Enough others are the operator's choice.
     if (present.size() < nodes.size() || present == nodes)
-      pending.push_back(reassign_back(client, {topic, partition}, nodes, present.size(), guard));
+      pending[partition] =
+          reassign_back(client, {topic, partition}, placement_after_backfill(present, nodes, running, partition),
+                        present, running, guard);
+  }
+  std::string lagging, lacking;     // what a running broker has still to do, and what only a stopped one could
+  std::int64_t fewest = INT64_MAX;  // replicas in sync, of the partitions that lack some
+  for (const auto& entry : replicas.assignment) {
+    const auto index = index_in(metadata, entry.first);
+    auto nodes = metadata.replicas[index];
+    if (pending.contains(entry.first)) nodes = co_await pending.at(entry.first);
+    if (!has_node(running, metadata.leaders[index].node))
+      co_return fmt::format("{}-{} has no leader after its backfill. {}", topic, entry.first, lost_replica_remedy);
     const auto in_sync = metadata.in_sync_counts[index];
     if (in_sync >= std::ssize(nodes)) continue;
     fewest = std::min<std::int64_t>(fewest, in_sync);
-    lagging =
-        fmt::format("{}-{} has {} of {} replicas in sync after its backfill", topic, partition, in_sync, nodes.size());
+    const auto live = std::ranges::count_if(nodes, [&](std::int32_t node) { return has_node(running, node); });
+    (in_sync < live ? lagging : lacking) = fmt::format("{}-{} has {} of {} replicas in sync after its backfill", topic,
+                                                       entry.first, in_sync, nodes.size());
   }
-  for (auto& request : pending) co_await request;
 
   const auto config = co_await client.describe_config(topic);
   if (own_min_in_sync(config) != "1" || replicas.min_in_sync == "1") co_return lagging;
-  if (!lagging.empty()) {
+  if (fewest != INT64_MAX) {
     const auto needed = co_await real_min_in_sync(client, topic, replicas.min_in_sync);
-    if (needed == 0 || fewest < needed) co_return lagging + ", and min.insync.replicas is still 1";
+    if (needed == 0 || fewest < needed)
+      co_return (lagging.empty() ? lacking : lagging) + ", and min.insync.replicas is still 1";
   }
   kafka::ConfigChanges changes;
   if (replicas.min_in_sync.empty())

@@ -24,8 +24,18 @@ Async<std::string> reassignment_refusal(kafka::Client& client, std::string topic
 Async<> shrink_replicas(kafka::Client& client, std::string topic, TopicRecord::Replicas replicas,
                         kafka::TopicMetadata metadata, kafka::TopicConfig config, kafka::SendGuard guard);
 
+// The replicas that a partition gets after its backfill. Those that it has stay, because the operator may have moved
+// them, and running brokers come before stopped ones. `partition` spreads the choice among other brokers.
+std::vector<std::int32_t> placement_after_backfill(std::vector<std::int32_t> present,
+                                                   const std::vector<std::int32_t>& recorded,
+                                                   const std::vector<std::int32_t>& running, std::int32_t partition);
+
+inline constexpr const char* lost_replica_remedy =
+    "Start the broker with its only replica. If that is gone for good, reassign the partition to running brokers, and "
+    "run kafka-leader-election.sh with --election-type unclean for it. It is then empty";
+
 // Takes the next step back: first the replicas, and min.insync.replicas when enough are in sync. Returns what is
-// still to happen, or nothing.
+// still to happen, or nothing. It does not wait for a stopped broker if the others suffice for that setting.
 Async<std::string> restore_replicas(kafka::Client& client, std::string topic, TopicRecord::Replicas replicas,
                                     kafka::SendGuard guard);
 

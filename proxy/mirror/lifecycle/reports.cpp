@@ -33,6 +33,7 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
     for (const auto& [name, value] : json.as_object()) {
       if (name == "source_end") known.source_end = value.as_int64();
       if (name == "reached_timestamp") known.reached_timestamp = value.as_int64();
+      if (name == "reread") known.reread = std::max<std::int64_t>(value.as_int64(), 0);
       if (name == "problem") known.problem = value.as_string();
       if (name == "remedy") known.remedy = value.as_string();
       if (name == "stopped") known.is_stopped = value.as_bool();
@@ -66,6 +67,7 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   json["reached_timestamp"] = known.reached_timestamp;
   if (!known.problem.empty()) json["problem"] = log::printable(known.problem.substr(0, problem_size_max));
   if (!known.remedy.empty()) json["remedy"] = known.remedy;
+  if (known.reread > 0) json["reread"] = known.reread;
   if (known.is_stopped) json["stopped"] = true;
   if (const auto& holes = known.holes)
     json["holes"] = {{"source", rounded_rate(holes->source)},

@@ -14,6 +14,7 @@ struct LastKnown {
   std::optional<HoleRates> holes = {};
   bool is_stopped = false;  // the instance does not try again
   std::string remedy = {};  // for the problem, as long as the source is alive
+  std::int64_t reread = 0;  // offsets that groups have committed at the source, and would read again from the copy
 
   bool operator==(const LastKnown&) const = default;
 };

@@ -24,6 +24,11 @@ class OffsetLag {
     update(timestamp);
   }
 
+  // The offsets that the group has committed at the source, and would read again from a copy that ends at `end`.
+  std::int64_t reread(std::int64_t end) const {
+    return destination_ < 0 ? 0 : std::max<std::int64_t>(std::min(source_, end) - destination_, 0);
+  }
+
   void add_to(GroupStatus& group) const {
     if (since_ == 0) return;
     const auto offsets = std::abs(source_ - std::max<std::int64_t>(destination_, 0));

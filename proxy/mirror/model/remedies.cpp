@@ -47,12 +47,12 @@ constexpr std::array remedies{
                 "`mirrorpid check --trial` shows what the destination supports"},
     RemedyTexts{Remedy::resolve_divergence,
                 "The destination may have the only copy of some records. To keep them, exclude the topic or mirror it "
-                "under a prefix; `mirrorpid failover` makes the copy an ordinary topic. Only if nobody needs them, "
+                "under a prefix; `mirrorpid release` makes the copy an ordinary topic. Only if nobody needs them, "
                 "remove the copy, and it is made again",
                 "The standby may have the only copy of some records. To keep them, exclude the topic. Only if nobody "
                 "needs them, delete the topic at the standby, and it is copied again"},
     RemedyTexts{Remedy::release_orphan,
-                "`mirrorpid failover` makes the copy an ordinary topic with the source's retention.",
+                "`mirrorpid release` makes the copy an ordinary topic with the source's retention.",
                 "Delete it at the standby too."},
     RemedyTexts{Remedy::check_replaced_source,
                 "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
@@ -138,6 +138,12 @@ static_assert(std::ranges::is_sorted(remedies, {}, &RemedyTexts::remedy) &&
               remedies.size() == static_cast<std::size_t>(last_remedy) + 1);
 
 }  // namespace
+
+std::string recopy_advice(const TopicSettings& settings) {
+  if (!settings.may_have_last_records()) return "To copy the topic again, delete it at the destination";
+  return "The copy may have the last of some records that the source lacks. If those are needed, first mirror the copy "
+         "to another cluster or under a prefix. Only then remove it, and it is made again";
+}
 
 std::string text_of(Remedy remedy, config::Origin origin) {
   const auto& texts = remedies.at(static_cast<std::size_t>(remedy));

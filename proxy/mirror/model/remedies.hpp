@@ -2,6 +2,7 @@
 #include <string>
 
 #include "config/config.hpp"
+#include "proxy/copy/reading/context.hpp"
 
 // The remedies that name commands, flags or keys. A file with `switch` has other ones: its instances run the mirror,
 // and `promote` and `failover` refuse the file.
@@ -51,5 +52,8 @@ enum class Remedy {
 inline constexpr auto last_remedy = Remedy::check_destination;
 
 std::string text_of(Remedy remedy, config::Origin origin);
+
+// The only advice to delete a copy whose source responds. It says first if that could lose records.
+std::string recopy_advice(const TopicSettings& settings);
 
 }  // namespace proxy

@@ -7,7 +7,8 @@
 namespace proxy {
 namespace {
 
-double density_of(const kafka::Fetched& fetched) {
+// Per offset.
+HoleEstimate density_of(const kafka::Fetched& fetched) {
   CommittedFilter filter(fetched.aborted);
   std::int64_t holes = 0, offsets = 0;
   bool is_in_hole = false;
@@ -18,7 +19,8 @@ double density_of(const kafka::Fetched& fetched) {
     is_in_hole = is_hole;
     offsets += std::int64_t{codec::load<codec::RecordBatchHeader>(batch).last_offset_delta} + 1;
   }
-  return static_cast<double>(holes) / static_cast<double>(std::max<std::int64_t>(offsets, 1));
+  const auto count = static_cast<double>(std::max<std::int64_t>(offsets, 1));
+  return {static_cast<double>(holes) / count, offsets == 0 ? 0 : static_cast<double>(fetched.records.size()) / count};
 }
 
 }  // namespace
@@ -29,20 +31,22 @@ Async<double> newest_hole_density(LogView source, std::int64_t offsets, Semaphor
   const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::last_stable);
   const kafka::FetchRequest request{std::max<std::int64_t>(end - offsets, 0), kafka::FetchMode::lookup, sample_size};
   const auto slice = co_await read_slice(source, request);
-  co_return density_of(slice.fetched);
+  co_return density_of(slice.fetched).holes;
 }
 
-Async<double> estimate_holes(LogView source, std::int64_t from, std::int64_t to, Semaphore& memory) {
+Async<HoleEstimate> estimate_holes(LogView source, std::int64_t from, std::int64_t to, Semaphore& memory) {
   constexpr std::int32_t sample_size = 64 << 10, samples = 3;
   const auto permit = co_await memory.acquire(sample_size);
-  double holes = 0;
+  HoleEstimate sum;
   for (std::int32_t i = 0; i < samples; ++i) {
     const auto middle = from + (to - from) / samples * i + (to - from) / samples / 2;
     const kafka::FetchRequest request{middle, kafka::FetchMode::lookup, sample_size};
     const auto fetched = co_await source.log.fetch(source.leader, request);
-    holes += density_of(fetched) * static_cast<double>(to - from) / samples;
+    const auto density = density_of(fetched);
+    sum.holes += density.holes * static_cast<double>(to - from) / samples;
+    sum.bytes += density.bytes * static_cast<double>(to - from) / samples;
   }
-  co_return holes;
+  co_return sum;
 }
 
 }  // namespace proxy

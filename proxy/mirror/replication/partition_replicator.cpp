@@ -260,8 +260,7 @@ Async<std::optional<std::int64_t>> PartitionReplicator::write_slice(LogSlice sli
   WritePlan plan(slice, link_.settings->batch_size_max,
                  is_seeding ? WritePlan::Filler::null_records : WritePlan::Filler::markers, limit);
   if (plan.has_compaction_gaps())
-    progress_.met_compaction_gap(
-        "Run `mirrorpid verify`; if it finds any, delete the topic at the destination to copy it again");
+    progress_.met_compaction_gap("Run `mirrorpid verify` to find them. " + recopy_advice(*link_.settings));
   for (auto write = plan.next(); write; write = plan.next()) {
     progress_.sending(*write);
     const auto previous = last_sent_;
@@ -309,8 +308,14 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
     const auto first = co_await batch_from(logs_->source, start);
     if (first && first->header.max_timestamp < 0) --padded_end;
   }
+  // Until the output of the purged records has arrived, markers advance the copy, which deletes nothing.
+  Async<> outputs;
+  if (link_.context.before_emptying && link_.settings->is_purged_by_applications() &&
+      writer_->end() > link_.settings->initial_offset(link_.name.partition))
+    outputs = link_.context.before_emptying();
   for (bool has_warned = false; writer_->end() < padded_end;) {
-    const bool may_empty = link_.settings->may_be_emptied && scheduler_.now() >= deletable_at;
+    const bool may_empty = outputs.is_done() && link_.settings->may_be_emptied && scheduler_.now() >= deletable_at &&
+                           link_.settings->may_delete_before(link_.name.partition, start);
     const bool is_slow = co_await advance_to_log_start(link_, logs_->destination, *writer_, padded_end, may_empty);
     progress_.advanced(writer_->end());
     if (is_slow && writer_->end() < start && !std::exchange(has_warned, true))

@@ -8,32 +8,26 @@
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/lifecycle/replicas.hpp"
 #include "proxy/mirror/replication/hole_density.hpp"
-#include "proxy/mirror/sync/first_copy.hpp"
-#include "proxy/mirror/sync/record_keeper.hpp"
 
 namespace proxy {
 namespace {
 
-// With the destination 2 ms away, the replicated path fills about 100 holes a second.
-constexpr double backfill_holes_min = 100 * long_backlog_seconds;
 // How long after seeing the followers an instance may ask to remove them.
 constexpr auto shrink_validity = TopicRecords::lease;
-// How long after a record has changed the requests of other instances can arrive.
-constexpr auto request_age_max = TopicRecords::lease + kafka::transit_max;
 // A broker that lags can show the followers for some seconds. After that, the cluster has ignored or undone the change.
 constexpr auto shrink_patience = 2 * propagation_max;
-constexpr std::chrono::minutes stall_patience{5};
 
-Async<bool> has_many_holes(MirrorClusters& clusters, TopicPartition partition, std::int64_t start) {
-  const double holes_min = clusters.config.backfill == config::Backfill::always ? 1 : backfill_holes_min;
+Async<bool> is_worth_backfill(MirrorClusters& clusters, TopicPartition partition, std::int64_t start) {
+  const bool is_forced = clusters.config.backfill == config::Backfill::always;
   try {
     const auto end = co_await clusters.source.offset(partition, kafka::OffsetSpec::last_stable);
-    if (static_cast<double>(end - start) < 2 * holes_min) co_return false;
+    const HoleEstimate densest{static_cast<double>(end - start) / 2, 0};
+    if (is_forced ? densest.holes < 1 : !saves_time(densest, 0)) co_return false;
     KafkaLog<> log(clusters.source, partition);
     const auto leader = co_await log.leader(kafka::Freshness::cached);
     const LogView view{clusters.scheduler, log, leader, true, "source"};
-    const auto holes = co_await estimate_holes(view, start, end, clusters.lookup_memory());
-    co_return holes >= holes_min;
+    const auto estimate = co_await estimate_holes(view, start, end, clusters.lookup_memory());
+    co_return is_forced ? estimate.holes >= 1 : saves_time(estimate, clusters.config.rate_max);
   } catch (const std::runtime_error&) {
     co_return false;  // the other paths always work, and the partition's replicator reports the error
   }
@@ -43,11 +37,14 @@ bool is_backfill_allowed(const config::Mirror& config) {
   return config.pipelining && config.backfill != config::Backfill::never;
 }
 
-void warn_of_early_end(MirrorClusters& clusters, const SelectedTopic& topic, const std::string& reason) {
-  clusters.warn(fmt::format("topic {}: the backfill ends early, because {}", topic.name, reason));
-}
-
 }  // namespace
+
+// With the destination 2 ms away, the replicated path fills about 100 holes a second.
+bool saves_time(const HoleEstimate& history, std::uint64_t rate_max) {
+  constexpr double holes_per_second = 100, bytes_per_second = 50e6;
+  const double rate = rate_max > 0 ? std::min(static_cast<double>(rate_max), bytes_per_second) : bytes_per_second;
+  return history.holes / holes_per_second >= std::max(long_backlog_seconds, history.bytes / rate);
+}
 
 void warn_of_no_backfill(MirrorClusters& clusters, const SelectedTopic& topic, std::string_view cause) {
   clusters.warn(fmt::format("topic {}: not backfilled, because of {}. Its holes are pipelined, which is much slower",
@@ -61,7 +58,7 @@ Async<std::set<std::int32_t>> plan_backfill(MirrorClusters& clusters, const Sele
   std::vector<Async<bool>> pending;
   pending.reserve(static_cast<std::size_t>(topic.partitions));
   for (std::int32_t i = 0; i < topic.partitions; ++i)
-    pending.push_back(has_many_holes(clusters, {topic.name, i}, offset_of(starts, i)));
+    pending.push_back(is_worth_backfill(clusters, {topic.name, i}, offset_of(starts, i)));
   const auto chosen = co_await gather(std::move(pending));
   for (std::int32_t i = 0; i < topic.partitions; ++i)
     if (chosen[static_cast<std::size_t>(i)]) partitions.insert(i);
@@ -74,33 +71,6 @@ Async<std::set<std::int32_t>> plan_backfill(MirrorClusters& clusters, const Sele
   if (refusal.empty()) co_return partitions;
   warn_of_no_backfill(clusters, topic, refusal);
   co_return std::set<std::int32_t>();
-}
-
-Async<> abandon_backfill(MirrorClusters& clusters, SelectedTopic topic, std::string reason) {
-  RecordKeeper keeper(clusters, topic);
-  Backfill backfill(clusters, topic, [](const TopicPartition&) { return nullptr; });
-  for (;;) {
-    const auto record = co_await keeper.load();
-    if (!record || !is_backfill(record->state)) co_return;
-    auto next = TopicRecord::State::replicating;
-    if (record->state == next) {
-      const auto copy = co_await clusters.destination.describe_config(topic.destination_name);
-      next = co_await backfill.advance(*record, copy, keeper.guard());
-    } else {
-      warn_of_early_end(clusters, topic, reason);
-    }
-    if (next == record->state) {
-      co_await clusters.scheduler.sleep(std::chrono::seconds(1));
-      continue;
-    }
-    try {
-      const bool is_stored = co_await keeper.store(in_state(*record, next));
-      if (!is_stored) throw RetriableError("its topic record is refused: " + clusters.records.refusal());
-      log_first_copy(clusters, topic, record->state, next);
-    } catch (const OutdatedRecord&) {
-      continue;  // another instance was faster
-    }
-  }
 }
 
 Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kafka::TopicConfig& copy,
@@ -124,12 +94,15 @@ Async<TopicRecord::State> Backfill::advance(const TopicRecord& record, const kaf
     for (const auto& entry : replicas.assignment) pending.push_back(has_caught_up(entry.first));
     const auto caught_up = co_await gather(std::move(pending));
     if (std::ranges::count(caught_up, false) == 0) co_return replicating;
-    // The state of a partition that another instance owns is unknown here.
-    if (scheduler.now() > progress_->advanced_at + stall_patience) obstacle = "a partition does not advance";
   }
   if (obstacle.empty()) co_return backfilling;
-  warn_of_early_end(clusters_, topic_, obstacle);
+  warn_of_early_end(clusters_.config.name, topic_.name, obstacle);
   co_return replicating;
+}
+
+bool Backfill::is_stalled() const {
+  return progress_ && progress_->copy == topic_.destination_id &&
+         clusters_.scheduler.now() > progress_->advanced_at + backfill_stall_max;
 }
 
 std::set<std::int32_t> Backfill::open_partitions(const TopicRecord& record) const {
@@ -151,6 +124,15 @@ Async<std::string> Backfill::shrink(const TopicRecord::Replicas& replicas, const
     if (!progress_->shrunk_at) progress_->shrunk_at = scheduler.now();
     progress_->closed_since.reset();
     co_return "";
+  }
+  const auto is_reassigned = [&](const auto& entry) {
+    const auto index = static_cast<std::size_t>(entry.first);
+    return metadata.replicas.at(index).size() > 1 && metadata.replicas.at(index) != entry.second;
+  };
+  if (metadata.partitions() > replicas.assignment.rbegin()->first &&
+      std::ranges::any_of(replicas.assignment, is_reassigned)) {
+    progress_->closed_since = looked_at;
+    co_return "its replicas were changed";
   }
   if (!progress_->closed_since) progress_->closed_since = looked_at;
   if (looked_at > *progress_->closed_since + shrink_patience)
@@ -192,16 +174,11 @@ Async<bool> Backfill::has_caught_up(std::int32_t partition) {
 Async<bool> Backfill::replicate(const TopicRecord::Replicas& replicas, const kafka::TopicConfig& copy,
                                 kafka::SendGuard guard) {
   const auto now = clusters_.scheduler.now();
-  if (!progress_->replicating_since) progress_->replicating_since = progress_->advanced_at = now;
+  if (!progress_->replicating_since) progress_->replicating_since = now;
   const bool are_writes_safe = progress_->shrunk_at && number_of(copy, min_in_sync_key, 1) == 1;
-  if (now < (are_writes_safe ? *progress_->shrunk_at : *progress_->replicating_since) + request_age_max)
+  if (now < (are_writes_safe ? *progress_->shrunk_at : *progress_->replicating_since) + backfill_request_age_max)
     co_return false;
   const auto missing = co_await restore_replicas(clusters_.destination, topic_.destination_name, replicas, guard);
-  if (!missing.empty() && now > progress_->advanced_at + stall_patience) {
-    progress_->advanced_at = now;
-    clusters_.warn(missing +
-                   ". If one of its brokers is gone for good, give it another with kafka-reassign-partitions.sh");
-  }
   co_return missing.empty();
 }
 

@@ -1,10 +1,15 @@
 #pragma once
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/replication/hole_density.hpp"
+#include "proxy/mirror/sync/backfill_end.hpp"
 #include "proxy/mirror/sync/copy_check.hpp"
 
 // The first copy of a history with many holes. A marker waits for the followers, so the partition has none until it has
 // caught up: the states `backfilling` and `replicating`.
 namespace proxy {
+
+// Whether a backfill saves a long wait, and more time than the partition then spends on one replica.
+bool saves_time(const HoleEstimate& history, std::uint64_t rate_max);
 
 // The partitions of an empty copy that are to be backfilled. `starts` has the offset at which each one begins. Warns
 // and returns none if the destination refuses reassignments that it would need. Changes nothing.
@@ -12,14 +17,6 @@ Async<std::set<std::int32_t>> plan_backfill(MirrorClusters& clusters, const Sele
                                             std::vector<std::int64_t> starts, bool has_followers);
 
 void warn_of_no_backfill(MirrorClusters& clusters, const SelectedTopic& topic, std::string_view cause);
-
-inline bool is_backfill(TopicRecord::State state) {
-  return state == TopicRecord::State::backfilling || state == TopicRecord::State::replicating;
-}
-
-// Gives the replicas back to a copy that the mirror no longer writes to, and that may be the only one. Needs only the
-// destination. Returns when they are in sync, and at once if the topic has no backfill.
-Async<> abandon_backfill(MirrorClusters& clusters, SelectedTopic topic, std::string reason);
 
 // Takes one topic through the two states. Each step follows from the record and the clusters, so any instance can take
 // it, and again after a crash.
@@ -33,6 +30,8 @@ class Backfill {
   // configuration at the destination. `guard` holds while the record is unchanged.
   Async<TopicRecord::State> advance(const TopicRecord& record, const kafka::TopicConfig& copy, kafka::SendGuard guard);
 
+  // Whether advance() has not seen this backfill get nearer to its end for backfill_stall_max.
+  bool is_stalled() const;
   // Those that may take the backfill's write path.
   std::set<std::int32_t> open_partitions(const TopicRecord& record) const;
 
@@ -45,7 +44,7 @@ class Backfill {
     std::optional<Time> closed_since;  // while it is not seen to be shrunk
     std::optional<Time> shrunk_at = {};
     std::optional<Time> replicating_since = {};
-    Time advanced_at = {};  // or reported as slow, while it is replicating
+    Time advanced_at = {};
     std::map<std::int32_t, std::int64_t> source_ends = {}, copy_ends = {};  // at the previous look
   };
 

@@ -21,8 +21,9 @@ std::string group_journal_key(const std::string& group, const TopicPartition& pa
   return fmt::format("{}:{}:{}", partition.topic, partition.partition, group);
 }
 
-GroupSync::GroupSync(MirrorClusters& clusters)
+GroupSync::GroupSync(MirrorClusters& clusters, CopyBarrier* barrier)
     : clusters_(clusters),
+      barrier_(barrier),
       journal_(journal_topic(clusters.destination, clusters.config.name)),
       journal_table_(clusters.scheduler, [this] { return read_journal(); }),
       tasks_(clusters.scheduler, clusters.config.name) {}
@@ -85,6 +86,23 @@ Async<> GroupSync::start_round(Snapshot copied, kafka::Freshness metadata_age) {
   require_complete(listing, clusters_.source.metadata());
 }
 
+// What a group processes again after a reset has new output.
+void GroupSync::Memory::follow_resets(const kafka::GroupOffsets& source) {
+  const auto is_reset_in = [&](const kafka::GroupOffsets& earlier) {
+    return std::ranges::any_of(source, [&](const auto& entry) {
+      const auto found = earlier.find(entry.first);
+      return found != earlier.end() && entry.second.offset < found->second.offset;
+    });
+  };
+  if (!is_reset_in(*waiting) && !is_reset_in(*released)) return;
+  auto lowered = *released;
+  for (auto& [partition, committed] : lowered)
+    if (const auto found = source.find(partition); found != source.end() && found->second.offset < committed.offset)
+      committed = found->second;
+  waiting = released = std::make_shared<const kafka::GroupOffsets>(std::move(lowered));
+  passing = {};
+}
+
 void GroupSync::Memory::update_status() {
   status = {group.id};
   for (const auto& entry : lags) entry.second.add_to(status);
@@ -96,6 +114,21 @@ std::vector<GroupStatus> GroupSync::statuses() const {
   for (const auto& [name, memory] : memories_)
     if (!memory->lags.empty() && !memory->status.name.empty()) all.push_back(memory->status);
   return all;
+}
+
+bool GroupSync::is_held() const {
+  return std::ranges::any_of(memories_, [](const auto& entry) { return entry.second->is_held; });
+}
+
+std::map<TopicPartition, std::int64_t> GroupSync::rereads(const CopiedPartitions& copied) const {
+  std::map<TopicPartition, std::int64_t> sums;
+  for (const auto& entry : memories_)
+    for (const auto& [copy, lag] : entry.second->lags) {
+      if (lag.reread(INT64_MAX) == 0) continue;
+      const auto found = copied.find({copy.topic.substr(clusters_.config.topic_prefix.size()), copy.partition});
+      if (found != copied.end()) sums[copy] += lag.reread(found->second.position);
+    }
+  return sums;
 }
 
 Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory) {
@@ -117,7 +150,9 @@ Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Mem
 Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory) {
   const auto source = co_await clusters_.source.group_offsets(group);
   const auto now = clusters_.scheduler.timestamp();
+  if (barrier_ != nullptr) co_await await_release(source, copied, memory);
   States states;
+  std::set<TopicPartition> unreleased;
   bool has_moved = false;
   for (const auto& entry : *source) {
     const auto copy = copied.find(entry.first);
@@ -125,9 +160,16 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     auto partition = clusters_.at_destination(entry.first);
     if (!clusters_.records.may_change(partition.topic)) continue;
     OffsetState state{entry.second, copy->second.position};
+    if (const auto released = memory.released->find(entry.first); released != memory.released->end()) {
+      state.released = released->second;
+    } else if (barrier_ != nullptr) {
+      // Without any offset, a failover could reset the group to the end.
+      state.released = kafka::CommittedOffset{copy->second.settings->initial_offset(partition.partition)};
+      unreleased.insert(partition);
+    }
     const auto synced = memory.synced.find(partition);
     if (synced != memory.synced.end()) state.synced = synced->second.offset;
-    has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.source.metadata;
+    has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.allowed().metadata;
     memory.lags[partition].saw_source(entry.second.offset, now);
     states.emplace(std::move(partition), std::move(state));
   }
@@ -140,9 +182,47 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     if (const auto state = states.find(entry.first); state != states.end()) state->second.destination = entry.second;
   for (const auto& [partition, state] : states)
     memory.lags[partition].saw_destination(state.destination ? state.destination->offset : -1, now);
+  // What an earlier owner has synced stays until something later is released, unless the group was reset.
+  for (const auto& partition : unreleased) {
+    auto& state = states.at(partition);
+    if (state.destination && state.destination->offset <= state.source.offset)
+      states.erase(partition);
+    else if (state.destination)
+      state.released.reset();
+  }
   co_await consult_journal(group.id, states, memory);
   co_await apply(group, states, memory);
   memory.next_check = clusters_.scheduler.now() + check_interval;
+}
+
+// One wait at a time, so that a copy which lags still releases older offsets.
+Async<> GroupSync::await_release(std::shared_ptr<const kafka::GroupOffsets> source, const CopiedPartitions& copied,
+                                 Memory& memory) {
+  const auto is_waiting = [&] {
+    return std::ranges::any_of(*source, [&](const auto& entry) {
+      const auto released = memory.released->find(entry.first);
+      return copied.contains(entry.first) &&
+             (released == memory.released->end() || released->second.offset != entry.second.offset);
+    });
+  };
+  memory.follow_resets(*source);
+  const auto deadline = clusters_.scheduler.now() + barrier_patience_;
+  while (is_waiting() && clusters_.scheduler.now() < deadline) {
+    if (memory.passing.is_done()) memory.passing = release(source, memory);
+    co_await clusters_.scheduler.wait(memory.has_passed, deadline);
+  }
+  memory.is_held = is_waiting();
+}
+
+Async<> GroupSync::release(std::shared_ptr<const kafka::GroupOffsets> source, Memory& memory) {
+  memory.waiting = source;
+  try {
+    co_await barrier_->pass();
+    memory.released = std::move(source);
+    memory.has_passed.notify();
+  } catch (const std::runtime_error& error) {
+    log::debug(std::string("cannot list the source's topics: ") + error.what());  // the topic task reports that
+  }
 }
 
 Async<> GroupSync::consult_journal(const std::string& group, States& states, Memory& memory) {
@@ -172,7 +252,7 @@ Async<> GroupSync::apply(const kafka::Group& group, const States& states, Memory
   for (const auto& entry : states) {
     const auto& state = entry.second;
     const auto action = decide(state);
-    const kafka::CommittedOffset target{state.target(), state.source.metadata};
+    const kafka::CommittedOffset target{state.target(), state.allowed().metadata};
     if (action == OffsetAction::commit) {
       commits[entry.first] = synced[entry.first] = target;
     } else if (action != OffsetAction::none) {

@@ -2,6 +2,7 @@
 #include "proxy/mirror/lifecycle/clusters.hpp"
 #include "proxy/mirror/lifecycle/groups.hpp"
 #include "proxy/mirror/model/group_lag.hpp"
+#include "proxy/mirror/sync/copy_barrier.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 #include "proxy/mirror/sync/offset_decision.hpp"
 
@@ -16,18 +17,25 @@ std::string group_journal_key(const std::string& group, const TopicPartition& pa
 // journal is read only when a destination offset is ahead of the source's.
 class GroupSync {
  public:
-  explicit GroupSync(MirrorClusters& clusters);
+  // Without a barrier, an offset waits only for the copy of its own partition.
+  explicit GroupSync(MirrorClusters& clusters, CopyBarrier* barrier = nullptr);
 
   // Runs until it is cancelled.
   Async<> run(std::function<CopiedPartitions()> copied);
   // Syncs the offsets as they are now, and waits for the result. run() must have been cancelled.
   Async<> sync_now(CopiedPartitions copied);
+  // For how long each sync waits for the barrier. If that does not suffice, a later sync copies the offsets.
+  void wait_for_barrier(Scheduler::Duration patience) { barrier_patience_ = patience; }
+  // Whether the last sync of some group has left offsets waiting.
+  bool is_held() const;
 
   // The same after an earlier call, without reading the destination for groups that have not moved since.
   Async<> sync_changes(CopiedPartitions copied);
   Problem problem() const { return tasks_.problem(); }
   // The groups that have offsets for this instance's partitions.
   std::vector<GroupStatus> statuses() const;
+  // By destination name, the sum of OffsetLag::reread() over the groups.
+  std::map<TopicPartition, std::int64_t> rereads(const CopiedPartitions& copied) const;
 
  private:
   using Snapshot = std::shared_ptr<const CopiedPartitions>;
@@ -41,7 +49,14 @@ class GroupSync {
     Scheduler::Time listed_at, next_check, next_renewal;
     std::map<TopicPartition, OffsetLag> lags;
     GroupStatus status;  // of `lags`, as of the end of the last sync
+    // The last offsets at the source that have passed the barrier, and the wait for later ones.
+    std::shared_ptr<const kafka::GroupOffsets> released = std::make_shared<const kafka::GroupOffsets>();
+    std::shared_ptr<const kafka::GroupOffsets> waiting = released;
+    Signal has_passed;
+    Async<> passing;
+    bool is_held = false;
 
+    void follow_resets(const kafka::GroupOffsets& source);
     void update_status();
   };
 
@@ -50,12 +65,17 @@ class GroupSync {
   void note_listed(const std::vector<kafka::Group>& groups);
   Async<> sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory);
   Async<> sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory);
+  Async<> await_release(std::shared_ptr<const kafka::GroupOffsets> source, const CopiedPartitions& copied,
+                        Memory& memory);
+  Async<> release(std::shared_ptr<const kafka::GroupOffsets> source, Memory& memory);
   Async<> consult_journal(const std::string& group, States& states, Memory& memory);
   Async<> apply(const kafka::Group& group, const States& states, Memory& memory);
   Async<std::shared_ptr<InternalTopic::Table>> read_journal();
   void warn_once(Memory& memory, const std::string& message) const;
 
   MirrorClusters& clusters_;
+  CopyBarrier* barrier_;
+  Scheduler::Duration barrier_patience_ = std::chrono::seconds(2);
   InternalTopic journal_;
   Coalesced<std::shared_ptr<InternalTopic::Table>> journal_table_;
   std::map<std::string, std::shared_ptr<Memory>> memories_;

@@ -64,6 +64,11 @@ bool begins_late(config::Start start, const kafka::TopicConfig& source, const st
   return start.kind != config::Start::Kind::earliest && !is_compacted(source) && !is_way_back;
 }
 
+bool is_copied_again(config::Start start, const std::optional<TopicRecord>& stored, mapping::TopicId source_id) {
+  return start.kind == config::Start::Kind::latest && is_a_copy(stored) && stored->mirror.starts_latest &&
+         stored->source_topic_id == source_id;
+}
+
 std::optional<std::string> start_problem(config::Start start, std::int64_t now) {
   if (start.timestamp <= now) return std::nullopt;
   return "its start is in the future: give an earlier time, or `latest`";
@@ -85,6 +90,9 @@ Async<std::vector<std::int64_t>> expected_start_offsets(MirrorClusters& clusters
   if (clusters.destination.metadata().topics.contains(records_topic_name)) co_await clusters.records.refresh();
   if (const auto record = record_about(clusters.records.all(), topic.destination_name, topic.destination_id))
     co_return record->start_offsets;
+  if (const auto found = clusters.records.all().find(topic.destination_name);
+      found != clusters.records.all().end() && is_copied_again(start, found->second, topic.id))
+    co_return found->second->start_offsets;
   const auto source_record = co_await clusters.source_record(topic);
   bool is_late =
       begins_late(start, stock_config(), source_record, std::nullopt, clusters.destination.metadata().cluster_id);

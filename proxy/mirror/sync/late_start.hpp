@@ -12,6 +12,10 @@ inline constexpr const char* compacted_ignores_start =
 bool begins_late(config::Start start, const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record,
                  const std::optional<TopicRecord>& stored, const std::string& destination_id);
 
+// Whether a mirror with the start `latest` replaces a deleted copy that it has made with that start. The new one begins
+// where that did, because today's end would lose the records in between.
+bool is_copied_again(config::Start start, const std::optional<TopicRecord>& stored, mapping::TopicId source_id);
+
 // Why no copy can begin at `start`.
 std::optional<std::string> start_problem(config::Start start, std::int64_t now);
 

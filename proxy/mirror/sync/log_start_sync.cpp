@@ -5,6 +5,7 @@
 #include "codec/frame.hpp"
 #include "codec/record_batch.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 #include "proxy/mirror/verify/lost_records.hpp"
 
@@ -42,6 +43,7 @@ Async<> LogStartSync::run(std::function<CopiedPartitions()> copied) {
 
 Async<> LogStartSync::sync_now(const CopiedPartitions& copied) {
   tasks_.cancel_running();
+  barrier_patience_ = 10s;
   co_await start_round(copied);
   co_await tasks_.wait_for_all();
 }
@@ -92,8 +94,7 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
     memories_[partition].accepted = starts;
     co_return;
   }
-  // A source that began late has not deleted the history. That goes with the first later record that it does delete.
-  if (!settings.follows_log_start || source_start <= offset_of(settings.history_ends, index)) co_return;
+  if (!settings.may_delete_before(index, source_start)) co_return;
   const auto delayed = co_await delayed_.due(partition, copy.settings, source_start);
   auto before = std::min(delayed, copy.position);
   if (before <= copy_start) co_return;
@@ -121,6 +122,10 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
       std::get<1>(starts) = --before;
       memories_[partition].accepted = starts;
     }
+  }
+  if (barrier_ != nullptr && settings.is_purged_by_applications()) {
+    const bool has_passed = co_await finishes_within(clusters_.scheduler, barrier_patience_, barrier_->pass());
+    if (!has_passed) co_return;
   }
   const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);
   auto pending = clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });
@@ -176,10 +181,8 @@ Async<> LogStartSync::check_missing(const TopicPartition& partition, const Copie
   const verification::Log source{clusters_.source, partition, "source", copy.settings->is_source_compacted};
   const auto lost = co_await verification::find_lost_record(source, budget_, rules, copy_start);
   if (lost)
-    throw BlockedError(fmt::format(
-        "records before offset {} were deleted from the copy, but the source has them. To copy them again, delete the "
-        "topic at the destination",
-        copy_start));
+    throw BlockedError(fmt::format("records before offset {} were deleted from the copy, but the source has them. {}",
+                                   copy_start, recopy_advice(*copy.settings)));
 }
 
 }  // namespace proxy

@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/copy/reading/concurrency.hpp"
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/sync/copy_barrier.hpp"
 #include "proxy/mirror/sync/delayed_deletions.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 
@@ -10,8 +11,10 @@ namespace proxy {
 // (follow_log_start), and reports a copy that has lost records which it should retain.
 class LogStartSync {
  public:
-  explicit LogStartSync(MirrorClusters& clusters)
+  // Without a barrier, deletions wait for nothing.
+  explicit LogStartSync(MirrorClusters& clusters, CopyBarrier* barrier = nullptr)
       : clusters_(clusters),
+        barrier_(barrier),
         budget_(clusters.scheduler),
         delayed_(clusters),
         tasks_(clusters.scheduler, clusters.config.name) {}
@@ -44,6 +47,8 @@ class LogStartSync {
                                   std::int64_t to);
 
   MirrorClusters& clusters_;
+  CopyBarrier* barrier_;
+  Scheduler::Duration barrier_patience_ = std::chrono::hours(1);
   verification::ReadBudget budget_;
   DelayedDeletions delayed_;
   std::map<TopicPartition, Memory> memories_;

@@ -20,6 +20,9 @@ constexpr auto cleaning_patience = 1min;
 
 std::string reason_for(MirroredTopic::State state) {
   if (state == MirroredTopic::State::left_out) return std::string("left out: ") + returning_reason;
+  if (state == MirroredTopic::State::frozen)
+    return "its source is recorded as a copy of this copy, so nothing is deleted or reconfigured. Run `mirrorpid "
+           "release` in the cluster that applications write to";
   return state == MirroredTopic::State::promoted ? "no longer mirrored: it was promoted at the destination" : "";
 }
 
@@ -90,14 +93,10 @@ void MirroredTopic::enter(State state, const std::string& reason) {
 Async<MirroredTopic::State> MirroredTopic::synchronize() {
   auto stored = co_await keeper_.load();
   if (stored && !stored->is_synced()) co_return co_await follow_command(*stored);
+  if (settings_ && (!stored || stored->state != TopicRecord::State::backfilling)) settings_->backfilled.clear();
+  if (stored && is_backfill(stored->state)) co_await end_hopeless_backfill(*stored);
   if (topic_.partitions == 0) throw RetriableError("the source does not list its partitions");
-  const bool has_more_partitions = topic_.destination_partitions > topic_.partitions;
-  if (stored && is_backfill(stored->state) && (has_more_partitions || is_source_recreated(*stored, topic_))) {
-    if (settings_) settings_->backfilled.clear();
-    co_await abandon_backfill(clusters_, topic_, "the source topic was recreated");
-    phase_ = TopicRecord::State::mirroring;
-  }
-  if (has_more_partitions)
+  if (topic_.destination_partitions > topic_.partitions)
     throw FatalError(fmt::format("it has {} partitions at the destination and {} at the source. {}",
                                  topic_.destination_partitions, topic_.partitions,
                                  text_of(Remedy::resolve_divergence, clusters_.config.origin)));
@@ -107,10 +106,11 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   const auto permissions = co_await probing;
   const auto features = co_await asking;
   if (!stored) refuse_moved_topic(clusters_, topic_, source);
-  if (topic_.destination_partitions == 0) {
-    const auto verdict = co_await loop_check_.run(source_record_, source);
-    if (verdict == LoopCheck::Verdict::returns) co_return State::left_out;
-    if (verdict == LoopCheck::Verdict::unknown) co_return State::pending;
+  const bool is_missing = topic_.destination_partitions == 0;
+  if (is_missing) {
+    const kafka::TopicConfig none;
+    const auto state = co_await check_lineage(source, none);
+    if (state) co_return *state;
     if (const auto problem = start_problem(clusters_.config.start, clusters_.scheduler.timestamp());
         problem && clusters_.late_topics.contains(topic_.name))
       throw FatalError(*problem);
@@ -119,14 +119,14 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   auto destination = co_await clusters_.destination.describe_config(topic_.destination_name);
   stored = co_await keeper_.load();
   if (stored && !stored->is_synced()) throw OutdatedRecord();
-  if (!stored) {
-    const bool is_original = co_await is_original_at_destination(clusters_, topic_, source_record_);
-    if (is_original) co_return State::left_out;
-  }
   if (is_fenced(destination))
     throw FatalError(
         "it is fenced at the destination, as `mirrorpid promote` leaves a source: run `mirrorpid reverse` to make it a "
         "copy");
+  if (!stored && !is_missing) {
+    const auto state = co_await check_lineage(source, destination);
+    if (state) co_return *state;
+  }
   if (!stored)
     co_await require_right_to_copy(clusters_, topic_, keeper_.seen(), source_record_,
                                    topic_settings(topic_, std::nullopt, source, destination));
@@ -137,6 +137,14 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     co_await keeper_.begin(source, source_record_, destination);
   if (clusters_.config.follow_log_start) keeper_.current()->follow_log_start = clusters_.config.follow_log_start;
   retention_ = retention_for(keeper_.current()->follows_log_start(), features, permissions, destination);
+  // Earlier releases have made originals the copies of their copies, and nothing says which of the two is the original.
+  if (stored &&
+      returns_to({clusters_.destination.metadata().cluster_id, stored}, clusters_.config, topic_, source_record_)) {
+    auto settings = settings_for(source, destination);
+    settings.follows_log_start = settings.may_be_emptied = false;
+    publish(std::move(settings));
+    co_return State::frozen;
+  }
 
   // Replicators start only after this attempt, so that the topic is configured before their first write.
   std::exception_ptr error;
@@ -158,9 +166,32 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   }
   // The permission to store the record may have been granted since, or the records deleted.
   if (!stored && !is_new) co_await keeper_.store(*keeper_.current());
-  const bool is_complete =
-      keeper_.current()->state == TopicRecord::State::mirroring && topic_.destination_partitions == topic_.partitions;
+  const bool is_complete = keeper_.current()->state == TopicRecord::State::mirroring &&
+                           !keeper_.current()->is_end_unconfirmed && topic_.destination_partitions == topic_.partitions;
   co_return is_complete ? State::in_sync : State::pending;
+}
+
+// This comes before any request to the source, which may be why the backfill does not advance.
+Async<> MirroredTopic::end_hopeless_backfill(const TopicRecord& record) {
+  const bool is_recreated = topic_.partitions > 0 &&
+                            (topic_.destination_partitions > topic_.partitions || is_source_recreated(record, topic_));
+  if (!is_recreated && (record.state != TopicRecord::State::backfilling || !backfill_.is_stalled())) co_return;
+  if (settings_) settings_->backfilled.clear();
+  auto ending = end_backfill(clusters_.destination, records_, clusters_.config.name, topic_.destination_name,
+                             is_recreated ? "the source topic was recreated" : "a partition does not advance");
+  co_await ending;
+  phase_ = TopicRecord::State::mirroring;
+  throw OutdatedRecord();
+}
+
+Async<std::optional<MirroredTopic::State>> MirroredTopic::check_lineage(const kafka::TopicConfig& source,
+                                                                        const kafka::TopicConfig& destination) {
+  const MirrorTarget target{clusters_.destination.metadata().cluster_id, keeper_.seen(), destination,
+                            has_taken_over(records_.all(), clusters_.source.metadata().cluster_id)};
+  const auto verdict = co_await loop_check_.run(target, source_record_, source);
+  if (verdict == LoopCheck::Verdict::passes) co_return std::nullopt;
+  settings_.reset();
+  co_return verdict == LoopCheck::Verdict::returns ? State::left_out : State::pending;
 }
 
 Async<kafka::TopicConfig> MirroredTopic::describe_source() {
@@ -227,6 +258,7 @@ Async<> MirroredTopic::update(const kafka::TopicConfig& source, kafka::TopicConf
   if (!settings_) keeper_.note_options();
   keeper_.note_source(source, source_record_);
   co_await keeper_.note_history();
+  record.is_end_unconfirmed = false;  // that is stored only after check_copy()
 
   // New partitions would get the replication factor of one that is being backfilled.
   const bool lacks_partitions = topic_.destination_partitions < topic_.partitions && !is_backfill(record.state);

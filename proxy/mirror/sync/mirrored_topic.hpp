@@ -43,7 +43,10 @@ class MirroredTopic {
 
  private:
   Async<State> synchronize();
+  Async<> end_hopeless_backfill(const TopicRecord& record);
   Async<kafka::TopicConfig> describe_source();
+  // The state to stay in if the topic must not be used as a copy, or not yet.
+  Async<std::optional<State>> check_lineage(const kafka::TopicConfig& source, const kafka::TopicConfig& destination);
   Async<> create(const kafka::TopicConfig& source, Retention retention);
   Async<State> follow_command(const TopicRecord& record);
   Async<> add_partitions();

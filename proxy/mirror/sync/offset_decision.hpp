@@ -11,9 +11,14 @@ struct OffsetState {
   std::int64_t position;  // the end of the copy
   std::optional<kafka::CommittedOffset> destination = {};
   std::optional<std::int64_t> synced = {};  // the offset that a mirror last left at the destination
+  // An earlier commit at the source, if the output of the latest may not have arrived.
+  std::optional<kafka::CommittedOffset> released = {};
 
+  const kafka::CommittedOffset& allowed() const {
+    return released && released->offset < source.offset ? *released : source;
+  }
   // An offset past the end of the copy would be out of range, and consumers would reset it.
-  std::int64_t target() const { return std::min(source.offset, position); }
+  std::int64_t target() const { return std::min(allowed().offset, position); }
   // The mirror commits without a leader epoch.
   bool is_mirrors_commit() const { return destination->offset == synced && destination->leader_epoch < 0; }
 };
@@ -33,7 +38,7 @@ inline OffsetAction decide(const OffsetState& state) {
   if (current > state.source.offset) return state.is_mirrors_commit() ? commit : leave_ahead;
   if (current > state.target()) return state.is_mirrors_commit() ? commit : none;
   if (current < state.target()) return state.synced == state.target() ? leave_behind : commit;
-  return state.destination->metadata != state.source.metadata && state.destination->leader_epoch < 0 ? commit : none;
+  return state.destination->metadata != state.allowed().metadata && state.destination->leader_epoch < 0 ? commit : none;
 }
 
 }  // namespace proxy

@@ -10,26 +10,9 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 
-Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic,
-                                       std::optional<TopicRecord> source_record) {
-  const auto has_moved = [&clusters](const auto& entry) {
-    const auto& record = entry.second;
-    return record && record->source_cluster_id == clusters.source.metadata().cluster_id &&
-           (record->is_promoted() || record->generation > 0);
-  };
-  // A reversal shows at the source, even if the destination has lost its records.
-  const bool is_reversed = source_record && source_record->generation > 0;
-  if (!is_reversed && std::ranges::none_of(clusters.records.all(), has_moved)) co_return false;
-  auto other = co_await clusters.source_record(topic);
-  if (!other) {  // the other mirror stores its record a moment after it creates the copy
-    co_await clusters.scheduler.sleep(3s);
-    other = co_await clusters.source_record(topic);
-  }
-  co_return other && other->is_copied() && other->source_topic_id == topic.destination_id;
-}
-
 // Another mirror creates its copy, then stores the topic record, and only then writes.
-Async<LoopCheck::Verdict> LoopCheck::run(std::optional<TopicRecord> record, const kafka::TopicConfig& config) {
+Async<LoopCheck::Verdict> LoopCheck::run(const MirrorTarget& target, std::optional<TopicRecord> record,
+                                         const kafka::TopicConfig& config) {
   constexpr auto record_patience = 30s;
   if (!record && has_settings_of_copy(config)) {
     const bool was_empty = co_await is_empty();
@@ -40,12 +23,12 @@ Async<LoopCheck::Verdict> LoopCheck::run(std::optional<TopicRecord> record, cons
       co_return Verdict::unknown;
   }
   if (!record) {
+    if (topic_.destination_partitions > 0) co_return Verdict::passes;
     const bool is_copy = co_await has_opposite_group();
     co_return is_copy ? Verdict::returns : Verdict::passes;
   }
-  if (returns_to(clusters_.destination.metadata().cluster_id, clusters_.config, topic_, record))
-    co_return Verdict::returns;
-  if (is_a_copy(record))
+  if (returns_to(target, clusters_.config, topic_, record)) co_return Verdict::returns;
+  if (is_a_copy(record) && topic_.destination_partitions == 0)
     log::info("copying a topic that is itself a copy", {{"mirror", clusters_.config.name},
                                                         {"topic", topic_.name},
                                                         {"of_cluster", record->source_cluster_id},

@@ -1,14 +1,10 @@
 #pragma once
 #include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/model/mirror_selection.hpp"
 
 // Recognises the topics that a mirror in the other direction has created at the source.
 namespace proxy {
-
-// After a promotion, mirrors may run in both directions, and each sees the other's copies of new topics. Between other
-// clusters, a mirror from a copy to its original is a failback by hand.
-Async<bool> is_original_at_destination(MirrorClusters& clusters, const SelectedTopic& topic,
-                                       std::optional<TopicRecord> source_record);
 
 // Keeps a topic from returning to a cluster that it has passed. Mirrors that copied each other's copies would never
 // end.
@@ -19,9 +15,9 @@ class LoopCheck {
   // `topic` is updated in place by its owner.
   LoopCheck(MirrorClusters& clusters, const SelectedTopic& topic) : clusters_(clusters), topic_(topic) {}
 
-  // Before the topic is created at the destination. `record` and `config` are the source topic's. `unknown` ends by
-  // itself within half a minute.
-  Async<Verdict> run(std::optional<TopicRecord> record, const kafka::TopicConfig& config);
+  // Before a topic without a record is created or used at the destination. `record` and `config` are the source
+  // topic's. `unknown` ends by itself within half a minute.
+  Async<Verdict> run(const MirrorTarget& target, std::optional<TopicRecord> record, const kafka::TopicConfig& config);
 
  private:
   Async<bool> is_empty();

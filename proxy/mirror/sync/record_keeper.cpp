@@ -82,16 +82,19 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
       (seen_record_->source_topic_id == topic_.id || seen_record_->destination_topic_id == topic_.destination_id))
     record.generation = seen_record_->generation;
   if (source_record && source_record->is_promoted()) record.generation = source_record->generation + 1;
-  record.is_chained = is_a_copy(source_record);
-  record.upstream = lineage_of(source_record);
-  record.initial_offsets = co_await gather(std::move(starts));
+  note_lineage(record, source_record);
+  const auto source_starts = co_await gather(std::move(starts));
+  record.initial_offsets = source_starts;
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
     if (copied[i] == 0) continue;
     record.is_adopted = true;
     record.initial_offsets[i] = 0;
   }
-  co_await plan_start(record, source, source_record);
+  if (record.is_adopted)
+    plan_adoption(record, source_record, source_starts);
+  else
+    co_await plan_start(record, source, source_record);
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   record.log_start_delay = clusters_.config.log_start_delay.value_or(0ms);
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
@@ -144,21 +147,28 @@ Async<> RecordKeeper::note_backfill(TopicRecord& planned, const kafka::TopicConf
   if (planned.state != TopicRecord::State::padding) planned.state = TopicRecord::State::backfilling;
 }
 
+void RecordKeeper::note_lineage(TopicRecord& record, const std::optional<TopicRecord>& source_record) const {
+  record.is_chained = is_a_copy(source_record);
+  record.upstream = lineage_of(source_record);
+  record.ancestors = ancestors_of(source_record);
+  std::erase(record.ancestors,
+             TopicRecord::Upstream{clusters_.destination.metadata().cluster_id, topic_.destination_name});
+}
+
+// A former source can become a copy without `reverse`, and a copy can get another source. What that source never had,
+// it has not deleted. A copy of another cluster keeps what the new source lacks now, because that source's record may
+// not be readable.
+void RecordKeeper::plan_adoption(TopicRecord& record, const std::optional<TopicRecord>& source_record,
+                                 const std::vector<std::int64_t>& source_starts) const {
+  if (source_record) record.history_ends = beginnings_of(*source_record);
+  if (!seen_record_ || seen_record_->destination_topic_id != topic_.destination_id) return;
+  record.history_ends = later_offsets(later_offsets(record.history_ends, seen_record_->history_ends), source_starts);
+  // The new source may have records from before the copy's beginning, as the first cluster of a chain does.
+  record.start_offsets = seen_record_->is_chained ? beginnings_of(*seen_record_) : seen_record_->start_offsets;
+}
+
 Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& source,
                                  const std::optional<TopicRecord>& source_record) {
-  if (record.is_adopted) {
-    // A former source can become a copy without `reverse`, and a copy can get another source.
-    if (source_record && source_record->source_topic_id == topic_.destination_id)
-      record.history_ends = source_record->start_offsets;
-    if (seen_record_ && seen_record_->destination_topic_id == topic_.destination_id) {
-      // The new source may have records from before the copy's beginning, as the first cluster of a chain does.
-      record.start_offsets = seen_record_->start_offsets;
-      if (record.start_offsets.empty() && seen_record_->is_chained)
-        record.start_offsets = seen_record_->initial_offsets;
-      if (record.history_ends.empty()) record.history_ends = seen_record_->history_ends;
-    }
-    co_return;
-  }
   const auto start = clusters_.config.start;
   if (!clusters_.late_topics.contains(topic_.name)) co_return;
   if (!begins_late(start, source, source_record, seen_record_, clusters_.destination.metadata().cluster_id)) {
@@ -166,7 +176,11 @@ Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& 
     co_return;
   }
   if (const auto problem = start_problem(start, clusters_.scheduler.timestamp())) throw FatalError(*problem);
-  record.start_offsets = co_await find_start_offsets(clusters_.source, topic_, start);
+  if (is_copied_again(start, seen_record_, topic_.id))
+    record.start_offsets = seen_record_->start_offsets;
+  else
+    record.start_offsets = co_await find_start_offsets(clusters_.source, topic_, start);
+  record.start_offsets.resize(std::min(record.start_offsets.size(), record.initial_offsets.size()));
   for (std::size_t i = 0; i < record.start_offsets.size(); ++i)
     record.initial_offsets[i] = std::max(record.initial_offsets[i], record.start_offsets[i]);
   if (!record.start_offsets.empty())
@@ -182,8 +196,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   auto& record = *record_;
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
-  record.is_chained = is_a_copy(source_record);
-  record.upstream = lineage_of(source_record);
+  note_lineage(record, source_record);
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

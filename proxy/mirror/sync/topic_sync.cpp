@@ -61,7 +61,6 @@ Async<> TopicSync::start_round() {
   // Without a topic, nothing else reads the records.
   if (topics_.empty() && clusters_.destination.metadata().topics.contains(records_topic_name))
     co_await clusters_.records.refresh();
-  abandon_backfills_without_source();
 }
 
 void TopicSync::start_due(const SelectedTopic& selected) {
@@ -82,32 +81,6 @@ void TopicSync::forget_deleted_topics() {
     topics_.erase(entry.first);
     return true;
   });
-}
-
-// The topic records are searched, because the topic may have been deleted while no instance was running.
-void TopicSync::abandon_backfills_without_source() {
-  const auto& config = clusters_.config;
-  std::map<std::string, int> orphans;
-  const auto& copies = clusters_.destination.metadata().topics;
-  for (const auto& [name, record] : clusters_.records.all()) {
-    if (!record || !is_backfill(record->state) || record->source_cluster_id != clusters_.source.metadata().cluster_id)
-      continue;
-    const auto& original = record->source_topic;
-    const auto listed = missed_listings_.find(original);
-    if ((listed != missed_listings_.end() && listed->second == 0) || name != config.topic_prefix + original ||
-        !matches(config.topics, original) || matches(config.exclude, original, true))
-      continue;
-    const auto copy = copies.find(name);
-    if (copy == copies.end() || copy->second.id != record->destination_topic_id) continue;
-    orphans[name] = orphaned_backfills_[name] + 1;
-    if (orphans[name] < listings_to_confirm) continue;
-    const SelectedTopic topic{original, name, 0, copy->second.partitions(), record->source_topic_id, copy->second.id};
-    tasks_.start("the backfill of " + name,
-                 [&] { return abandon_backfill(clusters_, topic, "the source topic was deleted"); });
-  }
-  for (const auto& entry : orphaned_backfills_)
-    if (!orphans.contains(entry.first)) tasks_.cancel("the backfill of " + entry.first);
-  orphaned_backfills_ = std::move(orphans);
 }
 
 std::shared_ptr<const TopicSettings> TopicSync::settings(const std::string& topic) const {

@@ -24,14 +24,12 @@ class TopicSync {
   Async<> start_round();
   void start_due(const SelectedTopic& selected);
   void forget_deleted_topics();
-  void abandon_backfills_without_source();
 
   MirrorClusters& clusters_;
   FindOwned find_owned_;
   std::optional<Selection> selection_;
   std::map<std::string, MirroredTopic> topics_;
-  std::map<std::string, int> missed_listings_;     // consecutive ones, by topic
-  std::map<std::string, int> orphaned_backfills_;  // by copy, the listings in which its source was missing
+  std::map<std::string, int> missed_listings_;  // consecutive ones, by topic
   Scheduler::Time next_listing_;
   ItemTasks tasks_;
 };

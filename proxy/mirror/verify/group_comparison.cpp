@@ -95,6 +95,7 @@ class GroupComparer {
       one.destination = proxy::offset_of(starts->second, one.partition.partition);
       if (one.source < 0 || one.source >= one.destination) continue;
       const auto log_start = co_await source_.offset(one.partition, kafka::OffsetSpec::log_start);
+      one.is_before_start = true;
       if (log_start < one.destination) result_.before_start.push_back(one);
     }
   }

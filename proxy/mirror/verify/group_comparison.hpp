@@ -9,14 +9,15 @@ struct GroupDifference {
   std::string group;
   TopicPartition partition;  // by source name
   std::int64_t source;
-  std::int64_t destination;  // -1: none
+  std::int64_t destination;      // -1: none
+  bool is_before_start = false;  // `destination` is the start of a late copy
 };
 
 struct GroupComparison {
   std::vector<kafka::Group> groups;  // the selected ones that have offsets for the topics at the source
   std::vector<GroupDifference> differences;
-  std::vector<std::string> unchecked;         // share groups whose offsets a cluster has no API for
-  std::vector<GroupDifference> before_start;  // `destination` is the start of a late copy, and `source` is before it
+  std::vector<std::string> unchecked;  // share groups whose offsets a cluster has no API for
+  std::vector<GroupDifference> before_start;
 };
 
 // By source topic, the `start_offsets` of its copy.

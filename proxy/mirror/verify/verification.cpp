@@ -18,7 +18,7 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
   const auto source_records = co_await load_records(source, config.name);
   std::erase_if(selected, [&](const SelectedTopic& topic) {
     const bool returns =
-        topic.destination_partitions == 0 && returns_to(destination.metadata().cluster_id, config, topic,
+        topic.destination_partitions == 0 && returns_to({destination.metadata().cluster_id, {}}, config, topic,
                                                         record_about(source_records, topic.name, topic.id));
     if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason));
     return returns;
@@ -53,13 +53,16 @@ Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& sourc
                                      const Topics& topics) {
   std::set<std::string> names, mirror_groups;
   std::chrono::seconds patience{0};
+  StartOffsets starts;
   for (const auto& [name, topic] : topics) {
     names.insert(name);
     if (!topic.is_promoted()) patience = std::chrono::seconds(7);  // two rounds of a running mirror
+    if (topic.record && !topic.is_promoted()) starts[name] = topic.record->start_offsets;
     if (topic.record) mirror_groups.insert(topic.record->mirror.group);
   }
   if (config.group.empty() && !mirror_groups.empty()) config.group = *mirror_groups.begin();
-  auto result = co_await compare_groups(config, source, destination, names, patience);
+  auto result = co_await compare_groups(config, source, destination, names, patience, starts);
+  std::ranges::copy(result.before_start, std::back_inserter(result.differences));
   std::erase_if(result.groups, [&](const kafka::Group& group) { return mirror_groups.contains(group.id); });
   // After a promotion, consumers continue at the destination.
   std::erase_if(result.differences, [&](const GroupDifference& one) {

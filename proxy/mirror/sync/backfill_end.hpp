@@ -1,0 +1,54 @@
+#pragma once
+#include "proxy/mirror/lifecycle/topic_records.hpp"
+#include "proxy/mirror/sync/item_tasks.hpp"
+
+// The end of a backfill. It needs only the destination, because a copy needs its replicas most when its source is gone.
+namespace proxy {
+
+// A backfill that does not advance for this long ends early.
+inline constexpr std::chrono::minutes backfill_stall_max{5};
+// How long after a record has changed the requests of other instances can arrive.
+inline constexpr auto backfill_request_age_max = TopicRecords::lease + kafka::transit_max;
+
+inline bool is_backfill(TopicRecord::State state) {
+  return state == TopicRecord::State::backfilling || state == TopicRecord::State::replicating;
+}
+
+void warn_of_early_end(const std::string& mirror, const std::string& topic, std::string_view reason);
+
+// Gives a copy its replicas back. Returns when enough are in sync, and at once if the copy has no backfill.
+Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::string mirror, std::string copy,
+                     std::string reason);
+
+// Ends the destination's backfills that nobody works on, whichever mirror has begun them: their source does not
+// respond, or their topic was deleted or excluded.
+class BackfillWatch {
+ public:
+  using Stuck = std::set<std::string>;
+
+  // It keeps the copies in `stuck` that lack replicas for a reason that needs the operator.
+  BackfillWatch(const config::Mirror& config, kafka::Client& destination, Stuck& stuck)
+      : config_(config), destination_(destination), stuck_(stuck), records_(destination, config.name) {}
+
+  // Runs until it is cancelled.
+  Async<> run();
+
+ private:
+  struct Watched {
+    TopicRecord::State state;
+    Scheduler::Time advanced_at;
+    std::int64_t copied = 0;  // the sum of the log end offsets
+  };
+
+  Async<> look();
+  Async<> watch(std::string copy, TopicRecord record);
+
+  const config::Mirror& config_;
+  kafka::Client& destination_;
+  Stuck& stuck_;
+  TopicRecords records_;
+  std::map<std::string, Watched> watched_;  // by copy
+  ItemTasks ends_{destination_.scheduler(), config_.name};
+};
+
+}  // namespace proxy
