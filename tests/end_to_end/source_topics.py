@@ -18,10 +18,10 @@ def records(count, label="record"):
     return [(f"key{index}".encode(), f"{label} {index}".encode()) for index in range(count)]
 
 
-def produce(cluster, topic, batch_records, transactional_id=None, **batch_options):
+def produce(cluster, topic, batch_records, transactional_id=None, partition=0, **batch_options):
     batch = kafka_batch.build(batch_records, **batch_options)
-    data = [{"name": topic, "partition_data": [{"index": 0, "records": batch}]}]
-    with cluster.connect(cluster.leaders(topic)[0]) as connection:
+    data = [{"name": topic, "partition_data": [{"index": partition, "records": batch}]}]
+    with cluster.connect(cluster.leaders(topic)[partition]) as connection:
         response = connection.call("Produce", 8, {"transactional_id": transactional_id, "topic_data": data})
     if response["responses"][0]["partition_responses"][0]["error_code"]:
         raise AssertionError(f"Produce failed: {response}")

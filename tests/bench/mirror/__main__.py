@@ -45,6 +45,7 @@ LOADS = {
     "merge-idle": distant_merge_loads.idle,
     "partitions-500": partial(partition_loads.scaling, partitions=500),
     "cluster": partition_loads.whole_cluster,
+    "offsets": partition_loads.trailing_offsets,
     "promote": cutover_load.promote,
     "partitions-5000": partial(partition_loads.scaling, partitions=5000),
 }

@@ -1,5 +1,6 @@
 """Loads whose cost grows with partitions and consumer groups."""
 
+import statistics
 import time
 
 from tests.bench.mirror.cluster import Topics
@@ -43,7 +44,7 @@ def _idle(bench: Harness, load: str, mirror: Mirror, seconds: int, target: str) 
     bench.row(load, mirror.name, result, target, Copy(seconds=seconds, cpu=cpu))
 
 
-def _follow_commits(bench: Harness, load: str, topics: Topics, offset: int) -> None:
+def _commit_and_await(bench: Harness, topics: Topics, offset: int) -> Copy:
     """Each topic has a group of the same name. The time counts from the last commit."""
     rows = [{"partition_index": index, "committed_offset": offset} for index in range(_PARTITIONS)]
     with bench.source.connect() as connection:
@@ -65,7 +66,11 @@ def _follow_commits(bench: Harness, load: str, topics: Topics, offset: int) -> N
             return True
 
         bench.poll(have_arrived)
-    cost = Copy(seconds=time.monotonic() - begin, cpu=bench.mirrorpid.cpu_seconds() - cpu)
+    return Copy(seconds=time.monotonic() - begin, cpu=bench.mirrorpid.cpu_seconds() - cpu)
+
+
+def _follow_commits(bench: Harness, load: str, topics: Topics, offset: int) -> None:
+    cost = _commit_and_await(bench, topics, offset)
     bench.row(load, bench.mirrorpid.name, f"{cost.seconds:.1f} s", "5 s", cost)
 
 
@@ -87,6 +92,24 @@ def whole_cluster(bench: Harness, load: str) -> None:
         _idle(bench, f"{load}: idle with groups", ours, bench.scaled(15), "2 %, 20 KB/s")
     _, cost = bench.run("verify", bench.relayed, topics)
     bench.row(f"{load}: verify", ours.name, f"{cost.seconds:.1f} s", "15 s", cost)
+
+
+def trailing_offsets(bench: Harness, load: str) -> None:
+    """Each partition gets a record before each commit. The pauses spread the commits over the 3 s between two syncs."""
+    topics, ours, offset = _create(bench, load, 2000), bench.mirrorpid, _RECORDS
+    for setting in ("off", "on"):
+        with ours.copying(bench.relayed, topics, "--groups", f"{load}-.*", "--hold-offsets", setting):
+            bench.watch(ours, topics, bench.source.end_offsets(topics))
+            costs = []
+            for number in range(11):
+                time.sleep(0.3 * number)
+                bench.source.append(topics, [batch(1, 100)])
+                offset += 1
+                costs.append(_commit_and_await(bench, topics, offset))
+        seconds = [cost.seconds for cost in costs[1:]]  # the first includes the mirror's start
+        result = f"median {statistics.median(seconds):.1f} s, longest {max(seconds):.1f} s"
+        total = Copy(seconds=sum(seconds), cpu=sum(cost.cpu for cost in costs[1:]))
+        bench.row(f"{load}: hold_offsets {setting}", ours.name, result, "3 s more than with off", total)
 
 
 def scaling(bench: Harness, load: str, partitions: int) -> None:

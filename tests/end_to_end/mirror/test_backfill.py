@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from tests.end_to_end import copying, kafka, released
+from tests.end_to_end import admin, copying, kafka, released
 from tests.end_to_end.mirror import compacted_topics, histories
 from tests.support.process import Process, temporary_directory, wait_until
 
@@ -45,6 +45,8 @@ class Backfill:
         self.assertEqual(record["state"], "backfilling")
         return {row["partition"]: row["brokers"] for row in record["replicas"]["assignment"]}
 
+
+class WholeBackfill(Backfill):
     def test_the_trial_and_the_dry_run_predict_the_backfill(self):
         self.create("predicted")
         output = self.succeed("mirror", "predicted", "--dry-run", "--trial", "--format", "json")
@@ -83,12 +85,68 @@ class Backfill:
         self.assertEqual(after, before)
 
 
-class BackfillOnKafka36(Backfill, unittest.TestCase):
+class BackfillOnKafka36(WholeBackfill, unittest.TestCase):
     version = "3.6.2"  # asks for min.insync.replicas even of a single replica
 
 
-class BackfillOnKafka44(Backfill, unittest.TestCase):
+class BackfillOnKafka44(WholeBackfill, unittest.TestCase):
     version = "4.4.0"
+
+
+class BrokerFailures(Backfill, unittest.TestCase):
+    """The added brokers are no controllers, so they may be stopped."""
+
+    version = "4.4.0"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.source.create_topic("first")
+        copying.run("mirror", cls.source, cls.destination, "first", "--once")  # places the mirror's own topics
+        cls.destination.add(4)
+
+    def reassign(self, topic, nodes):
+        plan = temporary_directory("mirror-") / "plan.json"
+        partitions = [{"topic": topic, "partition": index, "replicas": nodes} for index in (0, 1)]
+        plan.write_text(json.dumps({"version": 1, "partitions": partitions}))
+        options = ("--bootstrap-server", self.destination.bootstrap[0], "--execute", "--reassignment-json-file", plan)
+        self.destination.tool("ReassignPartitionsCommand", *options)
+        wait_until(lambda: list(self.replicas(topic).values()) == [nodes] * 2, TIMEOUT, "the reassignment")
+
+    def test_a_retired_broker_is_not_assigned_again(self):
+        self.destination.add(5)
+        self.interrupt_backfill("moved")
+        self.reassign("moved", [4])
+        self.destination.remove(5)
+        self.succeed("mirror", "moved", "--once")
+        self.assertTrue(histories.is_restored(self.destination, "moved"))
+        self.assertTrue(all(4 in nodes and 5 not in nodes for nodes in self.replicas("moved").values()))
+        self.succeed("verify", "moved")
+
+    def test_the_remedy_for_a_lost_only_replica_works(self):
+        self.interrupt_backfill("lost")
+        self.reassign("lost", [4])
+        self.destination.stop(4)
+        self.addCleanup(self.destination.start, 4)
+        code, output = copying.run("failover", self.source, self.destination, "lost", "--yes", "--timeout", "5s")
+        self.assertEqual((code, "--election-type unclean" in output), (1, True), output)
+        election = {"election_type": 1, "topic_partitions": [{"topic": "lost", "partitions": [0, 1]}]}
+        admin.call(self.destination, "ElectLeaders", 1, election)
+        self.succeed("failover", "lost", "--yes")
+        self.assertEqual(compacted_topics.topic_record(self.destination, "lost")["state"], "promoted")
+
+
+class FollowerDown(Backfill, unittest.TestCase):
+    version = "3.9.2"
+
+    def test_a_backfill_ends_as_an_under_replicated_copy(self):
+        self.interrupt_backfill("short")
+        (idle,) = sorted(set(self.destination.nodes) - set(self.destination.leaders("short").values()))[-1:]
+        self.destination.stop(idle)
+        self.addCleanup(self.destination.start, idle)
+        self.assertIn("may be at wrong offsets", self.succeed("failover", "short", "--yes"))
+        self.assertEqual(histories.in_sync_counts(self.destination, "short"), [2, 2])
+        self.assertEqual(admin.configs(self.destination, "short")["min.insync.replicas"], "2")
 
 
 class ThreeSites(unittest.TestCase):

@@ -1,0 +1,97 @@
+"""What a mirror may write to and delete, between clusters whose copies have three replicas."""
+
+import json
+import time
+import unittest
+
+from tests.end_to_end import admin, copying, kafka, released, source_topics
+from tests.end_to_end.mirror import compacted_topics
+from tests.end_to_end.versions import long_only
+from tests.support.process import Process, temporary_directory
+
+TIMEOUT = 180
+
+
+def write(cluster, topic, count):
+    source_topics.produce(cluster, topic, [(None, b"value")] * count, timestamp=int(time.time() * 1000))
+
+
+@long_only
+class Lineage(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        copies = {"default.replication.factor": 3, "min.insync.replicas": 2}
+        cls.a, cls.b, cls.c = (
+            kafka.Cluster("4.4.0"),
+            kafka.Cluster("3.9.2", nodes=3, extra=copies),
+            kafka.Cluster("4.4.0", nodes=3, extra=copies),
+        )
+        kafka.start_all([cls.a, cls.b, cls.c])
+        for cluster in (cls.a, cls.b, cls.c):
+            cls.addClassCleanup(cluster.close)
+
+    def expect(self, code, command, source, destination, *arguments):
+        actual, output = copying.run(command, source, destination, *arguments)
+        self.assertEqual(actual, code, output)
+        return output
+
+    def create(self, topic):
+        self.a.create_topic(topic, configs={"retention.ms": 86_400_000})
+        write(self.a, topic, 100)
+
+    def test_an_original_does_not_become_the_copy_of_its_copy(self):
+        self.create("ring-orders")
+        self.expect(0, "mirror", self.a, self.b, "ring-.*", "--once")
+        settings = admin.configs(self.a, "ring-orders")
+        self.assertIn("has the original", self.expect(0, "mirror", self.b, self.a, "ring-.*", "--dry-run"))
+        self.b.delete_records("ring-orders", 50)
+        for is_promoted in (False, True):
+            if is_promoted:
+                self.expect(0, "failover", self.a, self.b, "ring-.*", "--yes")
+            _, output = copying.run("mirror", self.b, self.a, "ring-.*", "--once", "--follow-log-start", "on")
+            self.assertIn("left out", output)
+            self.assertEqual(self.a.start_offset("ring-orders", 0), 0)
+            self.assertEqual(admin.configs(self.a, "ring-orders"), settings)
+
+    def test_the_last_history_stays_and_a_group_before_the_start_is_moved_there(self):
+        self.create("late")
+        admin.commit(self.a, "slow", "late", {0: 10})
+        late = ("late", "--groups", "slow")
+        self.expect(0, "mirror", self.a, self.b, *late, "--once", "--start", "latest")
+        write(self.a, "late", 50)
+        self.expect(0, "mirror", self.a, self.c, "late", "--once")
+        self.expect(0, "mirror", self.a, self.b, *late, "--once")
+        self.assertIn("its copy began late, at 100", self.expect(3, "verify", self.a, self.b, *late))
+        self.assertIn("group slow is at offset 10", self.expect(0, "failover", self.a, self.b, "late", "--yes"))
+        self.assertEqual(admin.committed(self.b, "slow", "late"), {0: 100})
+        self.expect(0, "mirror", self.b, self.c, "late", "--once", "--follow-log-start", "on")
+        self.assertEqual(self.c.start_offset("late", 0), 0)
+        self.assertGreaterEqual(self.c.end_offset("late", 0), 150)
+
+    def test_a_released_copy_leaves_its_source_alone_also_with_release_0_4(self):
+        self.create("staged")
+        settings = admin.configs(self.a, "staged")
+        self.expect(0, "mirror", self.a, self.c, "staged", "--once")
+        output = self.expect(0, "release", self.a, self.c, "staged", "--yes", "--format", "json")
+        self.assertEqual(json.loads(output.splitlines()[-1])["result"], "done")
+        self.assertEqual(admin.configs(self.c, "staged")["retention.ms"], "86400000")
+        write(self.c, "staged", 5)
+        write(self.a, "staged", 10)
+        self.assertIn("it was released", self.expect(3, "reverse", self.c, self.a, "staged", "--recopy", "--yes"))
+
+        record = compacted_topics.topic_record(self.c, "staged")
+        for command in (("mirror", self.a, self.c, "--once"), ("reverse", self.c, self.a, "--recopy", "--yes")):
+            arguments = copying.command(*command, "staged")[1:]
+            old = Process([released.program(released.V0_4), *arguments], temporary_directory("mirror-") / "log")
+            self.addCleanup(old.kill)
+            self.assertNotEqual(old.wait(TIMEOUT), 0, old.log())
+        self.assertEqual(compacted_topics.topic_record(self.c, "staged"), record)
+        self.assertEqual((admin.configs(self.a, "staged"), self.a.end_offset("staged", 0)), (settings, 110))
+
+        self.c.delete_topic("staged")
+        self.expect(0, "mirror", self.a, self.c, "staged", "--once")
+        self.expect(0, "verify", self.a, self.c, "staged")
+
+
+if __name__ == "__main__":
+    unittest.main()
