@@ -10,7 +10,7 @@ _TIMEOUT = 300  # seconds
 
 def three_brokers():
     """All are controllers, so that each can stop."""
-    extra = {"default.replication.factor": 3, "min.insync.instances": 2}
+    extra = {"default.replication.factor": 3, "min.insync.replicas": 2}
     return DefaultCluster("4.4.0", nodes=3, controllers=3, extra=extra)
 
 

@@ -14,7 +14,7 @@ SWITCHES = int(os.environ.get("MIRRORPID_SWITCHES", "10"))
 @long_only
 class Order(SwitchCase):
     def test_no_record_of_20_java_producers_and_the_other_clients_is_lost_doubled_or_out_of_order(self):
-        extra = {"default.replication.factor": 3, "min.insync.instances": 2, "broker.session.timeout.ms": 60_000}
+        extra = {"default.replication.factor": 3, "min.insync.replicas": 2, "broker.session.timeout.ms": 60_000}
         # A partition's old leader is either missing in the new cluster, or a follower there.
         clusters = (SwitchCluster("4.4.0", extra, node_ids=ids) for ids in ([1, 2, 3], [2, 3, 4]))
         active, standby = self.start_clusters(*clusters)
