@@ -10,6 +10,7 @@
 #include "proxy/mirror/cutover/instances.hpp"
 #include "proxy/mirror/cutover/operations.hpp"
 #include "proxy/mirror/cutover/record_file.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -49,6 +50,7 @@ TopicRecord reversing(const assessment::Facts& facts, const TopicFacts& topic,
   record.history_ends = promoted.start_offsets;
   record.start_offsets = promoted.history_ends;
   record.mirror = mirror;
+  note_lineage(record, {facts.destination.id, topic.topic.destination_name}, promoted);
   for (std::int32_t i = 0; i < topic.topic.destination_partitions; ++i)
     record.reversed_at.offsets.push_back(*topic.partitions[static_cast<std::size_t>(i)].destination_end);
   record.reversed_at.timestamp = promoted.cutover.timestamp;

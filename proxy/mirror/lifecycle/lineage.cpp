@@ -27,6 +27,14 @@ std::vector<TopicRecord::Upstream> ancestors_of(const std::optional<TopicRecord>
   return ancestors;
 }
 
+void note_lineage(TopicRecord& record, const TopicRecord::Upstream& copy,
+                  const std::optional<TopicRecord>& source_record) {
+  record.is_chained = is_a_copy(source_record);
+  record.upstream = lineage_of(source_record);
+  record.ancestors = ancestors_of(source_record);
+  std::erase(record.ancestors, copy);
+}
+
 bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const SelectedTopic& topic,
                 const std::optional<TopicRecord>& source_record) {
   const auto is_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == topic.name; };

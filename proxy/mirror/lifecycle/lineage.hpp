@@ -11,6 +11,10 @@ std::vector<TopicRecord::Upstream> lineage_of(const std::optional<TopicRecord>& 
 // Those that it descends from through a promotion, of itself or of a topic in its lineage.
 std::vector<TopicRecord::Upstream> ancestors_of(const std::optional<TopicRecord>& record);
 
+// Notes in the record of `copy` where its source comes from.
+void note_lineage(TopicRecord& record, const TopicRecord::Upstream& copy,
+                  const std::optional<TopicRecord>& source_record);
+
 // The topic under the copy's name at the destination.
 struct MirrorTarget {
   std::string cluster_id;

@@ -82,7 +82,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
       (seen_record_->source_topic_id == topic_.id || seen_record_->destination_topic_id == topic_.destination_id))
     record.generation = seen_record_->generation;
   if (source_record && source_record->is_promoted()) record.generation = source_record->generation + 1;
-  note_lineage(record, source_record);
+  note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
   const auto source_starts = co_await gather(std::move(starts));
   record.initial_offsets = source_starts;
   const auto copied = co_await gather(std::move(ends));
@@ -147,14 +147,6 @@ Async<> RecordKeeper::note_backfill(TopicRecord& planned, const kafka::TopicConf
   if (planned.state != TopicRecord::State::padding) planned.state = TopicRecord::State::backfilling;
 }
 
-void RecordKeeper::note_lineage(TopicRecord& record, const std::optional<TopicRecord>& source_record) const {
-  record.is_chained = is_a_copy(source_record);
-  record.upstream = lineage_of(source_record);
-  record.ancestors = ancestors_of(source_record);
-  std::erase(record.ancestors,
-             TopicRecord::Upstream{clusters_.destination.metadata().cluster_id, topic_.destination_name});
-}
-
 // A former source can become a copy without `reverse`, and a copy can get another source. What that source never had,
 // it has not deleted. A copy of another cluster keeps what the new source lacks now, because that source's record may
 // not be readable.
@@ -196,7 +188,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   auto& record = *record_;
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
-  note_lineage(record, source_record);
+  note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

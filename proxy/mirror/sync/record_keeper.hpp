@@ -49,7 +49,6 @@ class RecordKeeper {
 
  private:
   Async<> note_backfill(TopicRecord& planned, const kafka::TopicConfig& destination);
-  void note_lineage(TopicRecord& record, const std::optional<TopicRecord>& source_record) const;
   void plan_adoption(TopicRecord& record, const std::optional<TopicRecord>& source_record,
                      const std::vector<std::int64_t>& source_starts) const;
   Async<> plan_start(TopicRecord& record, const kafka::TopicConfig& source,
