@@ -210,7 +210,7 @@ int run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::
               {{"mirror", copy.name}, {"records", std::to_string(status.total.returning)}});
   const auto* how = was_interrupted ? "ended before all was copied" : "ended";
   if (is_well && status.outcome == MirrorOutcome::copied) how = "all is copied";
-  if (is_well && status.outcome == MirrorOutcome::copied_committed) how = "all committed records are copied";
+  if (is_well && status.outcome == MirrorOutcome::copied_committed) how = "copied, except what the warnings name";
   log::info(how, {{"mirror", copy.name},
                   {"records", std::to_string(status.total.records)},
                   {"stopped_partitions", std::to_string(stopped)},

@@ -136,7 +136,7 @@ MergeReport report_of(const std::vector<inspect::PartitionVerdict>& verdicts) {
     records += verdict.counts.records;
     excused += verdict.counts.skipped + verdict.counts.expired + verdict.counts.compacted;
   }
-  text += differences > 0 ? fmt::format("{} differences", differences)
+  text += differences > 0 ? fmt::format("{} difference{}", differences, differences == 1 ? "" : "s")
                           : fmt::format("{} records once and in order", records);
   text += excused > 0 ? fmt::format(", {} not judged\n", excused) : "\n";
   return {text, {{"partitions", std::move(partitions)}}, differences == 0};

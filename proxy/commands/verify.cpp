@@ -10,6 +10,7 @@
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
+#include "proxy/mirror/cutover/run.hpp"
 #include "proxy/mirror/verify/verification.hpp"
 
 namespace proxy {
@@ -85,7 +86,7 @@ int compare_topics(EventLoop& loop, kafka::Client& source, kafka::Client& destin
       loop.run(verification::verify_mirror(command.mirror, source, destination, observer));
   if (format == Format::text) {
     print_text(groups);
-    print(differences == 0 ? "the same" : fmt::format("{} differences", differences));
+    print(differences == 0 ? "the same" : cutover::count_of(static_cast<std::size_t>(differences), "difference"));
   } else if (command.mirror.groups.empty()) {
     print(boost::json::serialize(rows));
   } else {

@@ -1,4 +1,4 @@
-add_library(standby_run OBJECT operator_walk.cpp pipeline.cpp random_run.cpp)
+add_library(standby_run OBJECT operator_walk.cpp walk_events.cpp pipeline.cpp random_run.cpp)
 target_link_libraries(standby_run PUBLIC standby)
 target_precompile_headers(standby_run REUSE_FROM kafka_client_lib)
 

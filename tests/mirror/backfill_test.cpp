@@ -265,6 +265,17 @@ TEST_CASE("a backfill gives the replicas back when its topic is deleted or exclu
   CHECK(pair.has_logged("the backfill ends early"));
 }
 
+TEST_CASE("a short run ends the backfill of a topic that no instance selects any more") {
+  History pair;
+  pair.start_backfill();
+  pair.mirror.reset();
+  pair.run_for(1min);
+  pair.a.create_topic("other", 1, 1);
+  pair.forth.config.exclude = {"orders"};
+  CHECK(pair.copy_once(pair.forth) == 0);
+  pair.check_restored();
+}
+
 TEST_CASE("no backfill begins while a broker of the copy is down") {
   History pair;
   pair.b.create_topic("orders", 2, 3);

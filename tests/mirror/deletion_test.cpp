@@ -97,8 +97,9 @@ TEST_CASE("records that were deleted from a copy are not put down to its retenti
   pair.b.delete_records(orders, 90);
   pair.expect_status({"records_deleted"});
   CHECK(pair.verify(pair.forth) == 3);
-  CHECK_THAT(pair.expect(3, Verb::promote, pair.forth),
-             mentions(*pair.forth.config.follow_log_start ? "delete it at the destination" : "Only then remove it"));
+  CHECK_THAT(
+      pair.expect(3, Verb::promote, pair.forth),
+      mentions(*pair.forth.config.follow_log_start ? "delete it at the destination" : "Only if nobody needs them"));
 
   pair.b.delete_topic("orders");
   REQUIRE(pair.has_copy(pair.a, pair.b));

@@ -164,6 +164,25 @@ TEST_CASE("a whole copy keeps the last history when a late one becomes its sourc
   CHECK_THAT(pair.status(onward).text, !mentions("delete it at the destination"));
 }
 
+TEST_CASE("a copy that ends before its new source begins is not taken over, so no release can empty it") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders();
+  REQUIRE(pair.copy_once(route(pair.a, c)) == 0);
+  pair.fill(pair.a, orders, 10);
+  pair.forth.config.start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  pair.fill(pair.a, orders, 10);
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  auto onward = route(pair.b, c);
+  onward.config.follow_log_start = true;
+  pair.mirror = start_mirror(pair, onward);
+  pair.run_for(3min);
+  CHECK(c.read(orders).size() == 10);
+  CHECK(pair.record(c, "orders").value().source_cluster_id == "a");
+  CHECK(pair.has_logged("Only if nobody needs them"));
+}
+
 TEST_CASE("a failover sets a group that is before a late copy to its start, and verify does not call it in sync") {
   Pair pair;
   start_late(pair);

@@ -59,6 +59,36 @@ TEST_CASE("a copy does not return although its mirror has a group of its own, or
   CHECK(user_topics(pair.b) == Codes{"a.orders"});
 }
 
+TEST_CASE("one of two sites that mirror each other with a pattern fails over, and is reversed with that pattern") {
+  Pair pair;
+  pair.create_orders();
+  pair.b.create_topic("own", 1, 1);
+  pair.fill(pair.b, {"own", 0}, 10);
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  REQUIRE(pair.copy_once(pair.back) == 0);
+  pair.a.stop();
+  CHECK_THAT(pair.expect(0, Verb::failover, pair.forth), mentions("own is left out: it is not a copy"));
+  pair.a.start();
+  pair.expect(0, Verb::reverse, pair.back);
+  CHECK(pair.state(pair.a, "orders") == State::mirroring);
+  CHECK(pair.b.accepts_writes(app, {"own", 0}));
+}
+
+TEST_CASE("a topic that `reverse` has just made a copy does not return to the cluster that it first came from") {
+  Pair pair;
+  auto& c = pair.add(named("c"));
+  pair.create_orders();
+  REQUIRE(pair.copy_once(pair.forth) == 0);
+  pair.expect(0, Verb::failover, pair.forth);
+  REQUIRE(pair.copy_once(route(pair.b, c)) == 0);
+  pair.expect(0, Verb::promote, route(pair.b, c));
+  pair.expect(0, Verb::reverse, route(c, pair.b));
+  pair.mirror = start_mirror(pair, pair.back);
+  pair.run_for(1min);
+  CHECK(pair.has_logged("would return there"));
+  CHECK_FALSE(pair.record(pair.a, "orders"));
+}
+
 TEST_CASE("a copy that is named is restored to its source under a prefix") {
   Pair pair;
   pair.create_orders();
@@ -123,7 +153,7 @@ TEST_CASE("a source that returns with a new id is named, and the remedies lead b
   CHECK_FALSE(pair.has_logged("another producer"));
 
   pair.expect(0, Verb::failover, pair.forth);
-  CHECK_THAT(pair.expect(3, Verb::recopy, pair.back), mentions("delete the topic there and repeat the command"));
+  CHECK_THAT(pair.expect(3, Verb::recopy, pair.back), mentions("Only if nobody needs them, delete the topic"));
   pair.a.delete_topic("orders");
   pair.expect(0, Verb::recopy, pair.back);
   CHECK(has_all_records(pair.b, pair.a, "orders"));

@@ -3,17 +3,8 @@
 #include <fmt/format.h>
 
 namespace standby {
-namespace {
 
 using namespace std::chrono_literals;
-
-constexpr const char *user = "User:admin", *side_topic = "side";
-
-TopicPartition side() {
-  return {side_topic, 0};
-}
-
-}  // namespace
 
 OperatorWalk::OperatorWalk(World& world, std::vector<Cluster*> clusters, std::map<std::string, int>& counts)
     : world_(world), clusters_(std::move(clusters)), counts_(counts), live_(&any_cluster()) {}
@@ -23,23 +14,24 @@ Cluster& OperatorWalk::any_cluster(const Cluster* other_than) {
     if (auto* cluster = clusters_[world_.clock.random() % clusters_.size()]; cluster != other_than) return *cluster;
 }
 
-Route OperatorWalk::route_between(Cluster& from, Cluster& to) const {
+Route OperatorWalk::route_between(Cluster& from, Cluster& to) {
   auto path = route(from, to);
   path.config.topics = {topics};
   path.config.group = "mirrorpid-side-" + to.options().name;
   path.config.acls = false;
+  if (one_in(3)) path.skew = world_.clock.between(0s, 22min) - 11min;
   return path;
 }
 
 void OperatorWalk::run() {
   live_->create_topic(side_topic, 1, live_->options().default_replication_factor);
-  for (int i = 0; i < 20; ++i) write();
+  for (int i = 0; i < 20; ++i) write(*live_);
   for (auto* copy : clusters_)
-    if (copy != live_ && !one_in(4)) start_any_mirror(*live_, *copy);
-  for (int i = 0; i < 10; ++i) {
+    if (copy != live_) one_in(3) ? abandon_backfill(*copy) : start_any_mirror(*live_, *copy);
+  for (int i = 0; i < 15; ++i) {
     world_.run_for(world_.clock.between(0s, one_in(2) ? 3s : 40s));
     check();
-    step();
+    one_in(3) ? event() : step();
   }
   world_.run_for(40s);
   check();
@@ -55,24 +47,40 @@ void OperatorWalk::step() {
     case 2: return command(Verb::failover, from, to);
     case 3: return command(Verb::reverse, from, to);
     case 4: return command(one_in(2) ? Verb::release : Verb::reverse, from, to);
-    case 5: return follow_remedy(from, to);
-    case 6: return one_in(2) ? delete_oldest_records() : stop_for_a_while(from);
+    case 5:
+    case 6: return follow_remedy(from, to);
     case 7:
       if (!mirrors_.empty()) mirrors_.erase(mirrors_.begin());
       return;
     case 8:
-    case 9: return write();
+    case 9: return write(*live_);
+    case 10: return abandon_backfill(any_cluster(live_));
     default: return start_any_mirror(from, to);
   }
 }
 
-void OperatorWalk::write() {
+void OperatorWalk::write(Cluster& cluster) {
   const auto key = "s" + std::to_string(++records_);
-  if (const auto offset = live_->produce(user, side(), {{world_.clock.timestamp(), key, "v"}})) {
-    written_[key] = *offset;
-    live_->append_aborted(side(), one_in(20) ? 11'000 : 1);
+  if (const auto offset = cluster.produce(user, side(), {{world_.clock.timestamp(), key, "v"}})) {
+    written_[key] = {*offset};
+    if (&cluster == live_) cluster.append_aborted(side(), one_in(20) ? 11'000 : 1);
   }
-  originals_[live_->options().name] = look_at(*live_);
+  if (&cluster == live_ || originals_.contains(cluster.options().name))
+    originals_[cluster.options().name] = look_at(cluster);
+}
+
+// The mirror is killed while the copy has one replica.
+void OperatorWalk::abandon_backfill(Cluster& to) {
+  if (to.has_topic(side_topic)) return;
+  auto path = route_between(*live_, to);
+  path.config.backfill = config::Backfill::always;
+  world_.note("the operator starts a backfill at " + to.id());
+  const auto mirror = start_mirror(world_, path);
+  const auto is_shrunk = [&] {
+    return to.has_topic(side_topic) && world_.state(to, side_topic) == State::backfilling &&
+           to.replicas(side()).size() == 1;
+  };
+  counts_["interrupted backfills"] += world_.run_until(is_shrunk, 20s) ? 1 : 0;
 }
 
 void OperatorWalk::start_any_mirror(Cluster& from, Cluster& to) {
@@ -87,16 +95,18 @@ void OperatorWalk::start_any_mirror(Cluster& from, Cluster& to) {
   if (one_in(2)) path.config.backfill = config::Backfill::always;
   world_.note(fmt::format("the operator starts {} {}", path.copy().kind(), path.config.name));
   mirrors_.push_back(start_mirror(world_, path));
+  if (one_in(4)) disturb_links(*mirrors_.back());
 }
 
 // The operator has asked for what a command does to an original.
 void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
-  if (verb == Verb::reverse && &to == live_) return;
+  if ((verb == Verb::reverse || verb == Verb::recopy) && &to == live_) return;
   const bool was_copy = to.has_topic(side_topic) && proxy::is_a_copy(world_.record(to, side_topic));
   auto path = route_between(from, to);
   path.config.topics = {"sid[e]"};
   counts_["commands of the walk that succeed"] += world_.run(verb, path).exit_code == 0 ? 1 : 0;
   world_.run_for(2s);
+  if (verb == Verb::recopy) accept_change(to);
   for (auto* cluster : {&from, &to}) {
     const auto record = cluster->has_topic(side_topic) ? world_.record(*cluster, side_topic) : std::nullopt;
     const auto& name = cluster->options().name;
@@ -105,48 +115,69 @@ void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
     else if (record || originals_.contains(name))
       originals_[name] = look_at(*cluster);
   }
-  if (was_copy && verb != Verb::release && originals_.contains(to.options().name)) live_ = &to;
+  if (was_copy && verb != Verb::release && originals_.contains(to.options().name)) {
+    live_ = &to;
+    for (auto& entry : written_) entry.second.is_lost_at_live = false;
+  }
 }
 
+// Takes one of the things that `status` advises. A deletion may lose records only if the advice has said so.
 void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
-  const auto text = world_.status(route_between(from, to)).text;
-  if (text.find("To copy the topic again, delete it at the destination") == std::string::npos ||
-      !to.has_topic(side_topic) || originals_.contains(to.options().name))
-    return;
+  auto path = route_between(from, to);
+  path.config.topics = {"sid[e]"};
+  const auto text = world_.status(path).text;
+  std::vector<std::function<void()>> remedies;
+  const auto offer = [&](std::string_view words, std::function<void()> remedy) {
+    if (text.find(words) != std::string::npos) remedies.push_back(std::move(remedy));
+  };
+  const auto remove = [&](bool was_warned) {
+    if (&to == live_ || !to.has_topic(side_topic)) return;
+    world_.note("the operator deletes the topic at " + to.id());
+    to.delete_topic(side_topic);
+    originals_.erase(to.options().name);
+    if (was_warned) accept_change(to);
+  };
+  offer("delete it at the destination", [&] { remove(false); });
+  offer("delete the topic at the destination", [&] { remove(text.find("Only if nobody needs") != std::string::npos); });
+  offer("`mirrorpid release`", [&] { command(Verb::release, from, to); });
+  offer("`mirrorpid failover` makes", [&] { command(Verb::failover, from, to); });
+  offer("`mirrorpid reverse` to this destination", [&] { command(Verb::reverse, from, to); });
+  offer("`mirrorpid reverse` with --from and --to swapped", [&] { command(Verb::reverse, to, from); });
+  offer("repeat it with --recopy", [&] { command(Verb::recopy, from, to); });
+  offer("repeat `mirrorpid promote`", [&] { command(Verb::promote, from, to); });
+  offer("--cancel", [&] { command(Verb::cancel, from, to); });
+  offer("Start `mirrorpid mirror`", [&] { start_any_mirror(from, to); });
+  offer("Swap the source and the destination", [&] { start_any_mirror(to, from); });
+  if (remedies.empty()) return;
   ++counts_["remedies followed"];
-  world_.note("the operator deletes the copy at " + to.id());
-  to.delete_topic(side_topic);
-}
-
-// Copies may follow that, and lose all earlier offsets.
-void OperatorWalk::delete_oldest_records() {
-  const auto before = std::min(live_->log_start(side()) + 4, live_->high_watermark(side()));
-  live_->delete_records(side(), before);
-  std::erase_if(written_, [before](const auto& entry) { return entry.second < before; });
-  originals_[live_->options().name] = look_at(*live_);
-}
-
-void OperatorWalk::stop_for_a_while(Cluster& cluster) {
-  const bool is_whole = one_in(2);
-  is_whole ? cluster.stop() : cluster.stop_broker(1);
-  world_.run_for(one_in(3) ? 7min : 20s);
-  is_whole ? cluster.start() : cluster.start_broker(1);
+  remedies[world_.clock.random() % remedies.size()]();
 }
 
 OperatorWalk::Original OperatorWalk::look_at(const Cluster& cluster) {
   return {cluster.topic_config(side_topic).values, cluster.log_start(side()), cluster.log_end(side())};
 }
 
+std::set<std::string> OperatorWalk::kept_keys() const {
+  std::set<std::string> kept;
+  for (const auto* cluster : clusters_)
+    if (cluster->has_topic(side_topic))
+      for (const auto& record : cluster->read(side())) kept.insert(record.key.value_or(""));
+  return kept;
+}
+
 void OperatorWalk::check() {
-  std::set<std::optional<std::string>> kept;
   for (const auto* cluster : clusters_) {
     if (!cluster->has_topic(side_topic)) continue;
-    for (const auto& record : cluster->read(side())) kept.insert(record.key);
+    // A promotion may restore the operator's short retention, which was the last that the mirror saw.
+    if (cluster->topic_config(side_topic).value("retention.ms") == short_retention_ms &&
+        originals_.contains(cluster->options().name))
+      accept_change(*cluster);
     const auto original = originals_.find(cluster->options().name);
     if (original == originals_.end()) continue;
     require(original->second == look_at(*cluster) && !proxy::is_a_copy(world_.record(*cluster, side_topic)),
             "a mirror has changed the original at " + cluster->id());
   }
+  const auto kept = kept_keys();
   for (const auto& entry : written_)
     require(kept.contains(entry.first), "the last copy of " + entry.first + " is gone");
 }

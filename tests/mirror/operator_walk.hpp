@@ -4,7 +4,8 @@
 namespace standby {
 
 // An operator who mixes mirrors in any direction, late starts, backfills, merges and commands on the topic `side`, and
-// follows printed remedies word for word. A command may refuse or fail: only the invariants count.
+// follows printed remedies word for word, while brokers, links and topics fail. A command may refuse or fail: only the
+// invariants count.
 class OperatorWalk {
  public:
   static constexpr const char* topics = "side.*";
@@ -22,17 +23,38 @@ class OperatorWalk {
     bool operator==(const Original&) const = default;
   };
 
+  // A record that some cluster must have.
+  struct Written {
+    std::int64_t offset;
+    bool is_lost_at_live = false;  // so a deletion there does not concern it
+  };
+
+  static constexpr const char *user = "User:admin", *side_topic = "side", *short_retention_ms = "1000";
+  static TopicPartition side() { return {side_topic, 0}; }
+
   bool one_in(std::uint32_t count) { return world_.clock.random() % count == 0; }
   Cluster& any_cluster(const Cluster* other_than = nullptr);
-  Route route_between(Cluster& from, Cluster& to) const;
+  Route route_between(Cluster& from, Cluster& to);
   void step();
-  void write();
+  void write(Cluster& cluster);
   void start_any_mirror(Cluster& from, Cluster& to);
   void command(Verb verb, Cluster& from, Cluster& to);
   void follow_remedy(Cluster& from, Cluster& to);
+  void abandon_backfill(Cluster& to);
+
+  // What happens to a deployment over months (walk_events.cpp).
+  void event();
   void delete_oldest_records();
   void stop_for_a_while(Cluster& cluster);
+  void disturb_links(Process& process);
+  void elect_unclean(Cluster& cluster);
+  void recreate_live_topic();
+  void lower_retention_for_a_while();
+  void reassign(Cluster& cluster);
+  // After a change that was no mirror's, or a deletion that the operator was warned of.
+  void accept_change(const Cluster& cluster);
 
+  std::set<std::string> kept_keys() const;
   static Original look_at(const Cluster& cluster);
   void check();
   void check_backfills_end();
@@ -41,8 +63,8 @@ class OperatorWalk {
   std::vector<Cluster*> clusters_;
   std::map<std::string, int>& counts_;
   Cluster* live_;
-  std::map<std::string, Original> originals_;    // by the cluster's name
-  std::map<std::string, std::int64_t> written_;  // the offsets of the records that must be somewhere, by key
+  std::map<std::string, Original> originals_;  // by the cluster's name
+  std::map<std::string, Written> written_;     // by key
   std::vector<std::unique_ptr<MirrorProcess>> mirrors_;
   int records_ = 0;
 };

@@ -32,7 +32,7 @@ TEST_CASE("a released topic is copied again once it is deleted") {
   REQUIRE(pair.copy_once(pair.forth) == 0);
   pair.expect(0, Verb::release, pair.forth);
   pair.fill(pair.b, orders, 5);
-  CHECK_THAT(pair.dry_run(pair.forth).text(), mentions("delete it at the destination, and a mirror copies it again"));
+  CHECK_THAT(pair.dry_run(pair.forth).text(), mentions("copies it again only after it is deleted"));
   pair.b.delete_topic("orders");
   pair.fill(pair.a, orders, 10);
   CHECK(pair.copy_once(pair.forth) == 0);

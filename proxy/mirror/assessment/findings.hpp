@@ -126,7 +126,6 @@ Findings assess(const Facts& facts);
 // The parts of assess().
 void assess_topics(const Facts& facts, Collector& findings);
 void assess_history(const Facts& facts, Collector& findings);
-void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& findings);
 
 // What a mirror cannot do at a destination with these features, one sentence for each API that it lacks.
 std::vector<std::string> describe_missing_apis(const kafka::Features& features);

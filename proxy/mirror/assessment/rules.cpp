@@ -180,47 +180,15 @@ void assess_access(const Facts& facts, Collector& findings) {
   if (quotas && !access.quota_refusal.empty()) findings.add(Kind::access_unchecked, "", access.quota_refusal);
 }
 
-}  // namespace
-
-std::vector<std::string> describe_missing_apis(const kafka::Features& features) {
-  std::vector<std::string> lines;
-  if (!features.has_markers)
-    lines.emplace_back(
-        "the destination does not offer WriteTxnMarkers, so a partition stops at the first hole that a transaction or "
-        "compaction has left, and a failover cannot make brokers refuse a mirror's delayed write");
-  if (!features.has_delete_records)
-    lines.push_back(fmt::format(
-        "the destination does not offer DeleteRecords, so copies have the source's retention instead of following its "
-        "log start, and a partition that does not begin at offset 0 {}",
-        features.has_markers ? "needs a marker for each earlier offset" : "cannot be copied"));
-  return lines;
-}
-
-Findings assess(const Facts& facts) {
-  Collector findings(facts.request.purpose);
-  assess_selection(facts, findings);
-  assess_topics(facts, findings);
-  assess_history(facts, findings);
-  if (facts.request.purpose == Purpose::reverse)
-    for (const auto& topic : facts.topics) assess_reversal(facts, topic, findings);
-  assess_destination(facts, findings);
-  assess_groups(facts, findings);
-  assess_access(facts, findings);
-  for (const auto& error : facts.errors) {
-    constexpr std::array kinds{Kind::retriable_error, Kind::denied, Kind::failed_check};
-    findings.add(kinds.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
-  }
-  return findings.findings();
-}
-
-void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& findings) {
+void assess_reversal(const Facts& facts, const TopicFacts& topic, bool has_promoted, Collector& findings) {
   const auto& name = topic.topic.name;
   const auto& promoted = topic.source.record;
   if (!topic.source.exists()) return;
   const auto need = reversal_need(facts, topic);
-  // The instances have mirrored a new topic since an earlier run.
-  if (facts.request.config.is_of_switch() && !promoted && topic.destination.record &&
-      topic.destination.record->is_copied())
+  // The topic is mirrored in this direction already: it is new since the promotion, or this site's own. Without any
+  // promoted topic, the direction is probably wrong.
+  if (!promoted && topic.destination.record && topic.destination.record->is_copied() &&
+      (facts.request.config.is_of_switch() || (has_promoted && standing_of(facts, topic) == Standing::copy)))
     return;
   if (const auto obstacle = reversal_obstacle(facts, topic))
     return findings.add(Kind::irreversible, name, obstacle->message, obstacle->remedy);
@@ -268,6 +236,44 @@ void assess_reversal(const Facts& facts, const TopicFacts& topic, Collector& fin
                  "producers at the old source may still be retrying records that the fence refused, and lifting it "
                  "would admit those",
                  "Stop them, or wait for their delivery.timeout.ms, two minutes by default.");
+}
+
+void assess_reversals(const Facts& facts, Collector& findings) {
+  const bool has_promoted = std::ranges::any_of(
+      facts.topics, [](const TopicFacts& topic) { return topic.source.record && topic.source.record->is_promoted(); });
+  for (const auto& topic : facts.topics) assess_reversal(facts, topic, has_promoted, findings);
+}
+
+}  // namespace
+
+std::vector<std::string> describe_missing_apis(const kafka::Features& features) {
+  std::vector<std::string> lines;
+  if (!features.has_markers)
+    lines.emplace_back(
+        "the destination does not offer WriteTxnMarkers, so a partition stops at the first hole that a transaction or "
+        "compaction has left, and a failover cannot make brokers refuse a mirror's delayed write");
+  if (!features.has_delete_records)
+    lines.push_back(fmt::format(
+        "the destination does not offer DeleteRecords, so copies have the source's retention instead of following its "
+        "log start, and a partition that does not begin at offset 0 {}",
+        features.has_markers ? "needs a marker for each earlier offset" : "cannot be copied"));
+  return lines;
+}
+
+Findings assess(const Facts& facts) {
+  Collector findings(facts.request.purpose);
+  assess_selection(facts, findings);
+  assess_topics(facts, findings);
+  assess_history(facts, findings);
+  if (facts.request.purpose == Purpose::reverse) assess_reversals(facts, findings);
+  assess_destination(facts, findings);
+  assess_groups(facts, findings);
+  assess_access(facts, findings);
+  for (const auto& error : facts.errors) {
+    constexpr std::array kinds{Kind::retriable_error, Kind::denied, Kind::failed_check};
+    findings.add(kinds.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
+  }
+  return findings.findings();
 }
 
 }  // namespace proxy::assessment

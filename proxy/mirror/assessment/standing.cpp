@@ -52,7 +52,7 @@ std::string state_name(const Facts& facts, const TopicFacts& topic) {
            (is_known ? one.progress == PartitionFacts::Progress::behind && topic.may_be_running : !one.source_end);
   };
   if (record->state == State::mirroring && std::ranges::any_of(topic.partitions, is_blocked)) return "blocked";
-  return std::string(to_string(record->state));
+  return record->is_released && record->state == State::promoted ? "released" : std::string(to_string(record->state));
 }
 
 bool is_recorded_by(const config::Mirror& config, const TopicRecord& record) {

@@ -98,6 +98,8 @@ class TopicRules {
             "at the destination it is the fenced source of an earlier promotion, and lacks all that was written since",
             make_copy());
       case Standing::unrecorded:
+        if (facts_.request.purpose == Purpose::failover && !has_settings_of_copy(topic_.destination.config))
+          return add(Kind::unrecorded, "it is not a copy, and stays as it is");
         return add(Kind::unrecorded,
                    "no readable topic record says that the destination topic is a copy of this source",
                    Remedy::record_copy);
@@ -121,9 +123,8 @@ class TopicRules {
 
   void assess_promoted() {
     if (record_->is_released && record_->state == State::promoted)
-      return add(
-          Kind::released, "it was released, and is an ordinary topic now",
-          "Exclude it. If its records are not needed, delete it at the destination, and a mirror copies it again.");
+      return add(Kind::released, "it was released, and a mirror copies it again only after it is deleted",
+                 Remedy::exclude_released);
     if (record_->state == State::committed)
       add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
           Remedy::finish_commit);

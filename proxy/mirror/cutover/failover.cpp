@@ -83,9 +83,7 @@ class Failover final : public Operation {
     co_await activate(context_.run, destination_, records_, claim, pending_, applications);
     report_.advice = "Point producers and consumers at " + context_.destination_address() +
                      ". When the source returns, run `reverse`.";
-    if (live_ == Live::source)
-      report_.advice = "Exclude the topics from their mirror, or stop it. To copy one again, delete it at " +
-                       context_.destination_address() + " and mirror it.";
+    if (live_ == Live::source) report_.advice = "Exclude the topics from their mirror, or stop it.";
     if (!left_out_.empty())
       throw FatalError((live_ == Live::source ? "not all topics are released: " : "not all topics have failed over: ") +
                        left_out_.front().text());

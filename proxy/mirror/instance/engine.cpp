@@ -92,6 +92,30 @@ Async<bool> Engine::sync_groups_finally(const CopiedPartitions& copied, std::chr
   co_return is_synced;
 }
 
+// A run that ends by itself may be too short for BackfillWatch, so it asks its group whether anybody has the topic.
+Async<> Engine::end_abandoned_backfills() {
+  std::map<std::string, std::string> abandoned;  // the source topics, by copy
+  for (const auto& [copy, record] : clusters_.records.all())
+    if (record && is_backfill(record->state) && record->mirror.group == clusters_.group &&
+        record->source_cluster_id == clusters_.source.metadata().cluster_id)
+      abandoned.emplace(copy, record->source_topic);
+  if (abandoned.empty()) co_return;
+  const auto members = co_await clusters_.source.members(clusters_.group);
+  std::vector<Async<>> ends;
+  for (const auto& [copy, topic] : abandoned) {
+    const auto has_topic = [&name = topic](const kafka::GroupMember& one) {
+      return !one.topics || one.topics->contains(name);
+    };
+    if (std::ranges::none_of(members, has_topic))
+      ends.push_back(end_backfill(clusters_.destination, clusters_.records, clusters_.config.name, copy,
+                                  "no mirror selects the topic"));
+  }
+  for (auto& end : ends) {
+    const bool has_ended = co_await finishes_within(clusters_.scheduler, backfill_stall_max, std::move(end));
+    if (!has_ended) throw FatalError("the replicas of a backfilled copy do not get in sync: check its brokers");
+  }
+}
+
 Async<MirrorOutcome> Engine::copy_once() {
   MirrorProgress progress(clusters_, topics_, assignment_, *this);
   CatchUp catch_up(progress, *this, clusters_.source, clusters_.config.name);
@@ -99,6 +123,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   group_task_ = {};
   log_start_task_ = {};
   access_task_ = {};
+  co_await end_abandoned_backfills();
   auto access = access_.sync_now();
   auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
   const bool has_groups = co_await sync_groups_finally(result.copied, 10s, 120s);
@@ -109,10 +134,8 @@ Async<MirrorOutcome> Engine::copy_once() {
   if (topics_.selection() && !topics_.selection()->unmatched.empty())
     throw FatalError(topics_.selection()->unmatched_message());
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
-    throw FatalError(
-        fmt::format("topics that were promoted at the destination ({}) are not copied: exclude them. A released one is "
-                    "copied again once you delete it there",
-                    promoted));
+    throw FatalError(fmt::format(
+        "topics that were promoted or released at the destination ({}) are not copied: exclude them", promoted));
   if (!has_groups || !has_log_starts) co_return MirrorOutcome::failed;
   const auto outcome = result.outcome();
   co_return outcome == MirrorOutcome::copied&& groups_.is_held() ? MirrorOutcome::copied_committed : outcome;

@@ -33,6 +33,7 @@ class Engine final : public Instance {
   bool is_retired() const;
   Async<bool> sync_groups_finally(const CopiedPartitions& copied, std::chrono::seconds patience,
                                   std::chrono::seconds timeout);
+  Async<> end_abandoned_backfills();
   void describe_topics(MirrorStatus& status) const;
   std::string idle_reason(const std::string& membership_error) const;
 

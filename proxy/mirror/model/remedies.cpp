@@ -1,15 +1,22 @@
 #include "proxy/mirror/model/remedies.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
 namespace proxy {
 namespace {
 
+// Whether a remedy ends with the offer to delete the topic at the destination. Nothing shows then that the source has
+// its records.
+enum class Deletion { not_offered, offered };
+
 struct RemedyTexts {
   Remedy remedy;
   const char* for_mirror;
   const char* for_switch;
+  Deletion deletion = Deletion::not_offered;
 };
 
 constexpr auto instances_mirror_it = "Wait for the instances, which mirror it within 30 s or log why they cannot.";
@@ -46,27 +53,20 @@ constexpr std::array remedies{
     RemedyTexts{Remedy::try_destination, "`mirrorpid mirror --dry-run --trial` shows what the destination supports",
                 "`mirrorpid check --trial` shows what the destination supports"},
     RemedyTexts{Remedy::resolve_divergence,
-                "The destination may have the only copy of some records. To keep them, exclude the topic or mirror it "
-                "under a prefix; `mirrorpid release` makes the copy an ordinary topic. Only if nobody needs them, "
-                "remove the copy, and it is made again",
-                "The standby may have the only copy of some records. To keep them, exclude the topic. Only if nobody "
-                "needs them, delete the topic at the standby, and it is copied again"},
+                "Exclude the topic, or mirror it under a prefix. `mirrorpid release` makes the copy an ordinary topic.",
+                "Exclude the topic.", Deletion::offered},
     RemedyTexts{Remedy::release_orphan,
                 "`mirrorpid release` makes the copy an ordinary topic with the source's retention.",
-                "Delete it at the standby too."},
+                "`switch.delete_copies_after` removes such copies.", Deletion::offered},
     RemedyTexts{Remedy::check_replaced_source,
                 "If the old cluster is lost, `mirrorpid failover` makes the copy the live topic. Otherwise check "
                 "--from, or exclude the topic.",
-                "Check the clusters' addresses in the file. If they are right, exclude the topic, or save its records "
-                "and delete it at the standby."},
+                "Check the clusters' addresses in the file. If they are right, exclude the topic.", Deletion::offered},
+    RemedyTexts{Remedy::exclude_released, "Exclude it.", "Exclude it.", Deletion::offered},
     RemedyTexts{Remedy::check_foreign_copy, "Check --from, or let a mirror from this source take it over.",
                 "Check the clusters' addresses in the file, or wait for the instances to take it over."},
-    RemedyTexts{
-        Remedy::leave_to_owner,
-        "Check --from, exclude the topic, or use another prefix. If that cluster's mirror is gone for good, "
-        "and nobody needs the copy, delete the topic at the destination.",
-        "Check the clusters' addresses in the file. If that cluster's mirror is gone for good, delete the topic "
-        "at the standby."},
+    RemedyTexts{Remedy::leave_to_owner, "Check --from, exclude the topic, or use another prefix.",
+                "Check the clusters' addresses in the file.", Deletion::offered},
     RemedyTexts{Remedy::stop_older_instance,
                 "Stop or upgrade it. If that cannot be confirmed because the source is down, `failover` needs --force.",
                 "Stop or upgrade it."},
@@ -120,18 +120,13 @@ constexpr std::array remedies{
                 "Stop its applications there. If they are to stay, as after a failover test, delete the promoted topic "
                 "instead and run `promote --cancel`.",
                 "Stop the applications that bypass the proxy, or wait a minute for their sessions to expire."},
-    RemedyTexts{Remedy::check_direction, "Check the direction, and name only promoted topics",
-                "Exclude it, or delete it in the former cluster if nobody needs its records there"},
+    RemedyTexts{Remedy::check_direction, "Check the direction, and name only promoted topics", "Exclude it"},
     RemedyTexts{Remedy::repeat_promotion, "Repeat `promote` or `failover`",
                 "Repeat `mirrorpid promote` for it, with --from and --to"},
     RemedyTexts{Remedy::swap_direction, "Swap --from and --to",
                 "Exclude it, or reverse it alone, with --from and --to"},
-    RemedyTexts{
-        Remedy::check_destination,
-        "Check --to. If that is a new cluster in place of the old source, save those records if they are "
-        "needed, delete the topic there and repeat the command",
-        "Check the clusters' addresses in the file. If that is a new cluster in place of the old one, save those "
-        "records if they are needed, delete the topic there and repeat the command"},
+    RemedyTexts{Remedy::check_destination, "Check --to, which may be a new cluster in place of the old source.",
+                "Check the clusters' addresses in the file.", Deletion::offered},
 };
 
 static_assert(std::ranges::is_sorted(remedies, {}, &RemedyTexts::remedy) &&
@@ -139,15 +134,21 @@ static_assert(std::ranges::is_sorted(remedies, {}, &RemedyTexts::remedy) &&
 
 }  // namespace
 
+std::string deletion_advice(config::Origin origin) {
+  return fmt::format(
+      "The {0} may have the last copy of some records. Only if nobody needs them, delete the topic at the {0}",
+      origin == config::Origin::switching ? "standby" : "destination");
+}
+
 std::string recopy_advice(const TopicSettings& settings) {
   if (!settings.may_have_last_records()) return "To copy the topic again, delete it at the destination";
-  return "The copy may have the last of some records that the source lacks. If those are needed, first mirror the copy "
-         "to another cluster or under a prefix. Only then remove it, and it is made again";
+  return deletion_advice(config::Origin::command_line) + ", and it is copied again";
 }
 
 std::string text_of(Remedy remedy, config::Origin origin) {
   const auto& texts = remedies.at(static_cast<std::size_t>(remedy));
-  return origin == config::Origin::switching ? texts.for_switch : texts.for_mirror;
+  const std::string text = origin == config::Origin::switching ? texts.for_switch : texts.for_mirror;
+  return texts.deletion == Deletion::offered ? text + " " + deletion_advice(origin) : text;
 }
 
 }  // namespace proxy

@@ -23,6 +23,7 @@ enum class Remedy {
   resolve_divergence,
   release_orphan,
   check_replaced_source,
+  exclude_released,
   check_foreign_copy,
   leave_to_owner,
   stop_older_instance,
@@ -53,7 +54,9 @@ inline constexpr auto last_remedy = Remedy::check_destination;
 
 std::string text_of(Remedy remedy, config::Origin origin);
 
-// The only advice to delete a copy whose source responds. It says first if that could lose records.
+// Every advice to delete a copy comes from one of these two. It says first that this could lose records, unless the
+// source responds and the copy is known to have nothing else.
+std::string deletion_advice(config::Origin origin);
 std::string recopy_advice(const TopicSettings& settings);
 
 }  // namespace proxy

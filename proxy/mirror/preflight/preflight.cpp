@@ -196,7 +196,9 @@ class MirrorCheck {
     const auto facts = co_await assessment::survey(request, source_.client, destination_.client);
     const auto findings = assess(facts);
     for (const auto& topic : facts.topics)
-      if (standing_of(facts, topic) == assessment::Standing::returning) returning_.insert(topic.topic.name);
+      if (const auto standing = standing_of(facts, topic);
+          standing == assessment::Standing::returning || standing == assessment::Standing::original)
+        returning_.insert(topic.topic.name);
     for (auto finding : findings.all()) {
       for (const auto& subject : std::exchange(finding.subjects, {})) {
         finding.subjects = {subject};

@@ -78,9 +78,9 @@ class ForcedSwitch final : public cutover::Operation {
                     target_.address(), lost_.address());
     if (journals_.state()->former.empty())
       report_.advice = fmt::format(
-          "The clients now use {}. When {} returns, delete its topics and run `mirrorpid switch cancel`, so that they "
-          "are copied again.",
-          target_.address(), lost_.address());
+          "The clients now use {}. When {} returns as the standby, its topics must be copied again. {} and run "
+          "`mirrorpid switch cancel`.",
+          target_.address(), lost_.address(), deletion_advice(config::Origin::switching));
   }
 
  private:
@@ -106,7 +106,7 @@ class ForcedSwitch final : public cutover::Operation {
     const auto unselected = co_await unselected_copies(state.attempt.from);
     if (!unselected.empty())
       report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
-                     "Select it and repeat the command, or delete it");
+                     "Select it and repeat the command. " + deletion_advice(config::Origin::switching));
     if (!note_.stale.empty())
       report_.refuse(found::diverged, note_.stale, "lacks all records since the clients last left " + target_.address(),
                      "They exist only at " + lost_.address());

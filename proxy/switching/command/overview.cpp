@@ -60,7 +60,7 @@ Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report)
     if (topic.source.exists() && not_copied.contains(state_name(facts, topic)))
       (standing_of(facts, topic) == assessment::Standing::promoted ? promoted : diverged).insert(topic.topic.name);
   if (!promoted.empty())
-    report.refuse(found::promoted, promoted, "is promoted at the standby, and not copied", promoted_remedy);
+    report.refuse(found::promoted, promoted, "is promoted at the standby, and not copied", promoted_remedy());
   if (!diverged.empty())
     report.refuse(found::diverged, diverged, "the standby's is not a copy", "`mirrorpid status` has the remedy");
   // A forced switch is possible in spite of these.
@@ -87,7 +87,7 @@ Async<> judge_standby(Command& command, State state, cutover::Report& report) {
     if (copy.cluster_id == standby.cluster_id()) deleted.insert(name);
   if (!deleted.empty())
     report.warn(found::source_deleted, deleted, "was deleted, and a failover would not serve the standby's copy",
-                "Delete it there, or set `switch.delete_copies_after`");
+                text_of(Remedy::release_orphan, config::Origin::switching));
 }
 
 Async<> judge_former(Journals& journals, State state, cutover::Report& report) {

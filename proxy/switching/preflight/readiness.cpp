@@ -49,8 +49,8 @@ void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cu
   refuse(report, found::unselected, topics_left_behind(facts.request.config, survey.source.metadata, selected),
          "neither mirrored nor excluded", "Name it in `switch.topics` or in `switch.exclude`");
   refuse(report, found::source_deleted, deleted, "deleted at the source, and the standby still has its records",
-         "Delete it there, or set `switch.delete_copies_after`");
-  refuse(report, found::promoted, promoted, "promoted by another command", promoted_remedy);
+         text_of(Remedy::release_orphan, config::Origin::switching));
+  refuse(report, found::promoted, promoted, "promoted by another command", promoted_remedy());
   refuse(report, found::lagging, survey.lagging, "the copy is more than 5 s behind",
          "Wait for the mirror; `mirrorpid status` shows its lag");
   Names excluded;
@@ -129,7 +129,8 @@ void judge_transactions(const SwitchSurvey& survey, cutover::Report& report) {
          "If it is accepted, the id is moved only if the source sees it used again");
   refuse(report, found::transaction_hangs, hanging, "its last transaction at the destination is not complete",
          "If that lasts, the fence has refused its marker: "
-         "restart its coordinator, and then delete its topics there, so that they are copied again");
+         "restart its coordinator. Its topics must then be copied again. " +
+             deletion_advice(config::Origin::switching));
 }
 
 void judge_logins(const SwitchSurvey& survey, const std::vector<Member>& instances, cutover::Report& report) {

@@ -16,8 +16,9 @@
 // client_readiness.cpp judge them without I/O.
 namespace proxy::switching {
 
-inline constexpr const char* promoted_remedy =
-    "Exclude it. If the standby's records are not needed, delete it there and run `mirrorpid switch cancel`";
+inline std::string promoted_remedy() {
+  return "Exclude it. " + deletion_advice(config::Origin::switching) + " and run `mirrorpid switch cancel`";
+}
 
 struct ClusterSurvey {
   kafka::Metadata metadata = {};

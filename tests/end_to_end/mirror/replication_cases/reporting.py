@@ -51,7 +51,7 @@ class Cases(Case):
             self.assertEqual(logs.end_offset(self.destination, self.topic), 100)
             for output in (log, self.verify(exit_code=3)):
                 self.assertRegex(output, r"(?m)^(?=.*open transaction)(?=.*\b100\b)(?=.*\b(101|200|201)\b)")
-            self.assertIn("all committed records are copied", log)
+            self.assertIn("copied, except what the warnings name", log)
             self.assertNotIn("all is copied", log)
         self.assertIn("all is copied", self.once())
         self.assert_copied()
