@@ -103,7 +103,7 @@ jobs_module=tests/end_to_end/test_jobs.py
 long_modules=(tests/end_to_end/{test_walkthrough,merge/test_merge_upgrade}.py
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
-  tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,order,streams,upgrade}.py)
+  tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,streams,upgrade}.py)
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {

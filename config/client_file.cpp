@@ -1,5 +1,6 @@
 #include "config/client_file.hpp"
 
+#include <array>
 #include <cerrno>
 #include <fstream>
 #include <set>
@@ -46,11 +47,13 @@ ClientFile unreadable(const std::string& path, const std::string& problem) {
 Parsed<std::string> read_small_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return {{}, unreadable_file_problem(errno)};
-  std::string text(properties_size_max + 1, '\0');
-  const auto size = static_cast<std::size_t>(file.read(text.data(), std::ssize(text)).gcount());
+  // In pieces, because a service reads its users' files every second.
+  std::string text;
+  for (std::array<char, 4096> piece{}; file && text.size() <= properties_size_max;)
+    text.append(piece.data(), static_cast<std::size_t>(file.read(piece.data(), piece.size()).gcount()));
   if (file.bad()) return {{}, unreadable_file_problem(errno)};
-  if (size > properties_size_max) return {{}, "is larger than 1 MiB"};
-  return {text.substr(0, size), {}};
+  if (text.size() > properties_size_max) return {{}, "is larger than 1 MiB"};
+  return {std::move(text), {}};
 }
 
 const Property* ClientFile::find(std::string_view key) const {

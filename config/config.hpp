@@ -22,6 +22,13 @@ struct Place {
   bool operator==(const Place&) const = default;
 };
 
+// A text that others judge, and where it stands.
+struct Word {
+  std::string text;
+  std::string written;  // as messages show it: a variable by its name
+  Place place;
+};
+
 // A certificate and its key, in PEM files. Empty names: there is none.
 struct Certificate {
   std::string cert_file;
@@ -63,6 +70,7 @@ struct Destination : Cluster {
   std::uint64_t fingerprint = 0;             // see fingerprint.hpp
   std::uint64_t fingerprint_with_files = 0;  // for the program's own connections, which read those files once
   std::vector<std::int16_t> hidden_apis;     // API keys that clients are not told of
+  Word logins;                               // a folder with a client file for each user of `identify`
 };
 
 struct StateTopic {
@@ -113,11 +121,13 @@ struct ProxyProtocol {
   Version send = Version::none;           // to the brokers
 };
 
-// A text that others judge, and where it stands.
-struct Word {
-  std::string text;
-  std::string written;  // as messages show it: a variable by its name
-  Place place;
+// How a listener tells its clients' users. Exactly one of the three is given.
+struct Identify {
+  std::vector<Word> passwords;                  // folders of client files
+  std::map<std::string, std::string> subjects;  // the users, by their certificates' subjects
+  std::string everyone;
+  std::uint64_t fingerprint = 0;  // of these three. The source's has only which of them is given
+  Place place;                    // of the key
 };
 
 // One source cluster. What only others can judge (is the cluster id a UUID, can the host be bound) comes with its
@@ -136,6 +146,7 @@ struct Source {
   ProxyProtocol proxy_protocol;
   std::optional<Certificate> destination_certificate;  // instead of the destination's
   Place destination_certificate_place;
+  std::optional<Identify> identify;  // none: logins pass through
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the source's first key
@@ -268,11 +279,16 @@ struct Config {
   std::optional<Admin> admin;       // none: no endpoint
   Log log;
   Limits limits;
-  std::uint64_t fingerprint = 0;  // of all, see fingerprint.hpp
+  std::uint64_t fingerprint = 0;                // of all, see fingerprint.hpp
+  std::uint64_t fingerprint_without_users = 0;  // see Identify
 };
 
 // The destination, and then its peer if there is one.
 std::vector<const Destination*> clusters_of(const Config& config);
+
+// Whether a source has `identify`, and whether one lacks it.
+bool identifies_clients(const Config& config);
+bool passes_logins_through(const Config& config);
 
 // The mirrors, and then the merges. Their names are unique.
 std::vector<const Copy*> copies_of(const Config& config);

@@ -44,13 +44,21 @@ class Fingerprint {
     }
     for (const auto& item : node.items) all = join(all, of(*item));
     for (const auto& [key, value] : node.entries) {
-      all = join(join(all, std::hash<std::string>()(key->text)), of(*value));
+      all =
+          join(join(all, std::hash<std::string>()(key->text)), key->text == "identify" ? of_keys(*value) : of(*value));
       if (files_ == NamedFiles::counted && key->text == "client_file") all = join(all, of_client_file(*value));
     }
     return known_[&node] = all;
   }
 
  private:
+  // Another user in `identify` must not close the connections of the others.
+  static std::uint64_t of_keys(const YamlNode& node) {
+    std::uint64_t all = 0;
+    for (const auto& entry : node.entries) all = join(all, std::hash<std::string>()(entry.key->text));
+    return all;
+  }
+
   // A client file names further files: keystores, and those of its config providers.
   std::uint64_t of_client_file(const YamlNode& node) {
     const auto path = reader_.text(node);

@@ -15,6 +15,7 @@
 #include "config/clusters.hpp"
 #include "config/document.hpp"
 #include "config/fingerprint.hpp"
+#include "config/identify.hpp"
 #include "config/merges.hpp"
 #include "config/mirror_maker.hpp"
 #include "config/mirrors.hpp"
@@ -64,7 +65,7 @@ Destination read_destination(Reader& reader, const Entry& entry, const std::stri
   destination.fingerprint = fingerprint(reader, *entry.value, NamedFiles::left_out);
   destination.fingerprint_with_files = fingerprint(reader, *entry.value, NamedFiles::counted);
   const Section section(reader, *entry.value, entry.key->place,
-                        {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis"});
+                        {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis", "logins"});
   read_servers(reader, section, destination);
   const Entry* hidden = section.find("hidden_apis");
   if (hidden && reader.expect(*hidden->value, YamlNode::Kind::list)) {
@@ -76,6 +77,7 @@ Destination read_destination(Reader& reader, const Entry& entry, const std::stri
   }
   if (const Entry* tls = section.find("tls")) destination.tls = read_destination_tls(reader, *tls);
   read_client(reader, section, destination);
+  read_logins(reader, section, destination);
   return destination;
 }
 
@@ -163,6 +165,7 @@ void check_who_borrows(Reader& reader, const Config& config, const Destination& 
   const auto& tls = cluster.tls;
   const auto key = cluster.client_key.substr(0, cluster.client_key.rfind('.'));
   for (const auto& source : config.sources) {
+    if (source.identify) continue;  // its users have their own certificates
     if (source.destination_certificate && !tls)
       reader.complain(source.destination_certificate_place,
                       "'destination_certificate' needs TLS to the destination: '" + key + ".tls'");
@@ -208,11 +211,17 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
   const Entry* sources = copies_of(config).empty()
                              ? section.require("sources", ": a file needs `merges`, `mirrors` or `sources`")
                              : section.find("sources");
-  if (sources) warn_of_half_tls(reader, config.destination, "destination");
-  if (config.switching && config.switching->peer) warn_of_half_tls(reader, *config.switching->peer, "switch.peer");
   if (sources)
     config.sources =
         read_sources(reader, *sources, ports, config.switching ? ClusterIds::optional : ClusterIds::required);
+  if (sources && (passes_logins_through(config) || config.sources.empty())) {
+    warn_of_half_tls(reader, config.destination, "destination");
+    if (config.switching && config.switching->peer) warn_of_half_tls(reader, *config.switching->peer, "switch.peer");
+  }
+  check_logins(reader, config);
+  config.fingerprint_without_users = config.fingerprint;
+  for (const auto& source : config.sources)
+    if (source.identify) config.fingerprint = 31 * config.fingerprint + source.identify->fingerprint;
   if (const Entry* entry = section.find("admin")) config.admin = read_admin(reader, *entry, ports);
   if (const Entry* entry = section.find("log")) config.log = read_log(reader, *entry);
   if (const Entry* entry = section.find("limits")) config.limits = read_limits(reader, *entry);

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "config/fingerprint.hpp"
+#include "config/identify.hpp"
 #include "config/tls.hpp"
 
 namespace config {
@@ -200,7 +201,7 @@ Source read_source(Reader& reader, const YamlNode& node, Unique& names, Unique& 
   source.fingerprint = fingerprint(reader, node, NamedFiles::left_out);
   const Section section(reader, node, node.place,
                         {"name", "cluster_id", "region", "listen", "nodes", "tls", "allow_clients", "deny_apis",
-                         "connections_max", "proxy_protocol", "destination_certificate"});
+                         "connections_max", "proxy_protocol", "destination_certificate", "identify"});
 
   if (const auto text = section.read_required("name", source.name, parse_source_name)) names.add(*text);
   source.cluster_id_place = node.place;
@@ -222,6 +223,7 @@ Source read_source(Reader& reader, const YamlNode& node, Unique& names, Unique& 
   if (const Entry* nodes = section.require("nodes")) read_nodes(reader, *nodes, source, ports);
   if (const Entry* tls = section.find("tls")) source.tls = read_listener_tls(reader, *tls);
   read_access(reader, section, source);
+  if (const Entry* identify = section.find("identify")) source.identify = read_identify(reader, *identify, source);
   return source;
 }
 

@@ -7,10 +7,15 @@ target_precompile_headers(kafka_client_lib PRIVATE
   <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <fmt/format.h> <algorithm> <chrono> <coroutine> <functional> <list>
   <map> <memory> <optional> <ranges> <set> <variant>)
 
+# Who a client is. It does no I/O.
+file(GLOB identity_sources CONFIGURE_DEPENDS identity/*.cpp)
+add_library(identity ${identity_sources})
+target_link_libraries(identity PUBLIC dev codec PRIVATE OpenSSL::Crypto)
+
 # Connections to clusters.
 file(GLOB cluster_sources CONFIGURE_DEPENDS net/*.cpp clusters/*.cpp clusters/auth/*.cpp clusters/wire/*.cpp)
 add_library(clusters ${cluster_sources})
-target_link_libraries(clusters PUBLIC kafka_client_lib Boost::headers OpenSSL::SSL PkgConfig::cares PkgConfig::curl
+target_link_libraries(clusters PUBLIC kafka_client_lib identity Boost::headers OpenSSL::SSL PkgConfig::cares PkgConfig::curl
                                       PkgConfig::sasl PkgConfig::kerberos)
 target_compile_definitions(clusters PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 # They are half of what a file with coroutines takes to compile.
@@ -41,12 +46,15 @@ add_library(proxy
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
   state/enrolments.cpp state/setup.cpp state/writer.cpp merge/state_mapper.cpp
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
-  session/opening.cpp session/session.cpp
+  session/opening.cpp session/session.cpp session/broker_offers.cpp session/identifying.cpp session/logging_in.cpp
+  logins/broker_login.cpp logins/login_tests.cpp logins/user_folder.cpp logins/users.cpp
   server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
   server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/mock_merge.cpp)
 target_link_libraries(proxy PUBLIC filters copy_runner merge switching)
 target_precompile_headers(proxy REUSE_FROM clusters)
+# g++ inlines Asio's operator new for some coroutine frames but not its operator delete, and reports a mismatch.
+target_compile_options(proxy PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 # For those that use it, above all its tests.
 target_precompile_headers(proxy INTERFACE ${asio_headers})
 
@@ -58,7 +66,7 @@ configure_file(commands/first_configuration.cpp.in first_configuration.cpp @ONLY
 file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS commands/*.cpp)
 add_executable(mirrorpid main.cpp ${CMAKE_CURRENT_BINARY_DIR}/first_configuration.cpp
   ${command_sources}
-  server/admin.cpp server/copy_metrics.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp
+  server/admin.cpp server/copy_metrics.cpp server/login_metrics.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp
   server/switch_metrics.cpp server/traffic_metrics.cpp)
 # The status page as a string literal.
 file(READ server/page.html PAGE)
@@ -70,6 +78,6 @@ target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSIO
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)
 
-compile_together(kafka_client_lib clusters filters switching proxy mirrorpid)
+compile_together(identity kafka_client_lib clusters filters switching proxy mirrorpid)
 optimise_lightly(switching mirrorpid)
 set_source_files_properties(state/end_offsets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # store.cpp has a `pause` too

@@ -13,7 +13,7 @@ image:
 # Names of Secrets that exist in the namespace.
 secrets:
   env: []    # their keys are the variables that ${NAME} stands for in `config`
-  files: []  # each is mounted at /etc/mirrorpid-secrets/NAME, for certificates and client files, which are reloaded
+  files: []  # each is mounted at /etc/mirrorpid-secrets/NAME, for certificates, client files and `logins`; reloaded
 
 serviceAccount:
   create: true

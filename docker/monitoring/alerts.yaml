@@ -161,6 +161,26 @@ groups:
             TLS handshakes fail once it has expired. Renew the file that this setting names: {{ $labels.instance }}
             reloads it without a restart.
 
+  - name: mirrorpid-logins
+    rules:
+      - alert: MirrorpidBrokerLoginFailing
+        expr: mirrorpid_broker_login_failing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot log in for user {{ $labels.user }} at {{ $labels.cluster }}."
+          description: >-
+            At the active cluster, that user's clients wait. At the standby, no switch is possible. The log has the
+            reason; correct the user's file under `logins`.
+      - alert: MirrorpidUserFileBroken
+        expr: mirrorpid_user_file_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use a user's file or folder."
+          description: >-
+            It keeps the last usable content until it restarts. `mirrorpid check` names the fault.
+
   - name: mirrorpid-mirrors
     rules:
       - alert: MirrorpidPartitionsStopped

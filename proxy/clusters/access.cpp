@@ -1,24 +1,11 @@
 #include "proxy/clusters/access.hpp"
 
 #include "proxy/clusters/auth/credential_cache.hpp"
-#include "proxy/clusters/auth/owned.hpp"
 #include "proxy/clusters/auth/settings.hpp"
+#include "proxy/clusters/auth/shared_tls.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 
 namespace proxy {
-namespace {
-
-// The user name under Kafka's default ssl.principal.mapping.rules.
-std::string user_of(const X509* certificate) {
-  if (certificate == nullptr) return "ANONYMOUS";
-  const auth::Owned<BIO, BIO_free> out(BIO_new(BIO_s_mem()));
-  X509_NAME_print_ex(out.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB);
-  std::string name(BIO_ctrl_pending(out.get()), '\0');
-  BIO_read(out.get(), name.data(), static_cast<int>(name.size()));
-  return name;
-}
-
-}  // namespace
 
 Result<std::unique_ptr<const Access>> Access::make(const config::Cluster& cluster) {
   for (const auto& [name, value] : cluster.client) {
@@ -34,7 +21,7 @@ Result<std::unique_ptr<const Access>> Access::make(const config::Cluster& cluste
 
   auto access = std::make_unique<Access>();
   if (security->tls) {
-    auto tls = make_client_tls(*security->tls);
+    auto tls = auth::shared_client_tls(*security->tls);
     if (!tls) return failure("{}: {}", cluster.client_key, tls.error().reason);
     access->tls_ = std::move(*tls);
   }
@@ -50,7 +37,8 @@ ClientOptions Access::options(std::chrono::milliseconds timeout) const {
 }
 
 std::string Access::principal() const {
-  if (!login_) return "User:" + user_of(tls_ ? SSL_CTX_get0_certificate(tls_.get()) : nullptr);
+  const auto* certificate = tls_ ? SSL_CTX_get0_certificate(tls_.get()) : nullptr;
+  if (!login_) return "User:" + (certificate != nullptr ? subject_of(*certificate) : "ANONYMOUS");
   if (login_->credentials) {
     const auto subject = login_->credentials->subject();
     return subject.empty() ? "the principal of its token" : "User:" + subject;

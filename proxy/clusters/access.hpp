@@ -24,7 +24,7 @@ class Access {
   std::string principal() const;
 
  private:
-  TlsContext tls_;
+  std::shared_ptr<SSL_CTX> tls_;
   std::optional<Login> login_;
 };
 

@@ -27,13 +27,20 @@ using namespace asio::experimental::awaitable_operators;
 constexpr Call api_versions{"ApiVersions", {0, 0}, &codec::api_versions::response};
 constexpr std::int32_t response_size_min = sizeof(codec::ResponseHead) - codec::frame_prefix_size;
 
+BrokerConnection::Spoken spoken_in(const codec::MessageValue& response) {
+  BrokerConnection::Spoken spoken;
+  for (const auto& api : response["ApiKeys"].elements)
+    spoken[static_cast<std::int16_t>(api["ApiKey"].number)] = {static_cast<codec::Version>(api["MinVersion"].number),
+                                                               static_cast<codec::Version>(api["MaxVersion"].number)};
+  return spoken;
+}
+
 }  // namespace
 
-BrokerConnection::BrokerConnection(std::unique_ptr<Stream> stream, config::HostPort address, ClientOptions options)
-    : stream_(std::move(stream)),
-      address_(std::move(address)),
-      options_(std::move(options)),
-      spoken_{{api_versions.response->api_key, api_versions.versions}} {}
+BrokerConnection::BrokerConnection(Stream& stream, config::HostPort address, ClientOptions options, Spoken spoken)
+    : stream_(&stream), address_(std::move(address)), options_(std::move(options)), spoken_(std::move(spoken)) {
+  spoken_.emplace(api_versions.response->api_key, api_versions.versions);
+}
 
 // g++ inlines Asio's operator new for this coroutine's frame but not its operator delete, and reports a mismatch.
 #pragma GCC diagnostic push
@@ -66,23 +73,42 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
   auto stream = co_await connect(address, options.tls, options.server_name, options.timeout);
   if (!stream) co_return explain_tls_failure(stream.error(), options.tls_settings);
   if (options.user_timeout.count() > 0) (*stream)->set_user_timeout(options.user_timeout);
-  std::unique_ptr<BrokerConnection> opened(
-      new BrokerConnection(std::move(*stream), std::move(address), std::move(options)));
-  const WriteBody no_body = [](codec::Writer&, codec::Version) {};
-  const auto sent = co_await opened->send(api_versions, no_body, deadline);
-  if (!sent) co_return sent.error();
-  const auto answer = co_await opened->receive(*sent, deadline);
-  if (!answer) co_return answer.error();
-  if (const auto error = answer->fields["ErrorCode"].number; error != codec::to_wire(codec::Code::none))
-    co_return Failure{fmt::format("the broker answers with error {}", error)};
-  for (const auto& api : answer->fields["ApiKeys"].elements)
-    opened->spoken_[static_cast<std::int16_t>(api["ApiKey"].number)] = {
-        static_cast<codec::Version>(api["MinVersion"].number), static_cast<codec::Version>(api["MaxVersion"].number)};
+  auto opened = std::make_unique<BrokerConnection>(**stream, std::move(address), std::move(options));
+  opened->owned_stream_ = std::move(*stream);
+  const auto asked = co_await opened->ask_versions(deadline);
+  if (!asked) co_return asked.error();
   if (login != nullptr) {
     const auto logged_in = co_await opened->log_in(*login);
     if (!logged_in) co_return logged_in.error();
   }
   co_return opened;
+}
+
+asio::awaitable<Result<>> BrokerConnection::ask_versions(Deadline deadline) {
+  const WriteBody no_body = [](codec::Writer&, codec::Version) {};
+  const auto sent = co_await send(api_versions, no_body, deadline);
+  if (!sent) co_return sent.error();
+  const auto answer = co_await receive(*sent, deadline);
+  if (!answer) co_return answer.error();
+  if (const auto error = answer->fields["ErrorCode"].number; error != codec::to_wire(codec::Code::none))
+    co_return fail(fmt::format("the broker answers with error {}", error));
+  for (const auto& [key, versions] : spoken_in(answer->fields)) spoken_[key] = versions;
+  co_return Result<>{};
+}
+
+asio::awaitable<Result<BrokerConnection::Offer>> BrokerConnection::ask_offer(codec::Version version) {
+  const auto request = encode(api_versions, version, [&](codec::Writer& body, codec::Version) {
+    if (version >= 3) body.string(options_.client_id).string("0");
+    if (version >= 5) body.null_string().integer(std::int32_t{-1});  // any cluster and any node
+    body.no_tags();
+  });
+  const auto written = co_await write(request.frame);
+  if (!written) co_return written.error();
+  const auto response = co_await receive(request.sent);
+  if (!response) co_return response.error();
+  const bool has_error = response->fields["ErrorCode"].number != codec::to_wire(codec::Code::none);
+  co_return Offer{codec::Writer(false).raw(response->bytes).frame(),
+                  has_error ? Spoken() : spoken_in(response->fields)};
 }
 
 asio::awaitable<Result<>> BrokerConnection::log_in(const Login& login) {
@@ -155,7 +181,11 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive(Se
   const auto& message = *sent.call->response;
   const bool has_tags = message.is_flexible(sent.version) && &message != api_versions.response;  // KIP-511
   const auto header = codec::read_message(codec::headers::response, has_tags ? 1 : 0, in);
-  auto fields = codec::read_message(message, sent.version, in);
+  // A broker that does not know a version of ApiVersions says so in version 0.
+  const bool is_unknown =
+      &message == api_versions.response && in.remaining() >= sizeof(std::int16_t) &&
+      codec::load_code(std::span(response.bytes).subspan(in.position())) == codec::Code::unsupported_version;
+  auto fields = codec::read_message(message, is_unknown ? 0 : sent.version, in);
   if (!header || !fields) co_return fail(fmt::format("an answer to {} that cannot be read", sent.call->name));
   response.fields = std::move(*fields);
   co_return response;

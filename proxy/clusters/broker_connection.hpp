@@ -64,6 +64,20 @@ class BrokerConnection {
     codec::MessageValue fields;
   };
 
+  using Spoken = std::map<std::int16_t, codec::Versions>;  // by API key
+  // An ApiVersions response.
+  struct Offer {
+    std::vector<std::byte> frame;
+    Spoken spoken;
+  };
+
+  // Speaks on a stream that outlives it. A failure closes that stream too. `spoken`: what is known of the broker.
+  BrokerConnection(Stream& stream, config::HostPort address, ClientOptions options, Spoken spoken = {});
+  // A broker takes only one of these two before a login.
+  asio::awaitable<Result<>> ask_versions() { return ask_versions(Clock::now() + options_.timeout); }
+  asio::awaitable<Result<Offer>> ask_offer(codec::Version version);
+  const Spoken& spoken() const { return spoken_; }
+
   // Connects, asks what the broker speaks, and logs in. If the login is refused only for the moment, it starts again a
   // few times: see login_retry_pause().
   static asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> open(config::HostPort address,
@@ -99,7 +113,7 @@ class BrokerConnection {
   bool is_usable() const { return stream_->is_open() && Clock::now() < expires_; }
 
  private:
-  BrokerConnection(std::unique_ptr<Stream> stream, config::HostPort address, ClientOptions options);
+  asio::awaitable<Result<>> ask_versions(Deadline deadline);
   static asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> open_once(config::HostPort address,
                                                                               ClientOptions options);
   asio::awaitable<Result<Sent>> send(const Call& call, WriteBody write_body, Deadline deadline);
@@ -112,12 +126,13 @@ class BrokerConnection {
   void extend(Deadline& deadline, std::size_t& transferred) const;
   Failure fail(std::string reason, FailureCause cause = FailureCause::other);
 
-  std::unique_ptr<Stream> stream_;
+  std::unique_ptr<Stream> owned_stream_;
+  Stream* stream_;
   config::HostPort address_;
   ClientOptions options_;
   std::int32_t correlation_id_ = 0;
   Clock::time_point expires_ = Clock::time_point::max();
-  std::map<std::int16_t, codec::Versions> spoken_;  // by API key
+  Spoken spoken_;
 };
 
 }  // namespace proxy

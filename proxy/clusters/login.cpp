@@ -1,10 +1,5 @@
 #include "proxy/clusters/login.hpp"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/rand.h>
-#include <openssl/x509.h>
-
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <charconv>
@@ -17,34 +12,11 @@
 namespace proxy {
 namespace {
 
-using Bytes = std::basic_string<unsigned char>;
+using scram::from_base64;
+using scram::iterations_min;
+using scram::to_base64;
 
-constexpr std::string_view scram = "SCRAM-";
-// The minimum of both mechanisms in Kafka. With fewer iterations, the password is cheaper to guess from the proof.
-constexpr int iterations_min = 4096;
 constexpr int iterations_max = 1 << 17;  // Kafka allows 2^14; more would only keep this side busy
-
-std::string to_base64(const Bytes& bytes) {
-  std::string text(4 * ((bytes.size() + 2) / 3) + 1, '\0');
-  const int size =
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), bytes.data(), static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
-}
-
-Bytes from_base64(std::string_view text) {
-  Bytes bytes(3 * text.size() / 4 + 3, 0);
-  int size =
-      EVP_DecodeBlock(bytes.data(), reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  if (size < 0) return {};
-  for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) {
-    text.remove_suffix(1);
-    --size;
-  }
-  if (text.ends_with('=')) return {};
-  bytes.resize(static_cast<std::size_t>(std::max(size, 0)));
-  return bytes;
-}
 
 // "r=...,s=...,i=..." by their letters.
 std::map<char, std::string> attributes_of(std::string_view message) {
@@ -63,23 +35,6 @@ std::string escaped(std::string_view name) {
   return out;
 }
 
-Bytes hmac(const EVP_MD* hash, const Bytes& key, std::string_view text) {
-  Bytes out(EVP_MAX_MD_SIZE, 0);
-  unsigned size = 0;
-  HMAC(hash, key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-       out.data(), &size);
-  out.resize(size);
-  return out;
-}
-
-Bytes digest(const EVP_MD* hash, const Bytes& bytes) {
-  Bytes out(EVP_MAX_MD_SIZE, 0);
-  unsigned size = 0;
-  EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, hash, nullptr);
-  out.resize(size);
-  return out;
-}
-
 // What a JWT says in its second part; nothing where it is none.
 boost::json::object claims_of(std::string token) {
   const auto begin = token.find('.') + 1;
@@ -89,7 +44,7 @@ boost::json::object claims_of(std::string token) {
   part.resize((part.size() + 3) / 4 * 4, '=');
   const auto text = from_base64(part);
   boost::system::error_code error;
-  const auto claims = boost::json::parse({reinterpret_cast<const char*>(text.data()), text.size()}, error);
+  const auto claims = boost::json::parse(text, error);
   return !error && claims.is_object() ? claims.as_object() : boost::json::object();
 }
 
@@ -162,9 +117,16 @@ std::string token_file_of(std::string_view value) {
 }
 
 std::string random_nonce() {
-  Bytes bytes(18, 0);
-  RAND_bytes(bytes.data(), static_cast<int>(bytes.size()));
-  return to_base64(bytes);
+  return to_base64(scram::random_bytes(18));
+}
+
+scram::Keys LastScramKeys::get(scram::Hash hash, const std::string& password, const std::string& salt, int iterations) {
+  const std::lock_guard lock(mutex_);
+  if (auto inputs = std::tuple(hash, password, salt, iterations); inputs != inputs_) {
+    keys_ = scram::derive_keys(hash, password, salt, iterations);
+    inputs_ = std::move(inputs);
+  }
+  return keys_;
 }
 
 SaslDialog::SaslDialog(const Login& login, std::string nonce, std::string token)
@@ -172,7 +134,7 @@ SaslDialog::SaslDialog(const Login& login, std::string nonce, std::string token)
 
 Result<SaslDialog::Message> SaslDialog::next(std::string_view answer) {
   if (std::exchange(has_begun_, true)) return answer_scram(answer);
-  if (login_.mechanism.starts_with(scram)) {
+  if (scram::hash_of(login_.mechanism)) {
     first_bare_ = "n=" + escaped(login_.username) + ",r=" + nonce_;
     return Message{"n,," + first_bare_};
   }
@@ -184,7 +146,7 @@ Result<SaslDialog::Message> SaslDialog::next(std::string_view answer) {
 }
 
 Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge) {
-  const EVP_MD* hash = login_.mechanism == "SCRAM-SHA-512" ? EVP_sha512() : EVP_sha256();
+  const auto hash = scram::hash_of(login_.mechanism).value_or(scram::Hash::sha256);
   auto told = attributes_of(challenge);
   const auto salt = from_base64(told['s']);
   int iterations = 0;
@@ -196,21 +158,17 @@ Result<SaslDialog::Message> SaslDialog::answer_scram(std::string_view challenge)
     return failure("the broker requests an iteration count of {}, but {} needs at least {}", iterations,
                    login_.mechanism, iterations_min);
 
-  Bytes salted(static_cast<std::size_t>(EVP_MD_get_size(hash)), 0);
-  PKCS5_PBKDF2_HMAC(login_.password.data(), static_cast<int>(login_.password.size()), salt.data(),
-                    static_cast<int>(salt.size()), iterations, hash, static_cast<int>(salted.size()), salted.data());
-  const auto client_key = hmac(hash, salted, "Client Key");
+  const auto keys = login_.scram_keys->get(hash, login_.password, salt, iterations);
   const auto without_proof = "c=biws,r=" + told['r'];
   const auto all = first_bare_ + "," + std::string(challenge) + "," + without_proof;
-  auto proof = hmac(hash, digest(hash, client_key), all);
-  for (std::size_t i = 0; i < proof.size(); ++i) proof[i] ^= client_key[i];
-  server_signature_ = to_base64(hmac(hash, hmac(hash, salted, "Server Key"), all));
+  const auto proof = scram::exclusive_or(keys.client, scram::hmac(hash, scram::digest(hash, keys.client), all));
+  server_signature_ = to_base64(scram::hmac(hash, keys.server, all));
   is_last_ = true;
   return Message{without_proof + ",p=" + to_base64(proof)};
 }
 
 Result<> SaslDialog::check_last(std::string_view answer) const {
-  if (login_.mechanism.starts_with(scram)) {
+  if (scram::hash_of(login_.mechanism)) {
     if (attributes_of(answer)['v'] == server_signature_) return {};
     return Failure{"the broker's SCRAM signature is invalid: is it the right cluster?"};
   }

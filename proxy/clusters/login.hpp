@@ -3,11 +3,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "proxy/base/result.hpp"
+#include "proxy/identity/scram.hpp"
 
 namespace proxy {
 
@@ -50,6 +53,17 @@ Result<Token> read_token(const std::string& file);
 bool is_token_file(std::string_view property, std::string_view value);
 std::string token_file_of(std::string_view value);
 
+// Deriving SCRAM's keys takes milliseconds, and thousands of one user's connections can begin together. Thread-safe.
+class LastScramKeys {
+ public:
+  scram::Keys get(scram::Hash hash, const std::string& password, const std::string& salt, int iterations);
+
+ private:
+  std::mutex mutex_;
+  std::tuple<scram::Hash, std::string, std::string, int> inputs_ = {};
+  scram::Keys keys_;
+};
+
 // Who logs in at a cluster's brokers by SASL, and how.
 struct Login {
   std::string mechanism;  // as Kafka calls it: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI
@@ -59,6 +73,7 @@ struct Login {
   std::map<std::string, std::string> extensions = {};  // of OAUTHBEARER
   std::string service_name = {};                       // of GSSAPI
   std::shared_ptr<CredentialCache> credentials = {};   // tokens from an endpoint, or Kerberos tickets
+  std::shared_ptr<LastScramKeys> scram_keys = std::make_shared<LastScramKeys>();
 };
 
 // A client's side of one login, without I/O: what it says first, and to each answer.

@@ -17,6 +17,7 @@
 #include "proxy/commands/presentation.hpp"
 #include "proxy/commands/switch.hpp"
 #include "proxy/commands/trial.hpp"
+#include "proxy/logins/login_tests.hpp"
 #include "proxy/net/tls.hpp"
 #include "proxy/server/server.hpp"
 
@@ -102,8 +103,22 @@ void check_all_forwarding(const config::Config& config, ClusterMap::Nodes nodes,
     std::erase_if(nodes, [&](const auto& node) { return config::is_listener(source, node.second); });
   bool is_default_checked = false;
   for (const auto& source : config.sources)
-    if (source.destination_certificate || !std::exchange(is_default_checked, true))
+    if (!source.identify && (source.destination_certificate || !std::exchange(is_default_checked, true)))
       check_forwarding(config.destination, source, nodes, report);
+}
+
+void check_logins(EventLoop& loop, const config::Config& config, const kafka::Metadata& metadata,
+                  preflight::Report& report) {
+  LoginTests::Target target{&config.destination, metadata.cluster_id};
+  for (const auto& broker : metadata.brokers) target.brokers.push_back(broker.second);
+  LoginTests tests(loop);
+  const auto outcome = loop.run(tests.run(target, read_users(config), false, std::chrono::minutes(2)));
+  for (const auto& [user, failure] : outcome.failures)
+    report.add(types::cannot_forward, Severity::problem, {},
+               fmt::format("cannot log in for user {}: {}", user, failure));
+  if (!outcome.untested.empty())
+    report.add(types::unchecked, Severity::warning, {},
+               "not tried within two minutes: the logins of " + list_of(outcome.untested));
 }
 
 preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::Nodes& nodes) {
@@ -114,6 +129,7 @@ preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::N
     kafka::WireClient destination(loop, config.destination, "destination");
     loop.run(destination.refresh_metadata());
     report = loop.run(preflight::check_proxy(config, destination));
+    if (config::identifies_clients(config)) check_logins(loop, config, destination.metadata(), report);
   } catch (const kafka::Error& error) {
     if (error.code() == kafka::Code::authentication_failed) {
       report.add(types::unreachable, Severity::failure, {}, error.what());
@@ -220,7 +236,7 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   for (const auto& merge : config.merges) connected.add_copy(connect_merge(config, merge), merge);
   if (config.switching && config.switching->peer) {
     auto swapped = config;
-    swapped.destination = *config.switching->peer;
+    std::swap(swapped.destination, *swapped.switching->peer);
     ClusterMap::Nodes nodes;
     auto report = connect_proxy(swapped, nodes);
     for (const auto& source : config.sources)
@@ -246,6 +262,10 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     std::fputs(first_configuration, stdout);
   }
   if (!config) return exit_usage;
+  // `serve` starts in spite of these, because one user's file must not lock out the others.
+  const auto users = read_users(*config);
+  for (const auto& problem : users->problems) std::fprintf(stderr, "%s\n", problem.c_str());
+  if (!users->problems.empty()) return exit_usage;
   const auto connected = connect ? connect_all(*config, depth, format) : Connected();
   const auto& nodes = connected.nodes;
   json::array sources;
@@ -258,6 +278,9 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
                         source.cluster_id.empty() ? "" : "cluster " + source.cluster_id + ", ", region, region,
                         to_string(source.listen), listeners.front().node_id, listeners.back().node_id,
                         listeners.size()));
+    if (const auto* listener = users->find(source); listener != nullptr && format == Format::text)
+      print(fmt::format("source {}: identifies {}", source.name,
+                        listener->users.empty() ? "nobody" : list_of(listener->users)));
     sources.push_back({{"name", source.name},
                        {"cluster_id", source.cluster_id},
                        {"region", region},

@@ -38,7 +38,7 @@ void apply_client_files(config::Config& config, Judged& judged) {
       judged.problems.push_back(fmt::format("{} ({}_file{})", problem, cluster->client_key, hint));
   }
   const auto& destination = config.destination;
-  if (destination.client_file.empty() || config.sources.empty() || destination.tls) return;
+  if (destination.client_file.empty() || !config::passes_logins_through(config) || destination.tls) return;
   for (const auto& [name, value] : destination.client)
     if (name == "security.protocol" && (value.ends_with("SSL") || value.ends_with("ssl")))
       judged.warnings.emplace_back(

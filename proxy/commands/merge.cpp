@@ -10,7 +10,7 @@ int merge(MergeCommand command) {
   std::atomic<bool> has_lost_state = false;
   const auto make_job = [&] {
     // Through a listener nobody opens the store.
-    auto store = std::make_shared<SharedStore>(config::Destination{command.destination, 0, 0, {}},
+    auto store = std::make_shared<SharedStore>(config::Destination{command.destination, 0, 0, {}, {}},
                                                config::StateTopic{.is_assumed = true}, [&] { has_lost_state = true; });
     return std::make_unique<MergeJob>(command.merge, state_mapper(std::move(store), std::nullopt));
   };

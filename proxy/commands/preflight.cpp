@@ -34,7 +34,7 @@ std::string describe_unfillable(const verification::TopicEstimate& estimate, con
 
 void check_group_connection(const config::Copy& copy, preflight::CopyReport& report) {
   if (!report.has_source) return;
-  const config::Destination cluster{copy.source, 0, 0, {}};
+  const config::Destination cluster{copy.source, 0, 0, {}, {}};
   if (const auto nodes = ClusterWatcher::ask_once(cluster, std::chrono::seconds(10)); !nodes)
     report.add(
         found::unreachable, Severity::problem, {},

@@ -68,10 +68,11 @@ Async<> log_in_everywhere(kafka::Client& client) {
 void test_logins(EventLoop& loop, SwitchSites& sites, const std::vector<config::Cluster>& applications,
                  SwitchCommand& command) {
   auto& options = command.options;
-  if (requires_login(command.mirror.source) != requires_login(command.destination))
+  if (config::passes_logins_through(*command.switch_file) &&
+      requires_login(command.mirror.source) != requires_login(command.destination))
     options.known.add(switching::found::sasl_differs, Severity::problem, {},
                       "only one of the clusters asks for SASL, and clients' logins pass through",
-                      "Use listeners that agree in this");
+                      "Use listeners that agree in this, or let the proxy log in for its clients with `identify`");
   for (const auto& application : applications) {
     try {
       auto& client =

@@ -1,6 +1,7 @@
 #pragma once
 #include <algorithm>
 #include <list>
+#include <map>
 #include <vector>
 
 #include "proxy/clusters/wire/transport.hpp"
@@ -15,13 +16,17 @@ namespace proxy {
 struct SwitchSites {
   SwitchSites(EventLoop& loop, cutover::Run& run, const config::Config& file)
       : journals(connect(loop, file)),
-        command{run, journals, process_name(), {.has_other_certificates = has_other_certificates(file)}} {}
+        command{run, journals, process_name(), {.has_other_certificates = has_other_certificates(file)}} {
+    if (config::identifies_clients(file)) add_users(loop, file);
+  }
 
   std::list<kafka::WireClient> clients;
   switching::Journals journals;
   switching::Command command;
 
  private:
+  void add_users(EventLoop& loop, const config::Config& file);
+
   // Whether a forwarded connection can have another certificate than mirrorpid's own connections.
   static bool has_other_certificates(const config::Config& file) {
     const auto has_own = [](const config::Source& source) { return source.destination_certificate.has_value(); };
@@ -36,6 +41,8 @@ struct SwitchSites {
     }
     return sites;
   }
+
+  std::map<std::pair<const kafka::Client*, std::string>, kafka::Client*> user_clients_;  // by a site's client and user
 };
 
 }  // namespace proxy

@@ -45,6 +45,11 @@ class Pipeline {
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;
 
+  // For a listener with `identify`.
+  void name_user(const std::string& user) {
+    if (translators_) translators_->connection.name_user(user);
+  }
+
   RequestStream requests;
   ResponseStream responses;
 };

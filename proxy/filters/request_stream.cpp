@@ -38,6 +38,10 @@ bool is_sasl(std::int16_t api_key) {
   return api_key == codec::api("SaslHandshake") || api_key == codec::api("SaslAuthenticate");
 }
 
+bool is_of_logins(std::int16_t api_key) {
+  return is_sasl(api_key) || std::ranges::count(delegation_token_apis, api_key) > 0;
+}
+
 // What people point at a Kafka port by mistake; its first four bytes, read as a size, are far over any limit.
 std::string_view guess_protocol(std::span<const std::byte> bytes) {
   const auto begins_with = [&](std::string_view text) {
@@ -114,7 +118,9 @@ bool RequestStream::is_sane(std::span<const std::byte> bytes) {
   head_ = head;
   frame_left_ = static_cast<std::uint64_t>(size) + codec::frame_prefix_size;  // what the fault tells is in this frame
   if (is_denied) {
-    fail("this API is one of the source's `deny_apis`");
+    fail(is_of_logins(head.api_key)
+             ? "this API is one of the source's `deny_apis`, or `identify` has told the client's user"
+             : "this API is one of the source's `deny_apis`");
     fault_.is_denied = true;
     return false;
   }
@@ -192,7 +198,7 @@ bool RequestStream::is_held() const {
 }
 
 std::optional<PendingResponse> RequestStream::held_request() const {
-  if (obstacle_ != Obstacle::gate) return std::nullopt;
+  if (obstacle_ != Obstacle::gate && obstacle_ != Obstacle::login) return std::nullopt;
   return PendingResponse{
       .correlation_id = head_.correlation_id, .api_key = head_.api_key, .version = head_.api_version};
 }
@@ -204,6 +210,7 @@ bool RequestStream::is_answered_locally() const {
 
 RequestStream::Obstacle RequestStream::find_obstacle() {
   if (is_gated()) return Obstacle::gate;
+  if (needs_login_) return Obstacle::login;
   // By its id the state topic can only be told from others once that is known, which takes one request a session.
   auto* collisions = setup_.collisions;
   if (collisions == nullptr || !has_topic_ids(head_) || collisions->knows_state_topic()) return Obstacle::none;

@@ -39,6 +39,9 @@ class RequestStream final : private RequestRewriter {
   void end_after_frame() { is_ending_ = true; }
   // JoinGroup gets NOT_COORDINATOR from now on.
   void refuse_joins() { refuses_joins_ = true; }
+  // The next request waits until the session has renewed its login at the broker.
+  void require_login(bool is_required) { needs_login_ = is_required; }
+  bool awaits_login() const { return obstacle_ == Obstacle::login && needs_login_; }
   // No more bytes will come: a request that is not complete gets no response.
   void forget_incomplete();
 
@@ -46,12 +49,12 @@ class RequestStream final : private RequestRewriter {
   bool has_sent_unanswered() const { return has_sent_unanswered_; }
   bool is_at_frame_boundary() const { return part_ == Part::head; }
   // Whether a request of the proxy's own may follow here: brokers refuse all others while a client logs in.
-  bool may_interject() const { return part_ == Part::head && !is_authenticating_; }
+  bool may_interject() const { return part_ == Part::head && !is_authenticating_ && !needs_login_; }
   // The next frame can be judged once the session's request for topic ids has its response.
   bool awaits_state_topic() const { return obstacle_ == Obstacle::state_topic; }
   // The next frame waits for the gate.
   bool is_held() const;
-  // The request that has met the gate last, unless it has passed since.
+  // The request that has met the gate or a renewal last, unless it has passed since.
   std::optional<PendingResponse> held_request() const;
   // The last request in flight has not been read to its end.
   bool is_last_incomplete() const { return part_ != Part::head && request_.expects_response; }
@@ -61,7 +64,7 @@ class RequestStream final : private RequestRewriter {
 
  private:
   enum class Part : std::uint8_t { head, whole, walk, pass, drop };
-  enum class Obstacle : std::uint8_t { none, state_topic, gate };
+  enum class Obstacle : std::uint8_t { none, state_topic, gate, login };
   using Bytes = std::span<std::byte>;
 
   Status read_head(Bytes rest);
@@ -91,6 +94,7 @@ class RequestStream final : private RequestRewriter {
   Obstacle obstacle_ = Obstacle::none;
   bool is_authenticating_ = false;  // the last frame belongs to a login
   bool is_ending_ = false;
+  bool needs_login_ = false;
   bool refuses_joins_ = false;
   bool has_sent_unanswered_ = false;
   codec::RequestHead head_{};

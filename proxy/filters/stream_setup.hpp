@@ -1,8 +1,10 @@
 #pragma once
+#include <array>
 #include <cstdint>
 #include <span>
 #include <string_view>
 
+#include "codec/api_names.hpp"
 #include "codec/endpoints.hpp"
 #include "codec/messages.hpp"
 #include "mapping/pid_mapper.hpp"
@@ -13,6 +15,11 @@
 namespace proxy {
 
 class Scheduler;
+
+// With `identify`, a token would let its holder reach the brokers as the user, even after a revocation.
+inline constexpr std::array delegation_token_apis{
+    codec::api("CreateDelegationToken"), codec::api("RenewDelegationToken"), codec::api("ExpireDelegationToken"),
+    codec::api("DescribeDelegationToken")};
 
 inline constexpr Gate no_gate = Gate::open;
 

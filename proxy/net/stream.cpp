@@ -242,6 +242,11 @@ bool Stream::is_reset() const {
   return ask_kernel(socket_).tcpi_state == TCP_CLOSE;
 }
 
+std::string Stream::peer_subject() const {
+  const auto* certificate = ssl_ ? SSL_get0_peer_certificate(ssl_.get()) : nullptr;
+  return certificate != nullptr && SSL_get_verify_result(ssl_.get()) == X509_V_OK ? subject_of(*certificate) : "";
+}
+
 bool Stream::has_peer_ended() const {
   const auto info = ask_kernel(socket_);
   constexpr std::uint32_t silence_max = 300'000;  // ms; who lives is asked at least every two minutes, and answers

@@ -93,6 +93,9 @@ class Stream {
 
   tcp::socket& socket() { return socket_; }
 
+  // Of the certificate that the handshake has verified; empty without one.
+  std::string peer_subject() const;
+
   // Why the last TLS operation failed, in OpenSSL's words; empty when it did not.
   const std::string& tls_error() const { return tls_error_; }
   FailureCause tls_cause() const { return tls_cause_; }

@@ -243,6 +243,16 @@ Result<TlsContext> make_client_tls(const ClientTls& tls) {
   return context;
 }
 
+std::string subject_of(const X509& certificate) {
+  const Bio out(BIO_new(BIO_s_mem()), BIO_free);
+  if (X509_NAME_print_ex(out.get(), X509_get_subject_name(&certificate), 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB) <
+      0)
+    return "";
+  std::string name(BIO_ctrl_pending(out.get()), '\0');
+  BIO_read(out.get(), name.data(), static_cast<int>(name.size()));
+  return name;
+}
+
 std::string relocated_ca_bundle() {
   if (std::getenv(X509_get_default_cert_file_env()) || std::getenv(X509_get_default_cert_dir_env())) return {};
   std::error_code ignored;

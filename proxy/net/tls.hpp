@@ -28,6 +28,9 @@ struct ClientTls {
   std::string cipher_list = {}, curves = {}, signature_algorithms = {};  // in OpenSSL's syntax
 };
 
+// In the form of RFC 2253, which is the user name under Kafka's default ssl.principal.mapping.rules.
+std::string subject_of(const X509& certificate);
+
 // The distribution's CA bundle if it is not where OpenSSL expects it, as with a bundled OpenSSL. Otherwise empty.
 std::string relocated_ca_bundle();
 

@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "proxy/clusters/wire/transport.hpp"
+#include "proxy/logins/login_tests.hpp"
 #include "proxy/server/route_check.hpp"
 #include "proxy/switching/instance/instance.hpp"
 
@@ -135,8 +136,27 @@ class InstanceThread::Runner final : private switching::Host {
     return check_forwarding_to(loop_, upstream, role, thread_.sources_, brokers, mechanisms);
   }
 
+  Async<switching::LoginReport> check_logins(std::size_t site, bool repeats) override {
+    constexpr std::size_t failures_max = 5;  // they are part of every heartbeat
+    switching::LoginReport report;
+    const auto users = thread_.server_.users.current();
+    const auto& cluster = thread_.upstreams_[site].config;
+    if (users->find(cluster) == nullptr) co_return report;
+    const auto& metadata = current_.at(site)->metadata();
+    LoginTests::Target target{&cluster, metadata.cluster_id};
+    for (const auto& broker : metadata.brokers) target.brokers.push_back(broker.second);
+    const auto outcome =
+        co_await login_tests_.run(std::move(target), users, repeats, std::chrono::seconds(repeats ? 5 : 1));
+    report = {users->summary(), {}, outcome.untested.size()};
+    for (const auto& failure : outcome.failures)
+      if (report.failures.size() < failures_max)
+        report.failures.emplace(failure.first, log::printable(failure.second.substr(0, 500)));
+    co_return report;
+  }
+
   InstanceThread& thread_;
   EventLoop loop_;
+  LoginTests login_tests_{loop_};
   std::list<kafka::WireClient> clients_;
   std::array<kafka::Client*, 2> current_{};  // by site
   std::array<int, 2> changes_{};             // of the cluster id, by site

@@ -11,6 +11,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/server/copy_metrics.hpp"
+#include "proxy/server/login_metrics.hpp"
 #include "proxy/server/process_metrics.hpp"
 #include "proxy/server/switch_metrics.hpp"
 #include "proxy/server/traffic_metrics.hpp"
@@ -200,6 +201,7 @@ std::string metrics_text(const Service& service) {
       store != nullptr ? mapping::is_deferred : +[](mapping::Outcome) { return false; });
   if (store != nullptr) add_state(families, store->status());
   add_copies(families, service.copies());
+  if (config::identifies_clients(service.config())) add_users(families, *service.users());
   if (const auto* instance = server.switch_instance()) add_switch(families, instance->status());
   return prometheus::TextSerializer().Serialize(families);
 }
@@ -238,6 +240,7 @@ std::string status_json(const Service& service) {
   add_moment(status, server);
   if (const auto store = service.store()) status["state"] = state_object(*store);
   add_copies(status, service.copies());
+  if (config::identifies_clients(service.config())) status["users"] = users_object(*service.users());
   if (const auto* instance = server.switch_instance()) status["switch"] = switch_object(instance->status());
   return boost::json::serialize(status);
 }

@@ -43,17 +43,23 @@ Async<std::vector<switching::RouteFault>> check_forwarding_to(EventLoop& loop, c
                                                               std::set<std::string> mechanisms) {
   std::vector<switching::RouteFault> faults;
   std::vector<std::pair<std::int32_t, Async<std::string>>> pending;
-  bool has_usual_certificate = false;
+  bool has_usual_certificate = false, has_own_access = false;
   for (const auto& source : sources) {
-    const bool is_new = source.config.destination_certificate || !std::exchange(has_usual_certificate, true);
+    // With `identify`, LoginTests tries the users' settings.
+    const bool identifies = source.config.identify.has_value();
+    const bool is_new = source.config.destination_certificate ||
+                        !std::exchange(identifies ? has_own_access : has_usual_certificate, true);
     ClientOptions options{std::string(own_client_id), std::chrono::seconds(5), upstream.tls[source.index].get()};
+    if (identifies) options.tls = upstream.own_access->options({}).tls;
     if (upstream.config.tls) options.server_name = upstream.config.tls->server_name;
     for (const auto& [node, address] : brokers) {
       const auto name =
           fmt::format("node {} of the {}", node, role == switching::SiteRole::active ? "active cluster" : "standby");
       if (!source.endpoints.contains(node))
         faults.push_back({node, fmt::format("{} has no port. Widen `nodes` of source {}", name, source.name), true});
-      if (is_new) pending.emplace_back(node, check_broker(loop, name, address, options, mechanisms));
+      if (is_new)
+        pending.emplace_back(
+            node, check_broker(loop, name, address, options, identifies ? std::set<std::string>() : mechanisms));
     }
   }
   for (auto& check : pending) {

@@ -78,6 +78,9 @@ void check_cluster(const config::Config& config, const config::Destination& clus
     if (const auto made = make_destination_tls(*cluster.tls, *source.destination_certificate); !made)
       add_problem(problems, source.destination_certificate_place, made.error().reason);
   }
+  if (config::identifies_clients(config) && !config.switching)  // the switch's mirror has the same check
+    if (const auto access = Access::make(cluster); !access)
+      add_problem(problems, cluster.logins.place, access.error().reason);
   const auto refused = refused_properties(cluster);
   for (const auto& [index, why] : refused) add_problem(problems, cluster.client_places[index], why);
   if (const auto client = make_client(RD_KAFKA_PRODUCER, cluster); refused.empty() && !client)
@@ -114,10 +117,12 @@ std::vector<mapping::Source> mapped_sources(const config::Config& config) {
   return sources;
 }
 
-Server::Server(const config::Config& config, std::shared_ptr<SharedStore> shared_store)
+Server::Server(const config::Config& config, std::shared_ptr<SharedStore> shared_store,
+               std::shared_ptr<const UserDirectory> users)
     : config_(config),
+      users_(std::move(users)),
       admission_(config),
-      context_{config, admission_, usage_},
+      context_{config, admission_, usage_, *users_},
       shared_store_(std::move(shared_store)),
       door_counters_(config.sources.size()) {
   for (const auto* cluster : config::clusters_of(config)) upstreams_.emplace_back(*cluster);
@@ -179,6 +184,10 @@ Result<> Server::make_upstreams() {
       if (!made) return made.error();
       upstream.tls.push_back(std::move(*made));
     }
+    if (!config::identifies_clients(config_)) continue;
+    auto access = Access::make(upstream.config);
+    if (!access) return access.error();
+    upstream.own_access = std::move(*access);
   }
   return {};
 }
@@ -191,7 +200,10 @@ Result<> Server::make_sources() {
         SourceContext{sources_.size(), source, source.name, mapping::PidMapper(*region), {}, {}, nullptr});
     for (const auto& api : source.deny_apis)
       if (const auto key = denied_api(api.text)) made.denied_apis.push_back(*key);
+    if (source.identify) std::ranges::copy(delegation_token_apis, std::back_inserter(made.denied_apis));
     made.hidden_apis = made.denied_apis;
+    if (source.identify)
+      made.denied_apis.insert(made.denied_apis.end(), {codec::api("SaslHandshake"), codec::api("SaslAuthenticate")});
     for (const auto& upstream : upstreams_)
       std::ranges::copy(upstream.config.hidden_apis, std::back_inserter(made.hidden_apis));
     if (config_.switching) std::ranges::copy(codec::share_group_apis, std::back_inserter(made.hidden_apis));

@@ -53,7 +53,9 @@ std::vector<mapping::Source> mapped_sources(const config::Config& config);
 class Server {
  public:
   // The configuration must be free of problems, and outlive the server. `shared_store` is null only with `state: off`.
-  explicit Server(const config::Config& config, std::shared_ptr<SharedStore> shared_store = nullptr);
+  // `users` must have been given the configuration before the server starts.
+  explicit Server(const config::Config& config, std::shared_ptr<SharedStore> shared_store = nullptr,
+                  std::shared_ptr<const UserDirectory> users = std::make_shared<UserDirectory>());
   ~Server();
 
   // What the configuration alone cannot tell: regions, TLS files, librdkafka's properties. Sentences with their places;
@@ -123,6 +125,7 @@ class Server {
   const config::Config& config_;
   std::deque<Upstream> upstreams_;  // as config::clusters_of()
   ClientUsage usage_;
+  std::shared_ptr<const UserDirectory> users_;
   Admission admission_;
   ServerContext context_;
   std::deque<SourceContext> sources_;

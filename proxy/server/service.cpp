@@ -108,7 +108,7 @@ std::string refuse_reload_beside(const config::Config& before, const config::Con
 
 Service::Service(config::Config config, std::function<void()> on_failure) : on_failure_(std::move(on_failure)) {
   auto store = store_for(config);
-  const auto& first = generations_.emplace_back(std::move(config), std::move(store));
+  const auto& first = generations_.emplace_back(std::move(config), std::move(store), users_);
   copies_ = runners_of(first, changed(copy_fingerprints(first.config)));
 }
 
@@ -142,6 +142,8 @@ Runners Service::runners_of(const Generation& generation, const std::set<std::st
 Result<> Service::prepare(OpenListeners open) {
   configure_log(config().log);
   MemoryBudget::shared().set_max(config().limits.memory_max);
+  users_->configure(config());
+  log_users();
   return generations_.back().server.prepare(std::move(open));
 }
 
@@ -162,7 +164,8 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
   try {
     Begun begun;
     auto store = store_for(config);
-    auto& generation = begun.generation.emplace_back(std::move(config), std::move(store));
+    auto& generation = begun.generation.emplace_back(std::move(config), std::move(store), users_);
+    users_->propose(generation.config);
     auto started = generation.server.prepare(std::move(listeners), &generations_.back().server);
     if (started) started = generation.server.load_state(is_cancelled);
     // A changed one begins before the old one ends, which hands its partitions over.
@@ -179,7 +182,14 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
 }
 
 Result<> Service::reload(config::Config config, std::vector<int> open, const std::function<bool()>& is_cancelled) {
+  if (config.fingerprint != this->config().fingerprint &&
+      config.fingerprint_without_users == this->config().fingerprint_without_users) {
+    const OpenListeners unused(open);
+    take_users(config);
+    return {};
+  }
   auto begun = begin(std::move(config), std::move(open), is_cancelled);
+  if (!begun) users_->withdraw();
   if (!begun) return begun.error();
   const auto& before = this->config();
   const auto& generation = begun->generation.back();
@@ -198,9 +208,27 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
                   {"drained", fmt::format("{}", fmt::join(leaving, ", "))},
                   {"changed_copies", fmt::format("{}", fmt::join(gone, ", "))}});
   for (auto old = generations_.begin(); &*old != &generation; ++old) old->server.retire(leaving, generation.server);
+  users_->configure(generation.config);
   replace_copies(gone, std::move(begun->copies));
   look_after();
   return {};
+}
+
+// Only `identify` has changed. The server stays, because older ones are drained after a few reloads.
+void Service::take_users(const config::Config& config) {
+  users_->configure(config);
+  const std::unique_lock lock(mutex_);
+  generations_.back().config.fingerprint = config.fingerprint;
+  log::milestone("configuration taken: only `identify` has changed");
+}
+
+void Service::log_users() {
+  const auto users = users_->current(), before = std::exchange(logged_users_, users);
+  for (const auto& problem : users->problems)
+    if (!before->problems.contains(problem))
+      log::error("a user's file has a fault; its last usable content stays", {{"reason", problem}});
+  if (users != before && !users->clusters.empty())
+    log::info("users read", {{"users", users->summary()}, {"problems", std::to_string(users->problems.size())}});
 }
 
 void Service::replace_copies(const std::set<std::string>& gone, Runners begun) {
@@ -265,6 +293,8 @@ void Service::follow_switch() {
 }
 
 void Service::look_after() {
+  users_->refresh();
+  log_users();
   follow_switch();
   std::erase_if(ending_,
                 [](const auto& end) { return end.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });

@@ -59,6 +59,7 @@ class Service {
   const config::Config& config() const { return generations_.back().config; }
   const Server& server() const { return generations_.back().server; }
   const Runners& copies() const { return copies_; }  // the mirrors and merges
+  std::shared_ptr<const Users> users() const { return users_->current(); }
   // That of the latest configuration. Null until a listener or a merge needs it.
   std::shared_ptr<const StateStore> store() const;
   // Of the latest configuration's sources, since the program began.
@@ -69,8 +70,9 @@ class Service {
 
  private:
   struct Generation {
-    Generation(config::Config the_config, std::shared_ptr<SharedStore> the_store)
-        : config(std::move(the_config)), store(std::move(the_store)), server(config, store) {}
+    Generation(config::Config the_config, std::shared_ptr<SharedStore> the_store,
+               std::shared_ptr<const UserDirectory> users)
+        : config(std::move(the_config)), store(std::move(the_store)), server(config, store, std::move(users)) {}
 
     config::Config config;
     const std::shared_ptr<SharedStore> store;  // null with `state: off`, or with mirrors alone
@@ -88,11 +90,15 @@ class Service {
   Result<Begun> begin(config::Config config, std::vector<int> open, const std::function<bool()>& is_cancelled);
   void end(Generations::iterator generation);
   void follow_switch();
+  void take_users(const config::Config& config);
+  void log_users();
   std::shared_ptr<SharedStore> store_for(const config::Config& config) const;
   static Runners runners_of(const Generation& generation, const std::set<std::string>& names);
   void replace_copies(const std::set<std::string>& gone, Runners begun);
 
   std::function<void()> on_failure_;
+  const std::shared_ptr<UserDirectory> users_ = std::make_shared<UserDirectory>();
+  std::shared_ptr<const Users> logged_users_ = users_->current();
   mutable std::shared_mutex mutex_;        // of all below, which one thread changes
   Generations generations_;                // the latest last
   std::map<std::string, Counters> ended_;  // what servers that have ended had counted, by source

@@ -27,7 +27,7 @@ asio::awaitable<void> Worker::run_session(std::unique_ptr<Arrival> arrival) {
   const Finally left([&] {
     if (session.has_given_way()) ++places_;  // end_session() gives back what was given back before
   });
-  while (context_.sessions.size() > sessions_max_) end_early(context_.sessions.first(sessions_max_));
+  while (context_.sessions.is_overfull(sessions_max_)) end_early(context_.sessions.first(sessions_max_));
   co_await session.run();
 }
 
@@ -151,6 +151,8 @@ void Worker::keep_time(Clock::time_point now) {
 void Worker::tick() {
   const auto now = std::chrono::steady_clock::now();
   keep_time(now);
+  if (const auto users = context_.server.users.current(); std::exchange(context_.users, users) != users)
+    context_.sessions.for_each([](Session& session) { session.follow_users(); });
   context_.sessions.for_each([now](Session& session) { session.check_deadlines(now); });
   context_.handshakes_left = ThreadContext::handshakes_a_tick;
   context_.turn_size.tick();

@@ -20,12 +20,20 @@ Admission::Place::~Place() {
 
 Result<Admission::Place> Admission::admit(std::size_t source) {
   Place place(*this, source);
+  if (const auto counted = config_.sources[source].identify ? Result<>() : count(place); !counted)
+    return counted.error();
+  return place;
+}
+
+Result<> Admission::count(Place& place) {
+  const auto source = place.source_;
+  place.is_counted_ = true;
   const auto all = ++all_, of_source = ++by_source_[source];
   const auto all_max = config_.limits.connections_max, source_max = config_.sources[source].connections_max;
   if (all_max > 0 && all > all_max) return failure("{} are open, as many as `limits.connections_max` allows", all_max);
   if (source_max > 0 && of_source > source_max)
     return failure("{} of this source are open, as many as its `connections_max` allows", source_max);
-  return place;
+  return {};
 }
 
 Result<> Admission::admit_client(Place& place, const config::IpAddress& client) {
@@ -46,8 +54,10 @@ Result<> Admission::admit_client(Place& place, const config::IpAddress& client) 
 }
 
 void Admission::leave(const Place& place) {
-  --all_;
-  --by_source_[place.source_];
+  if (place.is_counted_) {
+    --all_;
+    --by_source_[place.source_];
+  }
   if (!place.client_) return;
   const std::lock_guard lock(mutex_);
   const auto at = by_client_.find(*place.client_);

@@ -23,7 +23,10 @@ class Admission {
   class Place {
    public:
     Place(Place&& other) noexcept
-        : at_(std::exchange(other.at_, nullptr)), source_(other.source_), client_(other.client_) {}
+        : at_(std::exchange(other.at_, nullptr)),
+          source_(other.source_),
+          is_counted_(other.is_counted_),
+          client_(other.client_) {}
     Place& operator=(Place&&) = delete;
     ~Place();
 
@@ -32,6 +35,7 @@ class Admission {
     Place(Admission& at, std::size_t source) : at_(&at), source_(source) {}
     Admission* at_;
     std::size_t source_;
+    bool is_counted_ = false;
     std::optional<config::IpAddress> client_;  // that is counted
   };
 
@@ -40,6 +44,8 @@ class Admission {
 
   // `source`: its index. A failure says which limit.
   Result<Place> admit(std::size_t source);
+  // What admit() leaves out for a source with `identify`, until the client has a user.
+  Result<> count(Place& place);
   // Who it is: known later than that somebody comes where a balancer is in between.
   Result<> admit_client(Place& place, const config::IpAddress& client);
 

@@ -22,9 +22,12 @@
 #include "proxy/filters/switch/client_usage.hpp"
 #include "proxy/filters/switch/client_view.hpp"
 #include "proxy/filters/switch/gate_rules.hpp"
+#include "proxy/logins/login_pace.hpp"
+#include "proxy/logins/users.hpp"
 #include "proxy/net/tls.hpp"
 #include "proxy/net/uptime.hpp"
 #include "proxy/session/admission.hpp"
+#include "proxy/session/broker_offers.hpp"
 #include "proxy/session/counters.hpp"
 #include "proxy/session/queue.hpp"
 #include "proxy/session/turn_size.hpp"
@@ -80,7 +83,9 @@ struct Upstream {
 
   const config::Destination& config;
   ClusterMap nodes;
-  std::vector<TlsContext> tls;  // by SourceContext::index; empty ones: plain
+  std::vector<TlsContext> tls;               // by SourceContext::index; empty ones: plain
+  std::unique_ptr<const Access> own_access;  // only with `identify`: for BrokerOffers
+  LoginPace pace;
 };
 
 // Where a session's requests go, and how that is shown to its client. It is fixed for the session's life.
@@ -98,6 +103,7 @@ struct ServerContext {
   const config::Config& config;
   Admission& admission;
   ClientUsage& usage;
+  const UserDirectory& users;
   CollisionContext* collisions = nullptr;                      // nothing with `state: off`
   std::vector<boost::asio::ip::tcp::endpoint> listeners = {};  // its own, as they are bound
   std::set<std::string> advertised = {};                       // host:port that stand for the destination's nodes
@@ -123,6 +129,8 @@ struct ThreadContext {
   std::vector<std::byte, boost::alignment::aligned_allocator<std::byte, 4096>> buffer;
   std::vector<Counters> counters;  // by SourceContext::index; other threads read them
   SessionQueue sessions;
+  std::shared_ptr<const Users> users = server.users.current();  // as of the last tick
+  BrokerOffers offers;
   // TLS handshakes cost a millisecond each, and who asks for one nothing: so many a tick, and half of the thread is
   // left.
   static constexpr int handshakes_a_tick = 125;
@@ -134,7 +142,8 @@ struct ThreadContext {
   std::atomic<bool> was_cut_off = false;        // a session ended by its deadline left something unanswered or unsent
 
   // One a kind of line, so that none of them hides another.
-  log::Limit client_faults, broker_faults, dial_failures, refusals, deferrals, cut_offs, unmarked_ids, markers, denials;
+  log::Limit client_faults, broker_faults, dial_failures, refusals, deferrals, cut_offs, unmarked_ids, markers, denials,
+      logins;
 };
 
 }  // namespace proxy

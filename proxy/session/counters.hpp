@@ -36,10 +36,13 @@ enum class Cause : std::uint8_t {
   unreachable,
   switched,
   no_lease,
+  login,
+  broker_login,
+  revoked,
 };
-inline constexpr std::array cause_names{"failure",      "client", "broker",      "stop",   "idle",
-                                        "timeout",      "room",   "refused",     "denied", "client_fault",
-                                        "broker_fault", "tls",    "unreachable", "switch", "no_lease"};
+inline constexpr std::array cause_names{
+    "failure",      "client",       "broker", "stop",        "idle",   "timeout",  "room",  "refused",      "denied",
+    "client_fault", "broker_fault", "tls",    "unreachable", "switch", "no_lease", "login", "broker_login", "revoked"};
 
 // What a connection waits for while it is not read.
 enum class Pause : std::uint8_t { client, broker, answers, memory };
@@ -77,6 +80,10 @@ struct Counters {
   Counter dial_failures{all, "dial_failures", "Client connections whose broker could not be reached."};
   Counter client_faults{all, "client_faults", "Connections closed for what a client sent."};
   Counter requests_denied{all, "requests_denied", "Connections closed for a request that `deny_apis` names."};
+  Counter logins{all, "logins", "Clients that `identify` has accepted."};
+  Counter logins_refused{all, "logins_refused", "Clients that `identify` has refused."};
+  Counter logins_renewed{all, "logins_renewed", "Sessions at brokers that were renewed for a user."};
+  Counter broker_logins_failed{all, "broker_logins_failed", "Failed attempts to log in at a broker for a user."};
   Counter broker_faults{all, "broker_faults", "Connections closed for what a broker sent."};
   Counter requests{all, "requests", "Requests begun by clients."};
   Counter responses{all, "responses", "Responses passed on or given."};

@@ -24,13 +24,12 @@ bool leads_back(const ServerContext& server, Stream& stream) {
 }
 
 asio::awaitable<Result<std::unique_ptr<Stream>>> reach(const ServerContext& server, const Upstream& upstream,
-                                                       const SourceContext& source, config::HostPort address,
+                                                       SSL_CTX* context, config::HostPort address,
                                                        std::string preface) {
   const Failure own{"this is a listener of mirrorpid's own: correct the brokers' advertised.listeners"};
   if (server.advertised.contains(to_string(address))) co_return own;
   const auto& tls = upstream.config.tls;
   const std::string server_name = tls ? tls->server_name : "";  // here: g++ 12 destroys it twice within a co_await
-  auto* context = upstream.tls[source.index].get();
   auto stream = co_await connect(address, context, server_name, server.config.limits.connect_timeout, preface);
   if (stream && leads_back(server, **stream)) co_return own;
   co_return stream;
@@ -39,7 +38,7 @@ asio::awaitable<Result<std::unique_ptr<Stream>>> reach(const ServerContext& serv
 }  // namespace
 
 asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, const ListenerContext& listener,
-                              Ends client) {
+                              Ends client, SSL_CTX* tls) {
   const auto preface = proxy_header(listener.source.config.proxy_protocol.send, client);
   auto& cluster = route.upstream.nodes;
   const bool is_former_node = listener.node_id && route.term() > mapping::Term() && !cluster.find(*listener.node_id);
@@ -47,7 +46,7 @@ asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, c
   if (!listener.node_id || is_former_node) {
     Dialled result{{}, Failure{"there is no bootstrap server"}};
     for (const auto& address : cluster.bootstrap_servers()) {
-      auto stream = co_await reach(server, route.upstream, listener.source, address, preface);
+      auto stream = co_await reach(server, route.upstream, tls, address, preface);
       result = {address, std::move(stream), is_former_node};
       if (result.stream) break;
       cluster.bootstrap_failed(address);
@@ -68,7 +67,7 @@ asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, c
     co_return Dialled{{},
                       Failure{cluster.nodes().empty() ? "the destination's nodes are not known yet"
                                                       : "the destination has no such node"}};
-  auto stream = co_await reach(server, route.upstream, listener.source, *address, preface);
+  auto stream = co_await reach(server, route.upstream, tls, *address, preface);
   if (!stream) cluster.request_refresh();
   co_return Dialled{*address, std::move(stream)};
 }

@@ -25,6 +25,7 @@ Task Session::wait_for_lease() {
 }
 
 void Session::follow_orders() {
+  if (is_stranger()) return;  // a connection that closes within its login looks like a wrong password
   if (route_->tenure != thread_.route->tenure) return close(Cause::switched);
   if (!close_without_lease()) room_.cancel();
 }

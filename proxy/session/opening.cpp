@@ -52,12 +52,15 @@ asio::awaitable<bool> Session::hear_balancer() {
   if (header.ends()) ends_ = *header.ends();
   if (collisions_) collisions_->set_client(ends_.client.address().to_string());
   const auto admitted = thread_.server.admission.admit_client(admitted_, address_of(ends_.client));
-  if (admitted) co_return true;
+  if (!admitted) log_refused_connection(admitted.error().reason);
+  co_return admitted.has_value();
+}
+
+void Session::log_refused_connection(const std::string& reason) {
   counters_.connections_refused.add();
   note_cause(Cause::refused);
   thread_.denials.write(log::Level::warn, connection_refused,
-                        {{"source", listener_.source.name}, {"peer", peer()}, {"reason", admitted.error().reason}});
-  co_return false;
+                        {{"source", listener_.source.name}, {"peer", peer()}, {"reason", reason}});
 }
 
 // A port scan or a slow opener costs the cluster nothing: it is dialled for a frame that can be one.
@@ -88,26 +91,17 @@ asio::awaitable<bool> Session::read_first_head() {
   }
   set_deadline(first_head_timeout);
   while (from_client_.size() < sizeof(codec::RequestHead)) {
-    const auto window = read(client_, from_client_);
-    if (!window && window.error() == asio::error::would_block) {
-      if (is_draining()) co_return false;
-      co_await client_.wait_readable();
-      if (is_over()) co_return false;
-      continue;
-    }
-    if (!window) {
-      note_cause(Cause::client);
-      client_side_ = ClientSide::ended;
-      co_return false;
-    }
-    from_client_.keep(*window, 0);
-    if (requests_.check_first_head(from_client_.bytes()) == RequestStream::Status::fault) {
+    const bool has_read = co_await read_more(false);
+    if (!has_read) co_return false;
+    // With passwords, the first request is not for the broker, and the greeting judges it.
+    const bool is_relayed = !user_ || listener_.source.config.identify->passwords.empty();
+    if (is_relayed && requests_.check_first_head(from_client_.bytes()) == RequestStream::Status::fault) {
       log_refused_request("connection closed: the client does not speak Kafka");
       co_return false;
     }
   }
   clear_deadline();
-  thread_.sessions.is_alive(place_);
+  if (!is_stranger()) thread_.sessions.is_alive(place_);
   if (is_own_request(from_client_.bytes())) {
     note_cause(Cause::client_fault);
     thread_.client_faults.write(
@@ -120,17 +114,47 @@ asio::awaitable<bool> Session::read_first_head() {
   co_return true;
 }
 
+// Adds to `from_client_`. False: nothing more will come.
+asio::awaitable<bool> Session::read_more(bool outlasts_drain) {
+  for (;;) {
+    const auto window = read(client_, from_client_);
+    if (window) {
+      from_client_.keep(*window, 0);
+      co_return true;
+    }
+    if (window.error() != asio::error::would_block) {
+      note_cause(Cause::client);
+      client_side_ = ClientSide::ended;
+      co_return false;
+    }
+    if (is_draining() && !outlasts_drain) co_return false;
+    co_await client_.wait_readable();
+    if (is_over()) co_return false;
+  }
+}
+
+void Session::log_unreachable(const config::HostPort& address, const Failure& failure) {
+  counters_.dial_failures.add();
+  note_cause(Cause::unreachable);
+  thread_.dial_failures.write(log::Level::warn, "connection closed: the broker is unreachable",
+                              {{"source", listener_.source.name},
+                               {"node", listener_.node_id ? std::to_string(*listener_.node_id) : "bootstrap"},
+                               {"address", address.host.empty() ? "" : to_string(address)},
+                               {"peer", peer()},
+                               {"reason", failure.reason}});
+}
+
 asio::awaitable<bool> Session::dial_broker() {
-  auto dialled = co_await dial(thread_.server, *route_, listener_, ends_);
+  std::optional<Dialled> reached;
+  if (user_)
+    reached = co_await dial_as_user();
+  else
+    reached =
+        co_await dial(thread_.server, *route_, listener_, ends_, route_->upstream.tls[listener_.source.index].get());
+  if (!reached) co_return false;
+  auto& dialled = *reached;
   if (!dialled.stream) {
-    counters_.dial_failures.add();
-    note_cause(Cause::unreachable);
-    thread_.dial_failures.write(log::Level::warn, "connection closed: the broker is unreachable",
-                                {{"source", listener_.source.name},
-                                 {"node", listener_.node_id ? std::to_string(*listener_.node_id) : "bootstrap"},
-                                 {"address", dialled.address.host.empty() ? "" : to_string(dialled.address)},
-                                 {"peer", peer()},
-                                 {"reason", dialled.stream.error().reason}});
+    log_unreachable(dialled.address, dialled.stream.error());
     co_return false;
   }
   broker_ = std::move(*dialled.stream);

@@ -9,7 +9,7 @@
 #include "codec/switch_apis.hpp"
 #include "codec/writer.hpp"
 #include "proxy/base/finally.hpp"
-#include "proxy/session/dial.hpp"
+#include "proxy/identity/greeting.hpp"
 
 namespace proxy {
 namespace {
@@ -50,6 +50,7 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       client_(std::move(client)),
       ends_(ends_of(client_.socket(), from)),
       admitted_(std::move(place)),
+      user_(listener.source.config.identify ? std::make_unique<SessionUser>() : nullptr),
       in_flight_(thread.server.config.limits.in_flight_max),
       collisions_(make_collisions(thread.server, listener.source, ends_)),
       route_(thread.route),
@@ -61,7 +62,7 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       to_client_(client_),
       room_(client_.socket().get_executor(), asio::steady_timer::time_point::max()) {
   counters_.connections.add();
-  place_ = thread_.sessions.add(*this);
+  place_ = user_ ? thread_.sessions.add_stranger(*this) : thread_.sessions.add(*this);
 }
 
 Session::~Session() {
@@ -76,6 +77,7 @@ asio::awaitable<void> Session::run() {
   bool is_connected = !close_without_lease();
   if (is_connected) is_connected = co_await hear_balancer();
   if (is_connected) is_connected = co_await read_first_head();
+  if (is_connected && user_) is_connected = co_await identify_client();
   if (is_connected) is_connected = co_await dial_broker();
   if (is_connected) {
     auto requests = relay_requests(), responses = relay_responses();
@@ -83,7 +85,10 @@ asio::awaitable<void> Session::run() {
     responses.start();
     while (!requests.is_done() || !responses.is_done()) {
       if (requests.has_failed() || responses.has_failed()) end();  // perhaps before anybody waited
-      co_await room_.async_wait(asio::as_tuple(asio::deferred));
+      if (can_renew_login())
+        co_await renew_login();
+      else
+        co_await room_.async_wait(asio::as_tuple(asio::deferred));
     }
     requests.check();
     responses.check();
@@ -171,6 +176,10 @@ Task Session::relay_responses() {
       const bool frees_some = responses_.held() > 0 || in_flight_.held() > 0;
       if (!frees_some && MemoryBudget::shared().is_short()) co_await wait_for_memory();
       if (!thread_.has_lease()) co_await wait_for_lease();
+      if (user_ && user_->is_renewing) {
+        co_await wait_for_renewal();
+        continue;
+      }
       if (!is_over()) window = read(*broker_, from_broker_);
     }
     if (is_over()) break;
@@ -243,8 +252,10 @@ Task Session::flush(Outbox& outbox, Stream& stream) {
 
 Task Session::wait_for_room() {
   const auto is_blocked = [this] {
-    return in_flight_.full() || (requests_.awaits_state_topic() && in_flight_.has_own()) || requests_.is_held();
+    return in_flight_.full() || (requests_.awaits_state_topic() && in_flight_.has_own()) || requests_.is_held() ||
+           requests_.awaits_login();
   };
+  if (requests_.awaits_login()) room_.cancel();  // run() renews it
   awaits_room_ = true;
   while (is_blocked() && !is_over()) co_await Operation([this](auto done) { room_.async_wait(done); });
   awaits_room_ = false;
@@ -300,8 +311,8 @@ codec::Result<std::span<std::byte>> Session::read(Stream& from, Undecided& undec
   // Undecided bytes are at most one turn's; where they are more than their place, less is read behind them.
   const auto kept = undecided.size();
   const auto begin = std::min(buffer.size(), std::max(kept, ThreadContext::carry_max));
-  const auto done =
-      from.read(std::span(buffer).subspan(begin, std::min(thread_.turn_size.bytes(), buffer.size() - begin)));
+  const auto turn_size = is_stranger() ? identity::Greeting::frame_size_max : thread_.turn_size.bytes();
+  const auto done = from.read(std::span(buffer).subspan(begin, std::min(turn_size, buffer.size() - begin)));
   note_timeout(done.error);
   if (done.error) return done.error;
   if (done.size == 0) return asio::error::make_error_code(asio::error::eof);

@@ -16,9 +16,15 @@
 #include "proxy/net/proxy_header.hpp"
 #include "proxy/net/stream.hpp"
 #include "proxy/session/context.hpp"
+#include "proxy/session/dial.hpp"
+#include "proxy/session/session_user.hpp"
 #include "proxy/session/undecided.hpp"
 
 namespace proxy {
+
+namespace identity {
+class Greeting;
+}
 
 // One client connection and the broker connection that serves it.
 //
@@ -44,6 +50,8 @@ class Session final : private TrafficObserver {
 
   // After the thread's route or gate has changed (gating.cpp).
   void follow_orders();
+  // After the thread's users have changed (identifying.cpp).
+  void follow_users();
   // Under Gate::holding: whether no request that could change the cluster is in flight. The connection is closed if
   // that would take until the switch ends, or without `has_patience`.
   bool become_quiet(bool has_patience);
@@ -76,10 +84,30 @@ class Session final : private TrafficObserver {
   static constexpr std::chrono::seconds rest_timeout{
       3};  // when stopping: for the next bytes of a request that has begun
   static constexpr std::chrono::milliseconds question_interval{100};
+  static constexpr std::chrono::milliseconds refusal_delay{500};  // slows guessing, and hides how far a check has got
 
   asio::awaitable<bool> hear_balancer();
   asio::awaitable<bool> read_first_head();
+  asio::awaitable<bool> read_more(bool outlasts_drain);
   asio::awaitable<bool> dial_broker();
+
+  // With `identify` (identifying.cpp and logging_in.cpp).
+  bool is_stranger() const { return user_ && user_->name.empty(); }
+  asio::awaitable<bool> identify_client();
+  asio::awaitable<bool> greet(identity::Greeting& greeting);
+  asio::awaitable<bool> tell_versions(codec::RequestHead head);
+  bool admit_user(const std::string& name);
+  bool may_serve_user();
+  void log_refused_login(const std::string& reason);
+  // Nothing: the session is to end, and its cause is noted.
+  asio::awaitable<std::optional<Dialled>> dial_as_user();
+  asio::awaitable<Result<>> begin_login(const Dialled& dialled, std::shared_ptr<BrokerLogin> login);
+  asio::awaitable<Result<>> authenticate_user(BrokerConnection& broker, std::shared_ptr<BrokerLogin> login);
+  bool note_failed_login(BrokerLogin& login, const Failure& failure, bool is_connected);
+  bool can_renew_login() const;
+  asio::awaitable<void> renew_login();
+  Task wait_for_renewal();
+
   Task relay_requests();
   Task pump_requests();
   Task relay_responses();
@@ -109,7 +137,7 @@ class Session final : private TrafficObserver {
   // Of several deadlines the first counts.
   void set_deadline(std::chrono::milliseconds timeout) { deadline_ = std::min(deadline_, Clock::now() + timeout); }
   void clear_deadline() {
-    if (!is_draining()) deadline_ = Clock::time_point::max();
+    if (!is_draining() && !is_stranger()) deadline_ = Clock::time_point::max();
   }
   void expect_first_answer();
   void look_at_movement(Clock::time_point now);
@@ -127,6 +155,8 @@ class Session final : private TrafficObserver {
   void note_turn();
   void note_pauses();
   std::string peer() const;
+  void log_unreachable(const config::HostPort& address, const Failure& failure);
+  void log_refused_connection(const std::string& reason);
   void log_refused_request(const char* message);
   void log_fault(log::Limit& limit, const char* message, const Fault& fault);
 
@@ -152,6 +182,7 @@ class Session final : private TrafficObserver {
   Ends ends_;  // as the client sees them: a balancer may be in between
   Admission::Place admitted_;
   config::HostPort broker_address_;
+  std::unique_ptr<SessionUser> user_;  // only with `identify`
 
   InFlight in_flight_;
   std::optional<Collisions> collisions_;

@@ -105,13 +105,17 @@ class Bench:
     def certificate(self):
         return self.authority / "server.pem", self.authority / "server.key"
 
-    def mirrorpid(self, sink, listener_tls=False, broker_tls=False):
+    def mirrorpid(self, sink, listener_tls=False, broker_tls=False, logins=None):
         files = dict(zip(("cert_file", "key_file"), self.certificate(), strict=True))
         destination = {"bootstrap_servers": [f"127.0.0.1:{sink}"]}
         if broker_tls:
             destination["tls"] = {"ca_file": self.authority / "ca.pem"}
+        listener = {"tls": files} if listener_tls else {}
+        if logins:
+            destination["logins"] = str(logins)
+            listener |= {"identify": {"everyone": "app"}, "allow_clients": ["127.0.0.1"]}
         proxy = Mirrorpid(
-            [Source("eu", "MkU3OEVBNTcwNTJENDM2Qg", extra={"tls": files} if listener_tls else {})],
+            [Source("eu", "MkU3OEVBNTcwNTJENDM2Qg", extra=listener)],
             bootstrap=[],
             extra={"destination": destination, "limits": {"threads": 1}, "log": {"level": "warn"}},
             wrapper=("taskset", "-c", RELAY_CORE),

@@ -169,12 +169,25 @@ std::size_t read_frame(Connection& from, std::array<char, 12>& head, std::vector
   return size;
 }
 
+// A listener with `identify` begins with ApiVersions 0 and Metadata 4 of its own. The first response offers only those.
+bool answer_login(Connection& proxy, std::array<char, 12>& head, std::vector<char>& buffer) {
+  std::string versions("\0\0\0\x10....\0\0\0\0\0\x01\0\x03\0\x04\0\x04", 20), metadata(26, '\0');
+  metadata[3] = 22;
+  std::memcpy(&versions[4], &head[8], 4);
+  if (!proxy.write(versions.data(), versions.size()) || read_frame(proxy, head, buffer) == 0) return false;
+  std::memcpy(&metadata[4], &head[8], 4);
+  return proxy.write(metadata.data(), metadata.size());
+}
+
 void serve(std::unique_ptr<Connection> client, std::string answer) {
   constexpr char produce = 0, fetch = 1, api_versions = 18;
   std::array<char, 12> head;
   std::vector<char> buffer(256 << 10);
   std::string brief("\0\0\0\x08\0\0\0\0\0\0\0\0", 12);  // a correlation id and four bytes
   while (read_frame(*client, head, buffer) > 0) {
+    const bool is_of_proxy = head[5] == api_versions && head[7] == 0 && std::string_view(&buffer[2], 9) == "mirrorpid";
+    if (is_of_proxy && answer_login(*client, head, buffer)) continue;
+    if (answer.empty()) return client->drain();
     if (head[5] == produce) continue;
     if (head[5] == api_versions) continue;  // librdkafka aborts on a malformed response
     auto& reply = head[5] == fetch ? answer : brief;
@@ -191,7 +204,7 @@ int sink(unsigned short port, const std::string& answer, SSL_CTX* tls) {
     std::thread([socket = acceptor.accept(), answer, tls]() mutable {
       try {
         auto client = std::make_unique<Connection>(std::move(socket), tls, true);
-        answer.empty() ? client->drain() : serve(std::move(client), answer);
+        serve(std::move(client), answer);
       } catch (const std::exception&) {  // whoever only looked whether somebody listens
       }
     }).detach();

@@ -24,6 +24,10 @@ TEST_CASE("the corpus of the client_file fuzz target passes its checks") {
   fuzz::replay("client_file", fuzz::client_file);
 }
 
+TEST_CASE("the corpus of the fuzz target of what comes before a login passes its checks") {
+  fuzz::replay("greeting", fuzz::greeting);
+}
+
 TEST_CASE("the corpus of the jaas fuzz target passes its checks") {
   fuzz::replay("jaas", fuzz::jaas);
 }

@@ -20,6 +20,7 @@ void state_records(Input input);
 void switch_journal(Input input);
 void token_response(Input input);
 void key_store(Input input);
+void greeting(Input input);
 void jaas(Input input);
 void client_file(Input input);
 

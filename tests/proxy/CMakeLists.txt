@@ -2,6 +2,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_folder_tests(proxy ${sources}
   ../fuzz/configuration_fuzz.cpp ../fuzz/proxy_header_fuzz.cpp ../fuzz/replay_filters_test.cpp ../fuzz/requests_fuzz.cpp
   ../fuzz/responses_fuzz.cpp ../fuzz/state_records_fuzz.cpp ../fuzz/switch_journal_fuzz.cpp
+  ../fuzz/greeting_fuzz.cpp
   ../fuzz/client_file_fuzz.cpp ../fuzz/jaas_fuzz.cpp ../fuzz/key_store_fuzz.cpp ../fuzz/token_response_fuzz.cpp
   ${PROJECT_SOURCE_DIR}/proxy/commands/presentation.cpp
   ../support/encoder.cpp ../support/json.cpp ../support/trace.cpp ../support/vectors.cpp)

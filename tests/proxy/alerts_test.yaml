@@ -214,3 +214,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="MirrorpidSwitchStuck", instance="stuck"}', value: 1}
           - {labels: '{alertname="MirrorpidSwitchJournalProblem", instance="stuck"}', value: 1}
+
+  - name: a login that keeps failing and a broken file alert, and a rotation does not
+    interval: 30s
+    input_series:
+      - {series: 'mirrorpid_broker_login_failing{instance="a", user="billing", cluster="b:9092"}', values: 1x20}
+      - {series: 'mirrorpid_broker_login_failing{instance="b", user="shop", cluster="b:9092"}', values: _x11 1 stale}
+      - {series: 'mirrorpid_user_file_problems{instance="a"}', values: 1x20}
+      - {series: 'mirrorpid_user_file_problems{instance="b"}', values: 0x10 1 1 0x8}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", instance!=""})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MirrorpidBrokerLoginFailing", instance="a"}', value: 1}
+          - {labels: '{alertname="MirrorpidUserFileBroken", instance="a"}', value: 1}

@@ -95,6 +95,8 @@ std::optional<rd_kafka_resp_err_t> in_librdkafka(codec::Code code) {
     case transaction_coordinator_fenced: return RD_KAFKA_RESP_ERR_TRANSACTION_COORDINATOR_FENCED;
     case transactional_id_authorization_failed: return RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     case security_disabled: return RD_KAFKA_RESP_ERR_SECURITY_DISABLED;
+    case unsupported_sasl_mechanism: return RD_KAFKA_RESP_ERR_UNSUPPORTED_SASL_MECHANISM;
+    case sasl_authentication_failed: return RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED;
     case unknown_producer_id: return RD_KAFKA_RESP_ERR_UNKNOWN_PRODUCER_ID;
     case non_empty_group: return RD_KAFKA_RESP_ERR_NON_EMPTY_GROUP;
     case group_id_not_found: return RD_KAFKA_RESP_ERR_GROUP_ID_NOT_FOUND;

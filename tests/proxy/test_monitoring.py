@@ -44,7 +44,7 @@ def dashboard_expressions():
 class Metrics(SessionCase):
     @classmethod
     def setUpClass(cls):
-        """Of three programs: one that serves, one with `switch`, and one that has a mirror, a merge and a state
+        """Of four programs: one that serves, one with `switch`, one with `identify`, and one that has a mirror, a merge and a state
         topic, though no cluster answers."""
         cls.broker = cls.enterClassContext(ScriptedBroker())
         serving, waiting = ports.free_ports(), ports.free_ports()
@@ -68,7 +68,13 @@ class Metrics(SessionCase):
         cls.addClassCleanup(replica.close)
         replica.launch(fresh_ports=True)
         wait_until(lambda: "mirrorpid_switch_term" in str(getattr(cls.answers(switching), "all", "")), TIMEOUT, "a replica")
-        cls.ports = serving, waiting, switching
+        identifying, logins = ports.free_ports(), temporary_directory("logins-")
+        (logins / "app.properties").write_text("security.protocol=none")
+        source = Source("eu", CLUSTER_ID, extra={"identify": {"passwords": str(logins)}})
+        destination = {"bootstrap_servers": [cls.broker.address], "logins": str(logins)}
+        extra = {"admin": {"listen": f"127.0.0.1:{identifying}"}, "destination": destination}
+        cls.enterClassContext(proxy_for(cls.broker, sources=[source], extra=extra))
+        cls.ports = serving, waiting, switching, identifying
 
     @staticmethod
     def answers(port):

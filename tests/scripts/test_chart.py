@@ -76,6 +76,16 @@ def all_values():
     return [*(("-f", example) for example in EXAMPLES), ("-f", EXAMPLES[-1], "-f", values_file(EVERYTHING))]
 
 
+def with_mounts(manifests):
+    """The pods' file, with a folder of one user in place of each Secret that they mount."""
+    path = configuration(manifests)
+    for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
+        folder = temporary_directory("mirrorpid-secret-")
+        (folder / "billing.properties").touch()
+        path.write_text(path.read_text().replace(mount, str(folder)))
+    return path
+
+
 class Chart(unittest.TestCase):
     def render(self, *options):
         result = helm("template", "apps", CHART, "--kube-version", "1.30.0", *options)
@@ -89,7 +99,7 @@ class Chart(unittest.TestCase):
             with self.subTest(options=options):
                 lint = helm("lint", "--strict", "--kube-version", "1.30.0", CHART, *options)
                 self.assertEqual(lint.returncode, 0, lint.stdout)
-                self.assertEqual(check(configuration(self.render(*options)))["findings"], [])
+                self.assertEqual(check(with_mounts(self.render(*options)))["findings"], [])
 
     def test_the_service_follows_a_map_of_nodes(self):
         service = documents(self.render(*all_values()[-1]))["Service"]

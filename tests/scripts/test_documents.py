@@ -13,7 +13,7 @@ CODE = re.compile(r"`([^`]+)`")
 # A word of inline code that names a file: it has a folder in front or one of our endings.
 NAMED_PATH = re.compile(r"(?:\./)?((?:[\w.*-]+/)+[\w.*-]*|[\w*-]+\.(?:cpp|hpp|java|json|md|mjs|mod|py|sh|tsv|txt|yaml))")
 NOT_OURS = ("build/", "clients/src/", "kafka-", "mirrorpid.yaml")
-MANUAL_WORDS_MAX = 22_000
+MANUAL_WORDS_MAX = 23_000
 
 
 def prose(path):

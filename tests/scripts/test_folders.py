@@ -9,8 +9,8 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^\s*#\s*include\s+[<"]([^>"]+)[>"]', re.MULTILINE)
 LEAVES = ("codec", "mapping", "config")
 ROOMS = {  # a room includes itself and those behind it
-    "proxy": ("commands", "demo", "server", "switching", "mirror", "merge", "copy", "session", "filters", "state",
-              "clusters", "net", "base"),
+    "proxy": ("commands", "demo", "server", "switching", "mirror", "merge", "copy", "session", "logins", "filters",
+              "state", "clusters", "identity", "net", "base"),
     "mapping": ("state",),
     "proxy/mirror": ("trial", "cutover", "preflight", "assessment", "instance", "access", "sync", "verify",
                      "lifecycle", "replication", "model"),
@@ -45,6 +45,11 @@ class Folders(unittest.TestCase):
             for path, included in includes(leaf):
                 with self.subTest(path=str(path), include=included):
                     self.assertFalse(included.startswith(("boost/asio", "boost/beast", "sys/socket", "openssl/")))
+
+    def test_what_decides_who_a_client_is_does_no_input_or_output(self):
+        for path, included in includes("proxy/identity"):
+            with self.subTest(path=str(path), include=included):
+                self.assertNotRegex(included, r"^(proxy/(?!identity)|boost/asio|sys/|filesystem|fstream|cstdio|chrono)")
 
     def test_the_program_includes_nothing_of_the_tests(self):
         for path, included in includes("proxy"):

@@ -18,11 +18,11 @@ class Authority:
     def __truediv__(self, name):
         return str(self.directory / name)
 
-    def issue(self, name, subject_alternatives="DNS:localhost,IP:127.0.0.1", days=2):
+    def issue(self, name, subject_alternatives="DNS:localhost,IP:127.0.0.1", days=2, subject=None):
         """`days`: 0 for one that has expired a second later."""
         extensions = f"subjectAltName={subject_alternatives}\nauthorityKeyIdentifier=keyid\n"
         (self.directory / f"{name}.ext").write_text(extensions)
-        self._openssl("req", "-new", *self._new_key(name), "-subj", f"/CN={name}", "-out", self / f"{name}.csr")
+        self._openssl("req", "-new", *self._new_key(name), "-subj", subject or f"/CN={name}", "-out", self / f"{name}.csr")
         signer = ["-CA", self / "ca.pem", "-CAkey", self / "ca.key", "-CAcreateserial"]
         files = ["-in", self / f"{name}.csr", "-extfile", self / f"{name}.ext", "-out", self / f"{name}.pem"]
         self._openssl("x509", "-req", "-days", str(days), *signer, *files)

@@ -25,6 +25,7 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
   switching::InstanceStatus status() { return instance_.status(); }
 
   std::array<std::vector<switching::RouteFault>, 2> route_faults;  // by site
+  switching::LoginReport logins;
 
  private:
   void apply(const switching::Orders& orders) override;
@@ -32,6 +33,7 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
   Async<std::vector<switching::RouteFault>> check_route(std::size_t site, switching::SiteRole) override {
     co_return route_faults.at(site);
   }
+  Async<switching::LoginReport> check_logins(std::size_t, bool) override { co_return logins; }
   switching::Site reconnect(std::size_t site) override { return connect(site); }
   const codec::Endpoint* advertise(std::int32_t node);
   Async<> await_quiet();

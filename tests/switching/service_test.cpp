@@ -120,6 +120,20 @@ TEST_CASE("a broker of the active cluster that an instance cannot forward to mak
   expect_command(world, 0, SwitchVerb::status);
 }
 
+TEST_CASE("an instance that cannot log in for a user at the standby is named by each judgement") {
+  Deployment world;
+  auto& logins = world.instances[1]->logins;
+  logins.failures = {{"billing", "login refused"}};
+  CHECK_THAT(expect_problem(world, "login_refused", SwitchVerb::status), mentions("cannot log in for user billing"));
+  logins = {.users = "2 users (0000abcd)", .untested = 2};
+  world.run_for(3s);
+  for (const auto* code : {"users_differ", "login_untested"}) expect_problem(world, code, SwitchVerb::move, 1);
+  logins = {.failures = {{"billing", "login refused"}}};
+  world.run_for(3s);
+  world.a.stop();
+  expect_problem(world, "login_refused", SwitchVerb::failover, 1);
+}
+
 TEST_CASE("a failover to a cluster with a broker that has no port moves the clients, and exits with 3") {
   Deployment world;
   world.instances[0]->route_faults[1] = {{1, "node 1 has no port", true}};

@@ -14,6 +14,8 @@ struct ClientUse {
   // A topic by its id is named by the text of the id that the client has.
   enum class Kind : std::uint8_t { write_topic, write_topic_id, read_group, write_transactional_id };
   static constexpr std::string_view no_login{}, unknown_user = "*";
+  // A user of `identify` goes by its file, because its principal may differ between the clusters.
+  static std::string identified(const std::string& user) { return user + ".properties"; }
 
   std::string user;
   Kind kind;

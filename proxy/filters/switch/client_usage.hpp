@@ -64,6 +64,7 @@ class ConnectionUsage {
 
   // The first bytes of a frame, at least its head. `mechanism` is that of the last SaslHandshake request.
   void note_request(std::span<std::byte> bytes, std::string_view mechanism);
+  void name_user(const std::string& user) { user_ = ClientUse::identified(user); }
   void note_written_topic(std::string_view name);
   void note_written_topic(const mapping::TopicId& client_id);
   void note_producer(mapping::ProducerId broker_id);

@@ -64,14 +64,16 @@ Async<> SelfReport::watch_standby() {
     while (journals_.active() == nullptr) co_await scheduler_.wait(parts_.has_read);
     const auto& active = *journals_.active();
     const auto inquiry = active.inquiry();
-    co_await check_standby();
+    co_await check_standby(inquiry != standby_checked_for_);
     standby_checked_for_ = inquiry;
-    const auto interval = self_.problems.empty() ? 30s : 2s;
+    const bool is_well = self_.problems.empty() && self_.logins.failures.empty() && self_.logins.untested == 0;
+    const auto interval = is_well ? 30s : 2s;
     co_await await_next_check(active, inquiry, interval);
   }
 }
 
-Async<> SelfReport::check_standby() {
+Async<> SelfReport::check_standby(bool is_asked) {
+  auto logins = self_.logins;
   std::vector<std::string> problems;
   auto* standby = journals_.standby();
   try {
@@ -85,10 +87,15 @@ Async<> SelfReport::check_standby() {
     const auto faults = co_await parts_.host.check_route(journals_.index_of(*standby), SiteRole::standby);
     for (const auto& fault : faults)
       if (problems.size() < problems_max) problems.push_back(fault.text);
+    // Within a switch, clients may be waiting for the response to an inquiry.
+    const auto& state = journals_.state();
+    logins = co_await parts_.host.check_logins(journals_.index_of(*standby),
+                                               is_asked && state && state->is_between_switches());
   } catch (const std::runtime_error& error) {
     problems = {error.what()};
   }
-  if (std::exchange(self_.problems, problems) != problems) parts_.presence.announce();
+  const bool has_other_logins = std::exchange(self_.logins, logins) != logins;
+  if (std::exchange(self_.problems, problems) != problems || has_other_logins) parts_.presence.announce();
 }
 
 // ---- The active cluster

@@ -11,7 +11,7 @@
 namespace proxy::switching {
 
 // What an instance finds out about itself: whether it can forward to each cluster, and what its clients do. It keeps
-// the `problems`, `faults`, `inquiry` and `report` of `self` up to date.
+// the `problems`, `faults`, `logins`, `inquiry` and `report` of `self` up to date.
 class SelfReport {
  public:
   struct Parts {
@@ -32,7 +32,7 @@ class SelfReport {
 
  private:
   Async<> watch_standby();
-  Async<> check_standby();
+  Async<> check_standby(bool is_asked);
   Async<> watch_active();
   Async<> check_active(Journal& active);
   Async<> await_next_check(const Journal& active, const std::string& inquiry, Scheduler::Duration interval);

@@ -77,6 +77,10 @@ inline constexpr FindingType sasl_differs{"sasl_differs"};
 inline constexpr FindingType login_refused{"login_refused"};
 inline constexpr FindingType scram_users{"scram_users", "user {}: "};
 inline constexpr FindingType login_untested{"login_untested", "user {}: "};
+inline constexpr FindingType instance_login{"login_refused", "instance {}: "};
+inline constexpr FindingType instance_untested{"login_untested", "instance {}: "};
+inline constexpr FindingType users_differ{"users_differ", "instance {}: "};
+inline constexpr FindingType fewer_permissions{"fewer_permissions", "user {}: "};
 
 // The outcome
 inline constexpr FindingType replica_late{"replica_late"};

@@ -161,6 +161,9 @@ Member read_member(const json::value& value) {
                  optional_field<Hashes>(value, "left"), optional_field<Hashes>(value, "revoked")};
   member.is_retired = optional_field<bool>(value, "retired");
   member.faults = optional_field<std::vector<std::string>>(value, "faults");
+  member.logins = {optional_field<std::string>(value, "users"),
+                   optional_field<std::map<std::string, std::string>>(value, "login_failures"),
+                   optional_field<std::size_t>(value, "logins_untested")};
   return member;
 }
 
@@ -306,7 +309,10 @@ std::string serialize(const Member& member) {
                                       {"left", json::value_from(member.news.left)},
                                       {"revoked", json::value_from(member.news.revoked)},
                                       {"faults", json::value_from(member.faults)},
-                                      {"retired", member.is_retired}});
+                                      {"retired", member.is_retired},
+                                      {"users", member.logins.users},
+                                      {"login_failures", json::value_from(member.logins.failures)},
+                                      {"logins_untested", member.logins.untested}});
 }
 
 std::optional<Member> parse_member(std::string_view text) {

@@ -153,6 +153,15 @@ struct State {
   bool operator==(const State&) const = default;
 };
 
+// What an instance has found when it logged in at its standby for the users of `identify`.
+struct LoginReport {
+  std::string users = {};                            // their number and a checksum of their names; empty: no `identify`
+  std::map<std::string, std::string> failures = {};  // the first few, by user
+  std::size_t untested = 0;
+
+  bool operator==(const LoginReport&) const = default;
+};
+
 // What an instance or a command says in its heartbeats.
 struct Member {
   std::string id = {};
@@ -174,6 +183,7 @@ struct Member {
   std::vector<std::string> faults = {};                // why it cannot serve all clients from the active cluster
 
   bool is_retired = false;  // it serves only the connections from before a reload
+  LoginReport logins = {};
 
   bool is_outdated() const { return selection.empty(); }
   bool operator==(const Member&) const = default;

@@ -7,6 +7,7 @@
 #include "proxy/filters/switch/client_report.hpp"
 #include "proxy/mirror/cutover/report.hpp"
 #include "proxy/switching/journal/journal.hpp"
+#include "proxy/switching/preflight/identified_users.hpp"
 
 // Whether a cluster's authorizer lets the clients do what they do now.
 namespace proxy::switching {
@@ -15,6 +16,7 @@ namespace proxy::switching {
 struct Principals {
   std::map<std::string, kafka::Client*> logins = {};  // by user: those of --client-config
   bool has_other_certificates = false;                // brokers can tell a client without a login from mirrorpid itself
+  IdentifiedUsers identified = {};
 };
 
 struct NeededAccess {
@@ -36,6 +38,7 @@ struct AccessFacts {
   bool moves_acls = false;
   std::set<NeededAccess> needs = {};         // without those of mirrorpid's own principal, which other checks cover
   std::map<NeededAccess, bool> tested = {};  // with the user's own login
+  UserFacts users = {};
 };
 
 Async<AccessFacts> survey_access(const Site* source, const Site& target, Principals principals,

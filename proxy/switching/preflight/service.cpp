@@ -156,6 +156,7 @@ void judge_service(const ServiceFacts& facts, Severity doubt, cutover::Report& r
   judge_sessions(facts, doubt, report);
   judge_sizes(facts, report);
   judge_defaults(facts, report);
+  judge_users(facts.access.users, facts.clients.instances, doubt, report);
   judge_access(facts.access, doubt, report);
 }
 

@@ -88,9 +88,48 @@ Async<> test_need(kafka::Client& login, const NeededAccess& need, std::map<Neede
       co_await login.init_producer_id(need.name, invalid_timeout, nullptr);
     tested[need] = true;
   } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;
+    if (error.is_retriable() || error.code() == kafka::Code::authentication_failed) throw;
     tested[need] = !error.is_authorization_failure();
   }
+}
+
+struct UserLogin {
+  std::string user;
+  kafka::Client* client;
+};
+
+// One user's broken file must not end the survey of a failover. Of a user that is not tested, nothing else is said.
+Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
+  std::vector<NeededAccess> needs;
+  for (auto at = facts.needs.lower_bound({name, {}, {}, {}}); at != facts.needs.end() && at->user == name; ++at)
+    needs.push_back(*at);
+  try {
+    co_await login.client->refresh_metadata();
+    auto testing = cutover::for_each(
+        needs, [&](const NeededAccess& need) { return test_need(*login.client, need, facts.tested); });
+    co_await testing;
+  } catch (const kafka::Error& error) {
+    facts.users.untested.emplace(login.user, error.what());
+    for (const auto& need : needs) facts.tested.try_emplace(need, true);
+  }
+}
+
+// By the name that the uses have afterwards. ACLs move under their principals' names, so then that is the principal's.
+std::map<std::string, UserLogin> find_user_logins(const Site& target, const IdentifiedUsers& users, bool moves_acls,
+                                                  std::set<ClientUse>& uses) {
+  std::map<std::string, std::string> by_file;
+  for (const auto& user : users.names) by_file[ClientUse::identified(user)] = user;
+  std::map<std::string, UserLogin> logins;
+  for (auto use : std::exchange(uses, {})) {
+    const auto user = by_file.find(use.user);
+    if (auto* client = user == by_file.end() ? nullptr : users.client_of(target, user->second)) {
+      if (const auto principal = client->cluster().principal(); moves_acls && principal.starts_with("User:"))
+        use.user = principal.substr(principal.find(':') + 1);
+      logins.try_emplace(use.user, UserLogin{user->second, client});
+    }
+    uses.insert(std::move(use));
+  }
+  return logins;
 }
 
 }  // namespace
@@ -98,10 +137,12 @@ Async<> test_need(kafka::Client& login, const NeededAccess& need, std::map<Neede
 Async<AccessFacts> survey_access(const Site* source, const Site& target, Principals principals,
                                  std::set<ClientUse> uses) {
   AccessFacts facts{.moves_acls = source != nullptr && source->mirror.acls};
+  facts.users.summary = principals.identified.summary;
   facts.target = co_await survey_authorizer(target.client);
   if (!facts.target) co_return facts;
   if (source != nullptr) facts.source = co_await survey_authorizer(source->client);
 
+  const auto user_logins = find_user_logins(target, principals.identified, facts.moves_acls, uses);
   std::erase_if(uses, [&](const ClientUse& use) {
     if (use.user == ClientUse::no_login) return !principals.has_other_certificates;
     return "User:" + use.user == target.client.cluster().principal();
@@ -113,6 +154,10 @@ Async<AccessFacts> survey_access(const Site* source, const Site& target, Princip
   for (const auto& need : facts.needs)
     if (const auto login = principals.logins.find(need.user); login != principals.logins.end())
       tests.push_back(test_need(*login->second, need, facts.tested));
+  for (const auto& [name, login] : user_logins) tests.push_back(test_user(name, login, facts));
+  // A source without an authorizer allows everything, so only the uses tell what is needed.
+  if (source != nullptr && facts.source && !facts.moves_acls)
+    tests.push_back(compare_permissions(*source, target, principals.identified, facts.users));
   for (auto& test : tests) co_await test;
   co_return facts;
 }

@@ -5,7 +5,7 @@ import contextlib
 import functools
 from collections.abc import Callable
 
-from tests.bench.switch import estate, outages, pauses, throughput
+from tests.bench.switch import estate, logins, outages, pauses, throughput
 
 LOADS: dict[str, Callable[[contextlib.ExitStack], None]] = {
     "small": pauses.small,
@@ -13,6 +13,8 @@ LOADS: dict[str, Callable[[contextlib.ExitStack], None]] = {
     "estate-busy": functools.partial(estate.measure, 1000, is_busy=True),
     "outages": outages.compare,
     "throughput": throughput.compare,
+    "identify": logins.throughput,
+    "login-storm": logins.storm,
 }
 
 

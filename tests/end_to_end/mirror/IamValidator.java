@@ -8,6 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -22,14 +23,18 @@ import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerToken;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallback;
+import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredJws;
 
 /**
  * Checks the signature and expiry of MSK's tokens. The directory in the property iam.keys has a file for each key id,
  * with the lines SECRET, SESSION_TOKEN, EXPIRY_MS and PRINCIPAL. Accepted key ids are appended to its file `accepted`.
+ * It also takes the unsigned tokens of the tests' OAuth endpoint. The property iam.logins.per.second imitates MSK's limit.
  */
 public class IamValidator implements AuthenticateCallbackHandler {
   record Token(String value, long lifetimeMs, String principalName, Set<String> scope, Long startTimeMs)
       implements OAuthBearerToken {}
+
+  static final ArrayDeque<Long> logins = new ArrayDeque<>(); // the times of those in the last second
 
   @Override
   public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {}
@@ -41,12 +46,24 @@ public class IamValidator implements AuthenticateCallbackHandler {
   public void handle(Callback[] callbacks) {
     for (var callback : callbacks) {
       if (!(callback instanceof OAuthBearerValidatorCallback validation)) continue;
+      if (!isWithinLimit()) {
+        validation.error("Too many connects", null, null);
+        continue;
+      }
       try {
-        validation.token(validate(validation.tokenValue()));
+        var value = validation.tokenValue();
+        validation.token(value.contains(".") ? new OAuthBearerUnsecuredJws(value, "sub", "scope") : validate(value));
       } catch (Exception error) {
         validation.error("invalid_token", null, null);
       }
     }
+  }
+
+  static synchronized boolean isWithinLimit() {
+    int limit = Integer.getInteger("iam.logins.per.second", 0);
+    long now = System.nanoTime();
+    while (!logins.isEmpty() && now - logins.peek() >= 1_000_000_000) logins.remove();
+    return limit == 0 || logins.size() < limit && logins.add(now);
   }
 
   static Token validate(String value) throws Exception {

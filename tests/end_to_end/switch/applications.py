@@ -70,14 +70,15 @@ def committed_records(cluster, topic):
 
 
 class Applications:
-    def __init__(self, deployment, java_settings=None, librdkafka_settings=None, session_ms=15_000):
+    def __init__(self, deployment, java_settings=None, librdkafka_settings=None, session_ms=15_000, bootstrap=None):
         self._deployment = deployment
         self.directory = temporary_directory("mirrorpid-applications-")
-        bootstrap = {"bootstrap.servers": deployment.bootstrap}
+        address = bootstrap or deployment.bootstrap
+        bootstrap = {"bootstrap.servers": address}
         lines = (f"{key}={value}\n" for key, value in ((java_settings or {}) | bootstrap).items())
         (self.directory / "java.properties").write_text("".join(lines))
         (self.directory / "librdkafka.json").write_text(json.dumps((librdkafka_settings or {}) | bootstrap))
-        (self.directory / "bootstrap").write_text(deployment.bootstrap)
+        (self.directory / "bootstrap").write_text(address)
         (self.directory / "session-ms").write_text(str(session_ms))
         (self.directory / "heartbeat-ms").write_text(str(session_ms // 15))  # the ratio of Kafka's defaults
         self._roles, self._processes = {}, {}
@@ -155,7 +156,7 @@ class Applications:
             for role in roles:
                 with test.subTest(role=f"{program}-{role}"):
                     self._check(test, cluster, role, f"{program}-{role}", stored)
-                    if (program, role) != ("franz", "transform"):  # see "Groups" in docs/switch.md
+                    if not (program.endswith("franz") and role == "transform"):  # see "Groups" in docs/switch.md
                         self._check_spared(test, f"{program}-{role}", spared_since)
         self.stop("consumers", self.names())
 

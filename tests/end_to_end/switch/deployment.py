@@ -9,6 +9,7 @@ from tests.support.process import Process, temporary_directory, wait_until
 
 TIMEOUT = 120  # seconds
 NODES = range(1, 5)
+_RANGE = len(NODES) + 2  # of a listener's ports
 
 
 def findings(output, code):
@@ -18,16 +19,21 @@ def findings(output, code):
 
 class Deployment:
     def __init__(self, destination, peer, instances=2, switch=None, listener=None, timeout=TIMEOUT):
+        """`listener`: more keys of the source, or a list of such for several. In a value, `{instance}` is replaced."""
         self._timeout = timeout
         self.destination, self.peer = destination, peer
-        self.switch_settings, self._listener = switch or {}, listener or {}
+        self.switch_settings = switch or {}
+        self._listeners = listener if isinstance(listener, list) else [listener or {}]
         self.directory = temporary_directory("mirrorpid-switch-")
         # Each range has the bootstrap port, then those of the nodes, then the admin endpoint's.
-        self._front = ports.free_ports(len(NODES) + 1)
-        self._firsts = [ports.free_ports(len(NODES) + 2) for _ in range(instances)]
-        self.balancer = Balancer({self._front + i: [first + i for first in self._firsts] for i in (0, *NODES)})
+        self._offsets = range(0, _RANGE * len(self._listeners), _RANGE)
+        self._front = ports.free_ports(self._offsets.stop)
+        self._firsts = [ports.free_ports(self._offsets.stop) for _ in range(instances)]
+        served = [offset + i for offset in self._offsets for i in (0, *NODES)]
+        self.balancer = Balancer({self._front + i: [first + i for first in self._firsts] for i in served})
         self.instances = [None] * instances
-        self.bootstrap = f"127.0.0.1:{self._front}"
+        self.bootstraps = [f"127.0.0.1:{self._front + offset}" for offset in self._offsets]
+        self.bootstrap = self.bootstraps[0]
         self.program = mirrorpid.program()  # of the instances and commands that start from now on
         self._commands = []
         self.write_files()
@@ -40,18 +46,21 @@ class Deployment:
     def file(self, instance=0):
         return self.directory / f"instance-{instance}.yaml"
 
+    def _sources(self, first):
+        for offset, listener in zip(self._offsets, self._listeners, strict=True):
+            front, own = self._front + offset, first + offset
+            nodes = {node: {"advertise": f"127.0.0.1:{front + node}", "listen_port": own + node} for node in NODES}
+            yield {"name": f"apps{offset or ''}", "listen": f"127.0.0.1:{own}", "nodes": {"map": nodes}} | listener
+
     def write_files(self, instead=None):
         for instance, first in enumerate(self._firsts):
-            nodes = {
-                node: {"advertise": f"127.0.0.1:{self._front + node}", "listen_port": first + node} for node in NODES
-            }
-            source = {"name": "apps", "listen": f"127.0.0.1:{first}", "nodes": {"map": nodes}} | self._listener
-            config = {"version": 1, "destination": self.destination.settings(), "state": "off", "sources": [source]}
+            config = {"version": 1, "destination": self.destination.settings(), "state": "off"}
+            config["sources"] = list(self._sources(first))
             config["switch"] = self.switch_settings | ({"peer": self.peer.settings()} if self.peer else {})
             config["admin"] = {"listen": f"127.0.0.1:{first + len(NODES) + 1}"}
             config["limits"] = {"threads": 2}
             new = self.directory / "new.yaml"
-            new.write_text(json.dumps(config, indent=1))
+            new.write_text(json.dumps(config, indent=1).replace("{instance}", str(instance)))
             new.replace(instead or self.file(instance))
 
     # ---- Instances
@@ -76,9 +85,12 @@ class Deployment:
             self.stop(instance)
             self.start(instance)
 
+    def address(self, node, instance=0):
+        return "127.0.0.1", self._firsts[instance] + node
+
     def connect(self, node, instance=0):
         """A client's connection to a broker, through one instance."""
-        return kafka_wire.Connection("127.0.0.1", self._firsts[instance] + node)
+        return kafka_wire.Connection(*self.address(node, instance))
 
     def metrics(self, instance=0):
         return prometheus.Samples(self.get("/metrics", instance))

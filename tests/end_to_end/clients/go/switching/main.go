@@ -3,6 +3,9 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 var directory, prefix = os.Args[1], os.Args[2]
@@ -34,11 +38,39 @@ func keepsRunning(kind string) bool {
 	return err != nil
 }
 
+func read(path string) []byte {
+	content, err := os.ReadFile(path)
+	check(err)
+	return content
+}
+
+// The TLS and SCRAM settings that the test gives to librdkafka.
+func security() []kgo.Opt {
+	var settings map[string]any
+	check(json.Unmarshal(read(filepath.Join(directory, "librdkafka.json")), &settings))
+	text := func(key string) string { value, _ := settings[key].(string); return value }
+	if text("ssl.ca.location") == "" {
+		return nil
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(read(text("ssl.ca.location")))
+	if text("ssl.key.location") != "" {
+		certificate, err := tls.LoadX509KeyPair(text("ssl.certificate.location"), text("ssl.key.location"))
+		check(err)
+		config.Certificates = []tls.Certificate{certificate}
+	}
+	if text("sasl.username") == "" {
+		return []kgo.Opt{kgo.DialTLSConfig(config)}
+	}
+	login := scram.Auth{User: text("sasl.username"), Pass: text("sasl.password")}
+	return []kgo.Opt{kgo.DialTLSConfig(config), kgo.SASL(login.AsSha512Mechanism())}
+}
+
 // By default, franz-go takes a new connection that a restarting instance closes for a wrong security setting.
 func options(name string, more ...kgo.Opt) []kgo.Opt {
 	bootstrap, err := os.ReadFile(filepath.Join(directory, "bootstrap"))
 	check(err)
-	return append(more, kgo.ProducerBatchCompression(kgo.GzipCompression()), kgo.SeedBrokers(string(bootstrap)), kgo.ClientID(name), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	return append(append(more, security()...), kgo.ProducerBatchCompression(kgo.GzipCompression()), kgo.SeedBrokers(string(bootstrap)), kgo.ClientID(name), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.AlwaysRetryEOF())
 }
 

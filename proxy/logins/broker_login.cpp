@@ -1,0 +1,85 @@
+#include "proxy/logins/broker_login.hpp"
+
+#include <fmt/ranges.h>
+
+#include <utility>
+
+#include "codec/messages.hpp"
+#include "proxy/base/log.hpp"
+#include "proxy/clusters/auth/authenticate.hpp"
+#include "proxy/clusters/auth/client_properties.hpp"
+
+namespace proxy {
+
+std::string label_of(const config::Cluster& cluster) {
+  return cluster.bootstrap_servers.empty() ? "" : to_string(cluster.bootstrap_servers.front());
+}
+
+Result<std::shared_ptr<BrokerLogin>> BrokerLogin::make(const config::Cluster& cluster, std::string user,
+                                                       const std::string& path, const config::ClientFile& file) {
+  auto login = std::make_shared<BrokerLogin>();
+  login->user_ = std::move(user);
+  auto& settings = login->settings_;
+  settings = {
+      .client_key = path, .bootstrap_servers = cluster.bootstrap_servers, .tls = cluster.tls, .client_file = path};
+  if (settings.tls) settings.tls->certificate = {};
+  const auto report = auth::apply_client_file(file, settings);
+  if (!report.problems.empty()) return failure("{}", fmt::join(report.problems, "; "));
+  auto access = Access::make(settings);
+  if (!access) return access.error();
+  login->access_ = std::move(*access);
+  return login;
+}
+
+ClientOptions BrokerLogin::options() const {
+  auto options = access_->options(std::chrono::seconds(10));
+  if (settings_.tls) options.server_name = settings_.tls->server_name;
+  return options;
+}
+
+bool BrokerLogin::can_renew(const BrokerLogin& earlier) const {
+  const auto *now = options().login, *before = earlier.options().login;
+  return now != nullptr && before != nullptr && now->mechanism == before->mechanism &&
+         now->username == before->username;
+}
+
+bool BrokerLogin::may_attempt(Clock::time_point now) {
+  const std::lock_guard lock(mutex_);
+  if (!next_attempt_) return true;
+  if (now < *next_attempt_) return false;
+  next_attempt_ = now + retry_interval;
+  return true;
+}
+
+void BrokerLogin::note_failure(const std::string& reason, Clock::time_point now) {
+  const std::lock_guard lock(mutex_);
+  if (next_attempt_) return;
+  next_attempt_ = now + retry_interval;
+  log::error("cannot log in at a broker for a user: check its file",
+             {{"user", user_}, {"cluster", label_of(settings_)}, {"file", settings_.client_file}, {"reason", reason}});
+}
+
+void BrokerLogin::note_success() {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(next_attempt_, std::nullopt))
+    log::info("a user's login works again", {{"user", user_}, {"cluster", label_of(settings_)}});
+}
+
+bool BrokerLogin::is_failing() const {
+  const std::lock_guard lock(mutex_);
+  return next_attempt_.has_value();
+}
+
+asio::awaitable<Result<std::chrono::milliseconds>> log_in(BrokerConnection& broker, ClientOptions options) {
+  if (options.login != nullptr) co_return co_await auth::authenticate(broker, *options.login, options.timeout);
+  static constexpr Call no_topics{"Metadata", {4, 4}, &codec::metadata::response};
+  const BrokerConnection::WriteBody write = [](codec::Writer& body, codec::Version) {
+    body.array(0).integer(std::int8_t{0});
+  };
+  const auto response = co_await broker.ask(no_topics, write);
+  if (response) co_return std::chrono::milliseconds(0);
+  if (response.error().cause != FailureCause::closed) co_return response.error();
+  co_return authentication_failure("the broker closes a connection without a login: check security.protocol");
+}
+
+}  // namespace proxy

@@ -1,0 +1,187 @@
+#include "proxy/logins/users.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
+
+#include "codec/crc32c.hpp"
+#include "proxy/clusters/auth/client_properties.hpp"
+#include "proxy/clusters/auth/settings.hpp"
+
+namespace proxy {
+namespace {
+
+std::string key_of(const config::Cluster& cluster) {
+  std::string key;
+  for (const auto& server : cluster.bootstrap_servers) key += to_string(server) + ",";
+  return key;
+}
+
+// Only the name and the password count, so a file for a client's new password needs nothing else. A file for another
+// mechanism, or for no SASL at all, matches nobody.
+Result<std::shared_ptr<const identity::Password>> make_password(const UserFile& file) {
+  config::Cluster cluster{.client_key = file.path, .client_file = file.path};
+  if (file.content.find("security.protocol") == nullptr) cluster.client = {{"security.protocol", "SASL_PLAINTEXT"}};
+  cluster.client_places.resize(cluster.client.size());
+  const auto report = auth::apply_client_file(file.content, cluster);
+  if (!report.problems.empty()) return failure("{}", fmt::join(report.problems, "; "));
+  const auth::Settings settings(cluster);
+  const auto mechanism = settings.get("sasl.mechanism", "PLAIN");
+  const bool has_password = boost::istarts_with(settings.get("security.protocol"), "SASL") &&
+                            (mechanism == "PLAIN" || scram::hash_of(mechanism));
+  return identity::Password::make(settings.get("sasl.username"), has_password ? settings.get("sasl.password") : "");
+}
+
+// ACLs and quotas are copied under the name that they have, which may be somebody else's at the other cluster.
+std::string name_conflict(const config::Config& config, const Users& users, const std::string& user) {
+  if (!config.switching || !config.switching->peer) return "";
+  const auto& mirror = config.switching->mirror;
+  const auto one = users.login_of(config.destination, user), other = users.login_of(*config.switching->peer, user);
+  if (!(mirror.acls || mirror.quotas) || !one || !other || one->principal() == other->principal()) return "";
+  return fmt::format(
+      "{}: it logs in as {}, and {} as {}. `switch.acls` and `switch.quotas` do not rename principals: "
+      "turn them off, and create the ACLs and quotas at both clusters",
+      one->settings().client_file, one->principal(), other->settings().client_file, other->principal());
+}
+
+void check_files_of(const std::string& user, const config::Config& config, Users& users) {
+  for (const auto* cluster : config::clusters_of(config)) {
+    if (users.find(*cluster)->logins.contains(user)) continue;
+    users.problems.insert(
+        fmt::format("{}: user {} has no file {}.properties in this folder: add it, or remove the user "
+                    "everywhere",
+                    to_string(cluster->logins.place), user, user));
+  }
+  if (const auto conflict = name_conflict(config, users, user); !conflict.empty())
+    users.problems.insert(users.unswitchable[user] = conflict);
+}
+
+}  // namespace
+
+const Users::Listener* Users::find(const config::Source& source) const {
+  const auto found = listeners.find(source.fingerprint);
+  return found == listeners.end() ? nullptr : &found->second;
+}
+
+const Users::Cluster* Users::find(const config::Cluster& cluster) const {
+  const auto found = clusters.find(key_of(cluster));
+  return found == clusters.end() ? nullptr : &found->second;
+}
+
+std::shared_ptr<BrokerLogin> Users::login_of(const config::Cluster& cluster, const std::string& user) const {
+  const auto* found = find(cluster);
+  return found != nullptr && found->logins.contains(user) ? found->logins.at(user) : nullptr;
+}
+
+// The connections of a source or a cluster that has left the configuration are being drained.
+bool Users::is_revoked(const config::Source& source, const config::Cluster& cluster, const std::string& user,
+                       const std::string& subject) const {
+  if (const auto* found = find(cluster); found != nullptr && !found->logins.contains(user)) return true;
+  const auto* listener = find(source);
+  if (listener == nullptr) return false;
+  return listener->rules.accounts.empty() ? listener->rules.user_of(subject) != user : !listener->users.contains(user);
+}
+
+std::string Users::summary() const {
+  const auto all = fmt::format("{}", fmt::join(names, "/"));
+  return fmt::format("{} user{} ({:08x})", names.size(), names.size() == 1 ? "" : "s",
+                     codec::crc32c(std::as_bytes(std::span(all))));
+}
+
+void UserDirectory::configure(const config::Config& config) {
+  configs_ = {config};
+  read(true);
+}
+
+void UserDirectory::propose(const config::Config& config) {
+  configs_.push_back(config);
+  read(true);
+}
+
+void UserDirectory::withdraw() {
+  configs_.resize(1);
+  read(true);
+}
+
+void UserDirectory::read(bool is_configuration_new) {
+  bool has_changed = is_configuration_new;
+  std::set<std::string> paths, keys;
+  const auto take = [&]<typename T>(std::map<std::string, UserFolder<T>>& folders, const std::string& key,
+                                    const std::string& path, std::uint64_t context, const auto& make) {
+    using Patience = typename UserFolder<T>::Patience;
+    const auto patience = folders.contains(key) ? Patience::until_seen_twice : Patience::none;
+    has_changed = folders[key].take(list_user_files(path), context, patience, make) || has_changed;
+  };
+  // The latest configuration comes last, and decides where two differ.
+  for (auto config = configs_.rbegin(); config != configs_.rend(); ++config) {
+    if (!config::identifies_clients(*config)) continue;
+    for (const auto* cluster : config::clusters_of(*config))
+      if (keys.insert(key_of(*cluster)).second)
+        take(logins_, key_of(*cluster), cluster->logins.text, cluster->fingerprint_with_files,
+             [cluster](const UserFile& file) {
+               return BrokerLogin::make(*cluster, file.user, file.path, file.content);
+             });
+    for (const auto& source : config->sources)
+      for (const auto& folder : source.identify ? source.identify->passwords : std::vector<config::Word>())
+        if (paths.insert(folder.text).second) take(passwords_, folder.text, folder.text, 0, make_password);
+  }
+  if (!has_changed) return;
+  std::erase_if(passwords_, [&](const auto& entry) { return !paths.contains(entry.first); });
+  std::erase_if(logins_, [&](const auto& entry) { return !keys.contains(entry.first); });
+
+  auto users = std::make_shared<Users>();
+  const auto add_problems = [&](const auto& folder) {
+    for (auto& problem : folder.problems()) users->problems.insert(std::move(problem));
+  };
+  for (const auto& entry : passwords_) add_problems(entry.second);
+  for (const auto& config : configs_) {
+    if (!config::identifies_clients(config)) continue;
+    for (const auto* cluster : config::clusters_of(config)) {
+      const auto& folder = logins_.at(key_of(*cluster));
+      add_problems(folder);
+      const auto& added = users->clusters[key_of(*cluster)] = {label_of(*cluster), folder.values()};
+      for (const auto& entry : added.logins) users->names.insert(entry.first);
+    }
+    auto named = users->names;
+    for (const auto& source : config.sources) {
+      if (!source.identify) continue;
+      add_listener(source, *users);
+      const auto& identified = users->find(source)->users;
+      named.insert(identified.begin(), identified.end());
+    }
+    for (const auto& user : named) check_files_of(user, config, *users);
+  }
+  const std::lock_guard lock(mutex_);
+  current_ = std::move(users);
+}
+
+void UserDirectory::add_listener(const config::Source& source, Users& users) const {
+  const auto& identify = *source.identify;  // NOLINT(bugprone-unchecked-optional-access): the caller has checked
+  std::vector<identity::Claim> claims;
+  for (const auto& folder : identify.passwords)
+    for (const auto& [user, password] : passwords_.at(folder.text).values())
+      if (password) claims.push_back({user, password});
+  const auto* before = current_->find(source);
+  auto sorted = identity::sort_claims(claims, before != nullptr ? before->rules.accounts : identity::Accounts());
+  for (const auto& entry : sorted.disputed)
+    users.problems.insert(fmt::format("{}: the files of users {} have the same login name: give each its own",
+                                      to_string(identify.place), fmt::join(entry.second, " and ")));
+  identity::Rules rules{
+      std::move(sorted.accounts), {identify.subjects.begin(), identify.subjects.end()}, identify.everyone};
+  auto identified = rules.users();
+  users.listeners[source.fingerprint] = {std::move(rules), std::move(identified)};
+}
+
+std::shared_ptr<const Users> UserDirectory::current() const {
+  const std::lock_guard lock(mutex_);
+  return current_;
+}
+
+std::shared_ptr<const Users> read_users(const config::Config& config) {
+  UserDirectory directory;
+  directory.configure(config);
+  return directory.current();
+}
+
+}  // namespace proxy

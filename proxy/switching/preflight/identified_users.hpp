@@ -1,0 +1,34 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "proxy/mirror/cutover/report.hpp"
+#include "proxy/switching/journal/journal.hpp"
+
+// Whether the users for whom the instances log in can do so at a cluster, and keep their permissions there.
+namespace proxy::switching {
+
+// The users of listeners with `identify`, as a command finds their files.
+struct IdentifiedUsers {
+  std::string summary = {};  // as Member::users. Empty: no listener identifies its clients
+  std::set<std::string> names = {};
+  // A client that logs in as the user. Null if the user has no usable file for that cluster.
+  std::function<kafka::Client*(const Site& site, const std::string& user)> client_of = {};
+};
+
+struct UserFacts {
+  std::string summary = {};
+  std::map<std::string, std::set<std::string>> lost = {};  // by user: what the source allows, and the target does not
+  std::map<std::string, std::string> untested = {};        // by user: why this command could not ask as that user
+};
+
+// Compares the operations that the two clusters authorize on each topic.
+Async<> compare_permissions(const Site& source, const Site& target, const IdentifiedUsers& users, UserFacts& facts);
+
+// `doubt` is the severity of what was not tested.
+void judge_users(const UserFacts& facts, const std::vector<Member>& instances, Severity doubt, cutover::Report& report);
+
+}  // namespace proxy::switching

@@ -1,0 +1,92 @@
+// Who a client is, without sockets. test_identify*.py have the rest.
+#include "proxy/clusters/login.hpp"
+#include "proxy/identity/sasl_server.hpp"
+#include "proxy/logins/login_pace.hpp"
+#include "proxy/logins/user_folder.hpp"
+#include "tests/support/catch.hpp"
+
+namespace proxy {
+namespace {
+
+using identity::SaslServer;
+using LoginVerdict = SaslServer::Reply::Verdict;
+
+identity::Accounts accounts_of(const std::string& name, std::initializer_list<const char*> passwords) {
+  std::vector<identity::Claim> claims;
+  for (const auto* password : passwords) claims.push_back({"billing", identity::Password::make(name, password)});
+  return identity::sort_claims(claims, {}).accounts;
+}
+
+// A final SCRAM message whose proof is right for whatever nonce it has.
+SaslServer::Reply log_in_with_nonce(const std::string& nonce) {
+  constexpr auto hash = scram::Hash::sha256;
+  const auto accounts = accounts_of("app", {"secret"});
+  SaslServer server(accounts, "SCRAM-SHA-256", "server");
+  const auto challenge = server.take("n,,n=app,r=client").token;
+  const auto keys = scram::derive_keys(hash, "secret", identity::Password::salt_of("app"), scram::iterations_min);
+  const auto final = "c=biws,r=" + nonce;
+  const auto signature =
+      scram::hmac(hash, scram::digest(hash, keys.client), "n=app,r=client," + challenge + "," + final);
+  return server.take(final + ",p=" + scram::to_base64(scram::exclusive_or(keys.client, signature)));
+}
+
+}  // namespace
+
+TEST_CASE("each password of a login name is accepted by each mechanism, and no other") {
+  const std::string name = "a,b=2C";
+  const auto accounts = accounts_of(name, {"old", "new"});
+  for (const auto mechanism : identity::mechanisms)
+    for (const std::string password : {"old", "new", "ol", ""}) {
+      INFO(mechanism << " " << password);
+      const Login login{std::string(mechanism), name, password, ""};
+      SaslDialog client(login, "client");
+      SaslServer server(accounts, mechanism, "server");
+      SaslServer::Reply reply;
+      while (!client.is_last()) reply = server.take(client.next(reply.token)->text);
+      const bool is_right = password.size() == 3;
+      CHECK(reply.verdict == (is_right ? LoginVerdict::accepted : LoginVerdict::refused));
+      CHECK(reply.user == (is_right ? "billing" : ""));
+      if (is_right) CHECK(client.check_last(reply.token).has_value());
+    }
+}
+
+TEST_CASE("SCRAM takes this connection's nonce, also as old librdkafka writes it, and no other") {
+  for (const auto* nonce : {"clientserver", "clientclientserver"}) CHECK(log_in_with_nonce(nonce).user == "billing");
+  for (const auto* nonce : {"client", "server", "otherserver", "clientserverx", ""})
+    CHECK(log_in_with_nonce(nonce).verdict == LoginVerdict::refused);
+}
+
+TEST_CASE("a user's file that is empty or missing for one look changes nothing") {
+  using Folder = UserFolder<std::uint64_t>;
+  Folder folder;
+  const auto look = [&](std::optional<std::uint64_t> fingerprint,
+                        Folder::Patience patience = Folder::Patience::until_seen_twice) {
+    FolderListing listing;
+    if (fingerprint) listing.files["app"].fingerprint = *fingerprint;
+    folder.take(listing, 0, patience,
+                [](const UserFile& file) { return std::make_shared<std::uint64_t>(file.fingerprint); });
+    const auto values = folder.values();
+    return values.empty() ? 0 : *values.at("app");
+  };
+  CHECK(look(1, Folder::Patience::none) == 1);
+  CHECK(look(2) == 1);
+  CHECK(look(std::nullopt) == 1);
+  CHECK(look(3) == 1);
+  CHECK(look(3) == 3);
+  CHECK(look(std::nullopt) == 3);
+  CHECK(look(std::nullopt) == 0);
+}
+
+TEST_CASE("after a broker has limited the logins, fewer than 100 a second begin there, and any number elsewhere") {
+  LoginPace pace;
+  const LoginPace::Clock::time_point start{std::chrono::hours(1)};
+  pace.note_refusal(1, start);
+  int admitted = 0;
+  for (int ms = 0; ms < 10'000; ++ms) {
+    admitted += pace.admit(1, start + std::chrono::milliseconds(ms)) ? 1 : 0;
+    REQUIRE(pace.admit(2, start));
+  }
+  CHECK((admitted > 850 && admitted < 1000));
+}
+
+}  // namespace proxy
