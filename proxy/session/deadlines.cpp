@@ -76,7 +76,6 @@ void Session::give_way() {
 void Session::check_deadlines(Clock::time_point now) {
   if (route_->view) tend_gate(now);
   if (is_stand_in_) end_stand_in(now);
-  if (user_ && now >= user_->renew_at) requests_.require_login(true);
   look_at_movement(now);
   note_pauses();
   if (is_idle(now)) {

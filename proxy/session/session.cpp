@@ -113,6 +113,7 @@ Task Session::pump_requests() {
   if (!thread_.has_lease()) co_await wait_for_lease();
   auto window = from_client_.bytes();
   while (!is_over()) {
+    if (user_ && ready_at >= user_->renew_at) requests_.require_login(true);
     const auto turn = requests_.take(window, *to_broker_);
     if (requests_.may_interject()) ask_for_topic_ids();
     to_broker_->end_turn();

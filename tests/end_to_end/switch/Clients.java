@@ -30,11 +30,13 @@ public class Clients {
   static final Duration POLL = Duration.ofMillis(100);
   static final Properties COMMON = new Properties();
   static Path directory;
+  static long pauseMs;
   static String input;
   static Map<String, String> classicTimers;
 
   public static void main(String[] arguments) throws Exception {
     directory = Path.of(arguments[0]);
+    pauseMs = Long.parseLong(Files.readString(directory.resolve("pause-ms")));
     COMMON.load(new FileReader(directory.resolve("java.properties").toFile()));
     classicTimers = Map.of("session.timeout.ms", Files.readString(directory.resolve("session-ms")),
         "heartbeat.interval.ms", Files.readString(directory.resolve("heartbeat-ms")));
@@ -118,7 +120,7 @@ public class Clients {
           if (error == null) say("acknowledged", name, sent);
           else fail(name, error);
         });
-        Thread.sleep(50);
+        Thread.sleep(pauseMs);
       }
     }
   }

@@ -70,7 +70,8 @@ def committed_records(cluster, topic):
 
 
 class Applications:
-    def __init__(self, deployment, java_settings=None, librdkafka_settings=None, session_ms=15_000, bootstrap=None):
+    def __init__(self, deployment, java_settings=None, librdkafka_settings=None, session_ms=15_000, bootstrap=None,
+                 pause_ms=50):
         self._deployment = deployment
         self.directory = temporary_directory("mirrorpid-applications-")
         address = bootstrap or deployment.bootstrap
@@ -81,6 +82,7 @@ class Applications:
         (self.directory / "bootstrap").write_text(address)
         (self.directory / "session-ms").write_text(str(session_ms))
         (self.directory / "heartbeat-ms").write_text(str(session_ms // 15))  # the ratio of Kafka's defaults
+        (self.directory / "pause-ms").write_text(str(pause_ms))
         self._roles, self._processes = {}, {}
         self._events, self._errors = collections.defaultdict(list), []
         self._parsed, self._progress = collections.Counter(), collections.Counter()

@@ -10,6 +10,7 @@ import time
 import confluent_kafka as ck
 
 DIRECTORY, PREFIX, ROLES = pathlib.Path(sys.argv[1]), sys.argv[2], sys.argv[3:]
+PAUSE = int((DIRECTORY / "pause-ms").read_text()) / 1000  # between the records of an idempotent producer
 COMMON = json.loads((DIRECTORY / "librdkafka.json").read_text())
 CLASSIC_TIMERS = {
     "session.timeout.ms": (DIRECTORY / "session-ms").read_text(),
@@ -70,7 +71,7 @@ def produce(name):
             say("error", name, error) if error else say("acknowledged", name, number)
 
         client.produce(INPUT, f"{name}:{number}", name, partition=number % 2, on_delivery=report)
-        time.sleep(0.05)
+        time.sleep(PAUSE)
         client.poll(0)
     client.flush()
 

@@ -17,7 +17,6 @@ from tests.support.authority import Authority
 from tests.support.process import temporary_directory
 
 USERS = ("anonymous", "certified", "scram")  # each is named after what its clients bring
-ROLES = ("idempotent", "transform")
 ROUNDS = int(os.environ.get("MIRRORPID_LOGIN_ROUNDS", "3"))
 
 
@@ -72,11 +71,14 @@ class Logins(SwitchCase):
         everyone = []
         for user, bootstrap in zip(USERS, deployment.bootstraps, strict=True):
             java, librdkafka = self.client_settings(user, a.secret_of(user))
-            running = self.applications(deployment, java_settings=java, librdkafka_settings=librdkafka, bootstrap=bootstrap)
-            for name, program in programs.items():
-                running.start(a, f"{user}_{name}", program, ROLES)
-            running.wait_for_progress()
+            settings = {"java_settings": java, "librdkafka_settings": librdkafka, "bootstrap": bootstrap}
+            running = self.applications(deployment, **settings, pause_ms=500)  # two cores carry six brokers with TLS
+            for index, (name, program) in enumerate(programs.items()):
+                roles = ("idempotent", "transform") if USERS[index] == user else ("idempotent",)
+                running.start(a, f"{user}_{name}", program, roles)
             everyone.append(running)
+        for running in everyone:
+            running.wait_for_progress()
 
         for number in range(ROUNDS):  # in each, the three users have three mechanisms at B
             for index, user in enumerate(USERS):

@@ -120,7 +120,7 @@ func produce(name string) {
 				say("acknowledged", name, number)
 			}
 		})
-		time.Sleep(50 * time.Millisecond)
+		time.Sleep(milliseconds("pause-ms"))
 	}
 	check(client.Flush(ctx))
 }
