@@ -11,7 +11,7 @@ namespace {
 Parsed<std::string> parse_folder(std::string_view text) {
   std::error_code error;
   const std::filesystem::directory_iterator listing(text, error);
-  if (error) return {{}, "is no folder that can be read: " + error.message()};
+  if (error) return {{}, "cannot be read as a folder: " + error.message()};
   return {std::string(text), {}};
 }
 
@@ -45,11 +45,13 @@ bool is_rfc_2253(std::string_view subject) {
 void read_subjects(Reader& reader, const Entry& entry, const Source& source, Identify& identify) {
   const Section section(reader, *entry.value);
   for (const auto& [key, value] : section.entries()) {
-    if (!is_rfc_2253(key->text))
+    constexpr std::string_view printed_prefix = "subject=";
+    const auto subject = key->text.substr(key->text.starts_with(printed_prefix) ? printed_prefix.size() : 0);
+    if (!is_rfc_2253(subject))
       reader.complain(key->place, in_quotes(key->text) +
-                                      " is no whole subject: write it in quotes, as `openssl x509 "
-                                      "-noout -subject -nameopt RFC2253,-esc_msb` prints it");
-    if (auto user = reader.read(*value, parse_user_name)) identify.subjects[key->text] = std::move(user->value);
+                                      " is not a subject like \"CN=billing,O=Acme\": copy it from `openssl x509 -noout "
+                                      "-subject -nameopt RFC2253,-esc_msb`");
+    if (auto user = reader.read(*value, parse_user_name)) identify.subjects[subject] = std::move(user->value);
   }
   if (!source.tls || source.tls->client_ca_file.empty())
     reader.complain(entry.key->place, "'subjects' needs 'tls.client_ca_file', which verifies the certificates");

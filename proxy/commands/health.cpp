@@ -50,7 +50,9 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
       const auto tls = source.tls ? make_unverified_tls() : nullptr;
       const auto opened = run(io, BrokerConnection::open(address, {"mirrorpid-health", timeout, tls.get()}));
       if (!opened) reason = opened.error().reason;
-      if (!opened && opened.error().cause == FailureCause::closed) reason += "; the log of `mirrorpid serve` says why";
+      if (!opened && (opened.error().cause == FailureCause::closed || source.identify))
+        reason += "; the log of `mirrorpid serve` says why";
+      if (source.identify && !source.identify->passwords.empty()) note = " (no user's login was tried)";
     }
     is_healthy = is_healthy && reason.empty();
     if (format == Format::text)

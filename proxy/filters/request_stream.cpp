@@ -38,8 +38,13 @@ bool is_sasl(std::int16_t api_key) {
   return api_key == codec::api("SaslHandshake") || api_key == codec::api("SaslAuthenticate");
 }
 
-bool is_of_logins(std::int16_t api_key) {
-  return is_sasl(api_key) || std::ranges::count(delegation_token_apis, api_key) > 0;
+const char* denial_of(std::int16_t api_key) {
+  if (is_sasl(api_key))
+    return "this listener takes no SASL login, or no second one: see its `identify` and `deny_apis`, and the client's "
+           "security.protocol";
+  if (std::ranges::count(delegation_token_apis, api_key) > 0)
+    return "`identify` or `deny_apis` forbids delegation tokens on this listener";
+  return "this API is one of the source's `deny_apis`";
 }
 
 // What people point at a Kafka port by mistake; its first four bytes, read as a size, are far over any limit.
@@ -118,9 +123,7 @@ bool RequestStream::is_sane(std::span<const std::byte> bytes) {
   head_ = head;
   frame_left_ = static_cast<std::uint64_t>(size) + codec::frame_prefix_size;  // what the fault tells is in this frame
   if (is_denied) {
-    fail(is_of_logins(head.api_key)
-             ? "this API is one of the source's `deny_apis`, or `identify` has told the client's user"
-             : "this API is one of the source's `deny_apis`");
+    fail(denial_of(head.api_key));
     fault_.is_denied = true;
     return false;
   }

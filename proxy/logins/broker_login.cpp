@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "codec/messages.hpp"
@@ -43,31 +44,35 @@ bool BrokerLogin::can_renew(const BrokerLogin& earlier) const {
          now->username == before->username;
 }
 
-bool BrokerLogin::may_attempt(Clock::time_point now) {
+bool BrokerLogin::may_attempt(std::int32_t node, Clock::time_point now) {
   const std::lock_guard lock(mutex_);
-  if (!next_attempt_) return true;
-  if (now < *next_attempt_) return false;
-  next_attempt_ = now + retry_interval;
+  const auto failing = attempted_at_.find(node);
+  if (failing == attempted_at_.end() || now > failing->second + failure_validity) return true;
+  if (now < failing->second + retry_interval) return false;
+  failing->second = now;
   return true;
 }
 
-void BrokerLogin::note_failure(const std::string& reason, Clock::time_point now) {
+void BrokerLogin::note_failure(std::int32_t node, const std::string& reason, Clock::time_point now) {
   const std::lock_guard lock(mutex_);
-  if (next_attempt_) return;
-  next_attempt_ = now + retry_interval;
-  log::error("cannot log in at a broker for a user: check its file",
-             {{"user", user_}, {"cluster", label_of(settings_)}, {"file", settings_.client_file}, {"reason", reason}});
+  std::erase_if(attempted_at_, [now](const auto& entry) { return now > entry.second + failure_validity; });
+  if (attempted_at_.empty())
+    log::error(
+        "cannot log in at a broker for a user: check its file",
+        {{"user", user_}, {"cluster", label_of(settings_)}, {"file", settings_.client_file}, {"reason", reason}});
+  attempted_at_[node] = now;
 }
 
-void BrokerLogin::note_success() {
+void BrokerLogin::note_success(std::int32_t node) {
   const std::lock_guard lock(mutex_);
-  if (std::exchange(next_attempt_, std::nullopt))
+  if (attempted_at_.erase(node) > 0 && attempted_at_.empty())
     log::info("a user's login works again", {{"user", user_}, {"cluster", label_of(settings_)}});
 }
 
-bool BrokerLogin::is_failing() const {
+bool BrokerLogin::is_failing(Clock::time_point now) const {
   const std::lock_guard lock(mutex_);
-  return next_attempt_.has_value();
+  return std::ranges::any_of(attempted_at_,
+                             [now](const auto& entry) { return now <= entry.second + failure_validity; });
 }
 
 asio::awaitable<Result<std::chrono::milliseconds>> log_in(BrokerConnection& broker, ClientOptions options) {

@@ -1,8 +1,8 @@
 #pragma once
 #include <chrono>
+#include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 
 #include "config/client_file.hpp"
@@ -17,8 +17,11 @@ std::string label_of(const config::Cluster& cluster);
 class BrokerLogin {
  public:
   using Clock = std::chrono::steady_clock;
-  // While the login fails, the user's connections share one attempt in this time.
+  // While the login fails at a broker, the user's connections there share one attempt in this time.
   static constexpr std::chrono::seconds retry_interval{1};
+  // Waiting clients and the tests of the standby repeat their attempts sooner, so an older failure concerns nobody.
+  static constexpr std::chrono::seconds failure_validity{30};
+  static constexpr std::int32_t any_node = -1;
 
   // The file inherits the CA and the terms of the cluster's `tls`, and nothing that could identify mirrorpid itself.
   static Result<std::shared_ptr<BrokerLogin>> make(const config::Cluster& cluster, std::string user,
@@ -31,18 +34,19 @@ class BrokerLogin {
   // Brokers refuse to renew a session under another mechanism or name.
   bool can_renew(const BrokerLogin& earlier) const;
 
-  bool may_attempt(Clock::time_point now);
+  // One broker can have a stale password while the others work, so each node has its own state.
+  bool may_attempt(std::int32_t node, Clock::time_point now);
   // Both log a change.
-  void note_failure(const std::string& reason, Clock::time_point now);
-  void note_success();
-  bool is_failing() const;
+  void note_failure(std::int32_t node, const std::string& reason, Clock::time_point now);
+  void note_success(std::int32_t node);
+  bool is_failing(Clock::time_point now) const;
 
  private:
   std::string user_;
   config::Cluster settings_;
   std::unique_ptr<const Access> access_;
   mutable std::mutex mutex_;
-  std::optional<Clock::time_point> next_attempt_;  // while it fails
+  std::map<std::int32_t, Clock::time_point> attempted_at_;  // by node, while it fails there
 };
 
 // Logs in on a connection whose broker has told its versions, and returns the session's lifetime; zero: no limit.

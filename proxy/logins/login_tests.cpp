@@ -61,16 +61,23 @@ Async<> LoginTests::test_user(std::string user) {
   const auto login = users_->login_of(*target_.cluster, user);
   if (!login) co_return;
   const auto now = loop_.now();
-  auto brokers = target_.brokers;
-  const bool was_fine = test.login == login && test.failure.empty() && now <= test.began_everywhere_at + test_interval;
-  if (was_fine && !brokers.empty())
-    brokers = {brokers[loop_.random() % brokers.size()]};
-  else
+  const auto brokers = target_.brokers;
+  bool is_fine = test.login == login && test.failure.empty() && now <= test.began_everywhere_at + test_interval;
+  if (is_fine && !brokers.empty()) {
+    const std::vector one{brokers[loop_.random() % brokers.size()]};
+    const auto failure = co_await try_brokers(login, one);
+    is_fine = failure.empty();
+  }
+  if (!is_fine) {
     test.began_everywhere_at = now;
-  test.failure = co_await try_brokers(login, std::move(brokers));
+    test.failure = co_await try_brokers(login, brokers);
+  }
   test.login = login;
   test.began_at = now;
-  test.failure.empty() ? login->note_success() : login->note_failure(test.failure, BrokerLogin::Clock::now());
+  if (test.failure.empty())
+    login->note_success(BrokerLogin::any_node);
+  else
+    login->note_failure(BrokerLogin::any_node, test.failure, BrokerLogin::Clock::now());
   tests_[user] = std::move(test);
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/predicate.hpp>
+#include <filesystem>
 
 #include "codec/crc32c.hpp"
 #include "proxy/clusters/auth/client_properties.hpp"
@@ -20,7 +21,7 @@ std::string key_of(const config::Cluster& cluster) {
 
 // Only the name and the password count, so a file for a client's new password needs nothing else. A file for another
 // mechanism, or for no SASL at all, matches nobody.
-Result<std::shared_ptr<const identity::Password>> make_password(const UserFile& file) {
+Result<std::shared_ptr<const identity::Password>> make_password(const UserFile& file, bool is_login_too) {
   config::Cluster cluster{.client_key = file.path, .client_file = file.path};
   if (file.content.find("security.protocol") == nullptr) cluster.client = {{"security.protocol", "SASL_PLAINTEXT"}};
   cluster.client_places.resize(cluster.client.size());
@@ -30,7 +31,24 @@ Result<std::shared_ptr<const identity::Password>> make_password(const UserFile& 
   const auto mechanism = settings.get("sasl.mechanism", "PLAIN");
   const bool has_password = boost::istarts_with(settings.get("security.protocol"), "SASL") &&
                             (mechanism == "PLAIN" || scram::hash_of(mechanism));
-  return identity::Password::make(settings.get("sasl.username"), has_password ? settings.get("sasl.password") : "");
+  auto password =
+      identity::Password::make(settings.get("sasl.username"), has_password ? settings.get("sasl.password") : "");
+  if (password || is_login_too) return password;
+  return failure("{}: has no name and password for PLAIN or SCRAM: write sasl.username and sasl.password, or delete it",
+                 file.path);
+}
+
+std::vector<std::string> password_folders(const config::Config& config) {
+  std::vector<std::string> folders;
+  for (const auto& source : config.sources)
+    for (const auto& folder : source.identify ? source.identify->passwords : std::vector<config::Word>())
+      folders.push_back(folder.text);
+  return folders;
+}
+
+bool is_same_folder(const std::string& one, const std::string& other) {
+  std::error_code ignored;
+  return one == other || std::filesystem::equivalent(one, other, ignored);
 }
 
 // ACLs and quotas are copied under the name that they have, which may be somebody else's at the other cluster.
@@ -38,7 +56,10 @@ std::string name_conflict(const config::Config& config, const Users& users, cons
   if (!config.switching || !config.switching->peer) return "";
   const auto& mirror = config.switching->mirror;
   const auto one = users.login_of(config.destination, user), other = users.login_of(*config.switching->peer, user);
-  if (!(mirror.acls || mirror.quotas) || !one || !other || one->principal() == other->principal()) return "";
+  // Whom a token or a ticket names, only the preflight finds out.
+  const auto has_name = [](const auto& login) { return login && login->principal().starts_with("User:"); };
+  if (!(mirror.acls || mirror.quotas) || !has_name(one) || !has_name(other) || one->principal() == other->principal())
+    return "";
   return fmt::format(
       "{}: it logs in as {}, and {} as {}. `switch.acls` and `switch.quotas` do not rename principals: "
       "turn them off, and create the ACLs and quotas at both clusters",
@@ -113,18 +134,23 @@ void UserDirectory::read(bool is_configuration_new) {
     const auto patience = folders.contains(key) ? Patience::until_seen_twice : Patience::none;
     has_changed = folders[key].take(list_user_files(path), context, patience, make) || has_changed;
   };
-  // The latest configuration comes last, and decides where two differ.
-  for (auto config = configs_.rbegin(); config != configs_.rend(); ++config) {
-    if (!config::identifies_clients(*config)) continue;
-    for (const auto* cluster : config::clusters_of(*config))
+  // Where two differ, the running configuration counts, because the proposed one may still fail.
+  for (const auto& config : configs_) {
+    if (!config::identifies_clients(config)) continue;
+    const auto clusters = config::clusters_of(config);
+    for (const auto* cluster : clusters)
       if (keys.insert(key_of(*cluster)).second)
         take(logins_, key_of(*cluster), cluster->logins.text, cluster->fingerprint_with_files,
              [cluster](const UserFile& file) {
                return BrokerLogin::make(*cluster, file.user, file.path, file.content);
              });
-    for (const auto& source : config->sources)
-      for (const auto& folder : source.identify ? source.identify->passwords : std::vector<config::Word>())
-        if (paths.insert(folder.text).second) take(passwords_, folder.text, folder.text, 0, make_password);
+    for (const auto& folder : password_folders(config)) {
+      const bool is_login_too =
+          std::ranges::any_of(clusters, [&](const auto* one) { return is_same_folder(one->logins.text, folder); });
+      if (paths.insert(folder).second)
+        take(passwords_, folder, folder, is_login_too ? 1 : 0,
+             [=](const UserFile& file) { return make_password(file, is_login_too); });
+    }
   }
   if (!has_changed) return;
   std::erase_if(passwords_, [&](const auto& entry) { return !paths.contains(entry.first); });
@@ -146,7 +172,7 @@ void UserDirectory::read(bool is_configuration_new) {
     auto named = users->names;
     for (const auto& source : config.sources) {
       if (!source.identify) continue;
-      add_listener(source, *users);
+      if (users->find(source) == nullptr) add_listener(source, *users);
       const auto& identified = users->find(source)->users;
       named.insert(identified.begin(), identified.end());
     }
@@ -167,6 +193,10 @@ void UserDirectory::add_listener(const config::Source& source, Users& users) con
   for (const auto& entry : sorted.disputed)
     users.problems.insert(fmt::format("{}: the files of users {} have the same login name: give each its own",
                                       to_string(identify.place), fmt::join(entry.second, " and ")));
+  if (claims.empty() && !identify.passwords.empty())
+    users.problems.insert(to_string(identify.place) +
+                          ": nobody can log in, because no folder under `passwords` has a file NAME.properties with a "
+                          "name and a password");
   identity::Rules rules{
       std::move(sorted.accounts), {identify.subjects.begin(), identify.subjects.end()}, identify.everyone};
   auto identified = rules.users();

@@ -12,7 +12,7 @@ std::vector<std::pair<std::string, std::string>> failing_logins(const Users& use
   std::vector<std::pair<std::string, std::string>> failing;
   for (const auto& [key, cluster] : users.clusters)
     for (const auto& [user, login] : cluster.logins)
-      if (!login || login->is_failing()) failing.emplace_back(user, cluster.label);
+      if (!login || login->is_failing(BrokerLogin::Clock::now())) failing.emplace_back(user, cluster.label);
   return failing;
 }
 

@@ -225,8 +225,7 @@ void Service::take_users(const config::Config& config) {
 void Service::log_users() {
   const auto users = users_->current(), before = std::exchange(logged_users_, users);
   for (const auto& problem : users->problems)
-    if (!before->problems.contains(problem))
-      log::error("a user's file has a fault; its last usable content stays", {{"reason", problem}});
+    if (!before->problems.contains(problem)) log::error("the users' files have a fault", {{"reason", problem}});
   if (users != before && !users->clusters.empty())
     log::info("users read", {{"users", users->summary()}, {"problems", std::to_string(users->problems.size())}});
 }

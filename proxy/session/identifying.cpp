@@ -14,15 +14,30 @@ asio::awaitable<bool> Session::identify_client() {
   const auto* known = users->find(listener_.source.config);
   if (known == nullptr) note_cause(Cause::stop);  // a reload has changed the source
   if (known == nullptr) co_return false;
-  if (listener_.source.config.identify->passwords.empty()) {
+  if (asks_for_password()) {
+    identity::Greeting greeting(known->rules.accounts, random_nonce());
+    const bool is_accepted = co_await greet(greeting);
+    if (!is_accepted) co_return false;
+  } else {
     user_->subject = client_.peer_subject();
     const auto name = known->rules.user_of(user_->subject);
-    if (name.empty()) log_refused_login("no user has its certificate's subject " + user_->subject);
-    co_return !name.empty() && admit_user(name) && may_serve_user();
+    if (name.empty()) {
+      log_refused_login("no user has its certificate's subject " + user_->subject);
+      co_await delay_refusal();
+    }
+    if (name.empty() || !admit_user(name)) co_return false;
   }
-  identity::Greeting greeting(known->rules.accounts, random_nonce());
-  const bool is_accepted = co_await greet(greeting);
-  co_return is_accepted&& may_serve_user();
+  // A switch or a revocation may have come during the login.
+  if (is_revoked()) co_await delay_refusal();
+  follow_orders();
+  follow_users();
+  co_return !is_over();
+}
+
+// It slows guessing and clients that reconnect at once, and hides how far a check has got.
+asio::awaitable<void> Session::delay_refusal() {
+  asio::steady_timer delay(client_.socket().get_executor(), std::chrono::milliseconds(500));
+  co_await delay.async_wait(no_throw);
 }
 
 asio::awaitable<bool> Session::greet(identity::Greeting& greeting) {
@@ -35,13 +50,9 @@ asio::awaitable<bool> Session::greet(identity::Greeting& greeting) {
     switch (step.kind) {
       case Kind::more: goes_on = co_await read_more(greeting.has_begun_login()); break;
       case Kind::versions: goes_on = co_await tell_versions(step.head); break;
-      case Kind::respond: break;
-      case Kind::accept: goes_on = admit_user(step.user); break;
-      case Kind::refuse: {
-        log_refused_login(step.reason);
-        asio::steady_timer delay(client_.socket().get_executor(), refusal_delay);
-        co_await delay.async_wait(no_throw);
-      }
+      case Kind::respond:
+      case Kind::accept: break;
+      case Kind::refuse: log_refused_login(step.reason); co_await delay_refusal();
     }
     if (!goes_on || is_over()) break;
     if (!step.response.empty()) to_client_.add_copy(step.response);
@@ -49,7 +60,9 @@ asio::awaitable<bool> Session::greet(identity::Greeting& greeting) {
       co_await client_.wait_writable();
       to_client_.retry();
     }
-    if (step.kind == Kind::accept || step.kind == Kind::refuse) co_return step.kind == Kind::accept;
+    if (step.kind == Kind::refuse) break;
+    // A limit closes the connection only behind the response, or the client would take it for a wrong password.
+    if (step.kind == Kind::accept) co_return !is_over() && admit_user(step.user);
   }
   co_return false;
 }
@@ -87,16 +100,12 @@ bool Session::admit_user(const std::string& name) {
   return true;
 }
 
-// A switch or a revocation may have come during the login.
-bool Session::may_serve_user() {
-  follow_orders();
-  follow_users();
-  return !is_over();
+bool Session::is_revoked() const {
+  return thread_.users->is_revoked(listener_.source.config, route_->upstream.config, user_->name, user_->subject);
 }
 
 void Session::follow_users() {
-  if (!user_ || is_stranger() || is_over()) return;
-  if (!thread_.users->is_revoked(listener_.source.config, route_->upstream.config, user_->name, user_->subject)) return;
+  if (!user_ || is_stranger() || is_over() || !is_revoked()) return;
   thread_.denials.write(log::Level::warn, "connection closed: its user is revoked, or has no file under `logins`",
                         {{"source", source()}, {"peer", peer()}, {"user", user_->name}});
   close(Cause::revoked);

@@ -20,8 +20,11 @@ std::chrono::milliseconds login_pause() {
 }
 
 // Brokers refuse a renewal within a second of the last one.
-std::chrono::milliseconds renewal_delay(std::chrono::milliseconds lifetime) {
-  return std::clamp<std::chrono::milliseconds>(lifetime / 10 * 7, 1100ms, 24h * 365);
+std::chrono::steady_clock::time_point renewal_time(std::chrono::steady_clock::time_point began_at,
+                                                   std::chrono::milliseconds lifetime) {
+  if (lifetime.count() <= 0) return std::chrono::steady_clock::time_point::max();
+  const auto bounded = std::min<std::chrono::milliseconds>(lifetime, 24h * 365);
+  return std::max(began_at + bounded * 7 / 10, std::chrono::steady_clock::now() + 1100ms);
 }
 
 bool offers_less(const BrokerConnection::Spoken& actual, const BrokerConnection::Spoken& told) {
@@ -44,8 +47,7 @@ asio::awaitable<std::optional<Dialled>> Session::dial_as_user() {
   auto& upstream = route_->upstream;
   for (const auto deadline = Clock::now() + login_patience; Clock::now() < deadline;) {
     const auto login = thread_.users->login_of(upstream.config, user_->name);
-    if (login && login->may_attempt(Clock::now()) &&
-        upstream.pace.admit(listener_.node_id.value_or(-1), Clock::now())) {
+    if (login && login->may_attempt(node(), Clock::now()) && upstream.pace.admit(node(), Clock::now())) {
       const auto options = login->options();
       auto dialled = co_await dial(thread_.server, *route_, listener_, ends_, options.tls);
       Result<> done = dialled.stream ? Result<>() : explain_tls_failure(dialled.stream.error(), options.tls_settings);
@@ -89,9 +91,9 @@ asio::awaitable<Result<>> Session::authenticate_user(BrokerConnection& broker, s
   const auto options = login->options();
   const auto lifetime = co_await log_in(broker, options);
   if (!lifetime) co_return lifetime.error();
-  login->note_success();
+  login->note_success(node());
   user_->login = std::move(login);
-  user_->renew_at = lifetime->count() > 0 ? began_at + renewal_delay(*lifetime) : Clock::time_point::max();
+  user_->renew_at = renewal_time(began_at, *lifetime);
   co_return Result<>();
 }
 
@@ -100,9 +102,9 @@ bool Session::note_failed_login(BrokerLogin& login, const Failure& failure, bool
   if (!is_fault_of_login(failure, is_connected)) return false;
   counters_.broker_logins_failed.add();
   if (is_login_rate_limit(failure.reason))
-    route_->upstream.pace.note_refusal(listener_.node_id.value_or(-1), Clock::now());
+    route_->upstream.pace.note_refusal(node(), Clock::now());
   else
-    login.note_failure(failure.reason, Clock::now());
+    login.note_failure(node(), failure.reason, Clock::now());
   return true;
 }
 
@@ -115,17 +117,24 @@ bool Session::can_renew_login() const {
 // Brokers accept this even after the session has expired. They close the connection if it fails.
 asio::awaitable<void> Session::renew_login() {
   const auto login = thread_.users->login_of(route_->upstream.config, user_->name);
-  Result<> done = Failure{};
-  if (login && login->can_renew(*user_->login)) {
+  Result<> done = Failure{"the user's file has another mechanism or name now, or its login fails"};
+  if (login && login->can_renew(*user_->login) && login->may_attempt(node(), Clock::now())) {
     user_->is_renewing = true;
     broker_->expect(0);
-    BrokerConnection broker(*broker_, broker_address_, login->options(), user_->versions);
+    auto options = login->options();
+    options.timeout = broker_pause_max;  // a broker that throttles the user reads nothing meanwhile
+    BrokerConnection broker(*broker_, broker_address_, options, user_->versions);
     done = co_await authenticate_user(broker, login);
     user_->is_renewing = false;
     if (!done && !is_over()) note_failed_login(*login, done.error(), broker_->is_open());
   }
   if (done) counters_.logins_renewed.add();
-  if (!done && !is_over()) close(Cause::broker_login);
+  if (!done && !is_over()) {
+    thread_.dial_failures.write(
+        log::Level::warn, "connection closed: its session at the broker cannot be renewed",
+        {{"source", source()}, {"peer", peer()}, {"user", user_->name}, {"reason", done.error().reason}});
+    close(Cause::broker_login);
+  }
   requests_.require_login(false);
   room_.cancel();
 }

@@ -90,12 +90,12 @@ asio::awaitable<bool> Session::read_first_head() {
     clear_deadline();
   }
   set_deadline(first_head_timeout);
+  // With passwords, the first request is not for the broker, and the greeting judges it.
+  if (asks_for_password()) co_return true;
   while (from_client_.size() < sizeof(codec::RequestHead)) {
     const bool has_read = co_await read_more(false);
     if (!has_read) co_return false;
-    // With passwords, the first request is not for the broker, and the greeting judges it.
-    const bool is_relayed = !user_ || listener_.source.config.identify->passwords.empty();
-    if (is_relayed && requests_.check_first_head(from_client_.bytes()) == RequestStream::Status::fault) {
+    if (requests_.check_first_head(from_client_.bytes()) == RequestStream::Status::fault) {
       log_refused_request("connection closed: the client does not speak Kafka");
       co_return false;
     }

@@ -84,7 +84,6 @@ class Session final : private TrafficObserver {
   static constexpr std::chrono::seconds rest_timeout{
       3};  // when stopping: for the next bytes of a request that has begun
   static constexpr std::chrono::milliseconds question_interval{100};
-  static constexpr std::chrono::milliseconds refusal_delay{500};  // slows guessing, and hides how far a check has got
 
   asio::awaitable<bool> hear_balancer();
   asio::awaitable<bool> read_first_head();
@@ -93,16 +92,22 @@ class Session final : private TrafficObserver {
 
   // With `identify` (identifying.cpp and logging_in.cpp).
   bool is_stranger() const { return user_ && user_->name.empty(); }
+  bool asks_for_password() const {
+    const auto& identify = listener_.source.config.identify;
+    return identify && !identify->passwords.empty();
+  }
   asio::awaitable<bool> identify_client();
+  asio::awaitable<void> delay_refusal();
   asio::awaitable<bool> greet(identity::Greeting& greeting);
   asio::awaitable<bool> tell_versions(codec::RequestHead head);
   bool admit_user(const std::string& name);
-  bool may_serve_user();
+  bool is_revoked() const;
   void log_refused_login(const std::string& reason);
   // Nothing: the session is to end, and its cause is noted.
   asio::awaitable<std::optional<Dialled>> dial_as_user();
   asio::awaitable<Result<>> begin_login(const Dialled& dialled, std::shared_ptr<BrokerLogin> login);
   asio::awaitable<Result<>> authenticate_user(BrokerConnection& broker, std::shared_ptr<BrokerLogin> login);
+  std::int32_t node() const { return listener_.node_id.value_or(BrokerLogin::any_node); }
   bool note_failed_login(BrokerLogin& login, const Failure& failure, bool is_connected);
   bool can_renew_login() const;
   asio::awaitable<void> renew_login();

@@ -17,10 +17,10 @@ TEST_CASE("identify has one way to tell users, and what that way needs") {
       {"    identify: {}\n", "m.yaml:11:5: 'identify' needs exactly one of"},
       {"    identify: {everyone: app}\n", "m.yaml:11:16: whoever reaches this listener"},
       {"    identify: {everyone: ../app}\n", "must not begin with a dot"},
-      {"    identify: {passwords: [/nowhere]}\n", "m.yaml:11:28: '/nowhere' is no folder"},
+      {"    identify: {passwords: [/nowhere]}\n", "m.yaml:11:28: '/nowhere' cannot be read as a folder"},
       {"    identify: {passwords: []}\n", "expected at least one folder"},
       {"    identify: {subjects: {\"CN=app\": app}}\n", "'subjects' needs 'tls.client_ca_file'"},
-      {"    identify: {subjects: {\"CN=app, O=Acme\": app}}\n", "is no whole subject"},
+      {"    identify: {subjects: {\"CN=app, O=Acme\": app}}\n", "is not a subject like"},
   }));
   const auto found = problems(identifying(keys));
   INFO(keys << Catch::Detail::stringify(found));

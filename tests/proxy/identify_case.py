@@ -43,7 +43,8 @@ class IdentifyCase(unittest.TestCase):
         self.admin = ports.free_ports()
         own = dict(line.split("=") for line in plain_login("admin", f"{MARK}-admin").splitlines())
         cluster = {"bootstrap_servers": [self.broker.address], "logins": str(self.logins)}
-        extra = {"destination": cluster | (destination or {"client": own}), "admin": {"listen": f"127.0.0.1:{self.admin}"}}
+        cluster |= destination or {"client": own}
+        extra = {"destination": cluster, "admin": {"listen": f"127.0.0.1:{self.admin}"}}
         self.source = Source("apps", CLUSTER_ID, extra=source or {"identify": {"passwords": [str(self.passwords)]}})
         self.proxy = proxy_for(self.broker, sources=[self.source], extra=extra, limits=limits)
 

@@ -23,6 +23,7 @@ class LoginBroker:
     def __init__(self, passwords, tls=None):
         self.passwords = passwords
         self.lifetime_ms = 0
+        self.others = {}  # the ports of other nodes
         self.refusal = "Authentication failed: Invalid username or password"
         self.requests = []  # (client id, API)
         self.logins = []  # (name, whether it was accepted)
@@ -67,7 +68,8 @@ class LoginBroker:
         elif request.api == "SaslAuthenticate":
             body = self._log_in(request.body["auth_bytes"], session)
         elif request.api == "Metadata" and session["principal"] and time.monotonic() < session["ends_at"]:
-            brokers = [{"node_id": 0, "host": "127.0.0.1", "port": self.port}]
+            ports = {0: self.port} | self.others
+            brokers = [{"node_id": node, "host": "127.0.0.1", "port": port} for node, port in ports.items()]
             body = {"brokers": brokers, "cluster_id": session["principal"], "topics": []}
         else:
             return False

@@ -1,10 +1,12 @@
 """The proxy checks its clients, and logs in for them at the broker."""
 
+import contextlib
 import time
 import unittest
 
 from tests.end_to_end import secured
 from tests.proxy.identify_case import MARK, IdentifyCase, plain_login, put
+from tests.proxy.login_broker import LoginBroker
 from tests.proxy.peers import TIMEOUT, wait_for_log
 from tests.support import sasl
 from tests.support.process import temporary_directory, wait_until
@@ -60,6 +62,18 @@ class Logins(IdentifyCase):
         self.assertLessEqual(self.broker.logins.count(("key-billing", False)), time.monotonic() - began + 1)
         self.assertEqual(self.metric("broker_login_failing"), 0)
         wait_for_log(self.proxy, "cannot log in at a broker", "user=billing", f"cluster={self.broker.address}")
+
+    def test_a_broker_with_a_stale_password_does_not_slow_the_user_at_another(self):
+        self.start()
+        stale = self.enterContext(contextlib.closing(LoginBroker({"admin": self.secrets["admin"]})))
+        self.broker.others = {1: stale.port}
+        wait_for_log(self.proxy, "node", "id=1")
+        for _ in range(10):
+            waiting = self.enterContext(secured.Client(self.proxy.node_address("apps", 1)))
+            waiting.login("PLAIN", 1, sasl.plain("shop", f"{MARK}-shop"))
+        self.wait_for_metric("broker_login_failing", 1, user="shop")
+        self.assertEqual({self.principal(self.log_in("shop")) for _ in range(30)}, {"key-shop"})
+        self.assertEqual(self.metric("broker_login_failing", user="shop"), 1)
 
     def test_a_broker_s_limit_on_logins_is_no_broken_secret(self):
         self.start()
@@ -129,9 +143,9 @@ class Strangers(IdentifyCase):
             stranger.send("ApiVersions", 3)
         self.assertEqual({stranger.receive()["error_code"] for stranger in strangers}, {0})
         self.assertLess(len(self.broker.requests) - before, 30)
-        self.assertEqual([self.principal(self.log_in(user)) for user in ("shop", "billing")], ["key-shop", "key-billing"])
-        with self.assertRaises(secured.kafka_wire.Closed):
-            self.log_in("shop")
+        for user in ("shop", "billing"):
+            self.assertEqual(self.principal(self.log_in(user)), f"key-{user}")
+        self.assert_closed(self.log_in("shop"))  # after its login, so it cannot look like a wrong password
 
     def test_their_frames_and_their_time_are_limited(self):
         self.start()
@@ -161,11 +175,13 @@ class Check(IdentifyCase):
         put(self.passwords, "search", plain_login("shop", MARK))
         put(self.passwords, "audit", plain_login("audit", MARK))
         put(self.passwords, "two words", "")
+        put(self.passwords, "emptied", "")
         code, output = self.check()
         self.assertEqual(code, 2, output)
         self.assertIn("billing.properties:2:1: sasl.pasword is not supported", output)
         self.assertRegex(output, r"yaml:\d+:\d+: the files of users search and shop have the same login name")
         self.assertRegex(output, r"yaml:\d+:\d+: user audit has no file audit.properties")
+        self.assertIn("emptied.properties: has no name and password", output)
         self.assertIn("two words.properties: the name of its user", output)
 
 

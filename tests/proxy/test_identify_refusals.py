@@ -7,9 +7,10 @@ from tests.end_to_end import secured
 from tests.end_to_end.mirror.identity_providers import TokenEndpoint
 from tests.proxy.identify_case import MARK, IdentifyCase, plain_login, put
 from tests.proxy.login_broker import LoginBroker
-from tests.proxy.peers import wait_for_log
+from tests.proxy.peers import TIMEOUT, wait_for_log
 from tests.support import kafka_wire, sasl
 from tests.support.authority import Authority
+from tests.support.process import wait_until
 
 
 def say(*tokens):
@@ -34,8 +35,9 @@ class WrongPerson(IdentifyCase):
             put(self.logins, user, f"security.protocol=SSL\nssl.certificate.location={authority / user}.pem\n"
                                    f"ssl.key.location={authority / user}.key\n")
         put(self.logins, "bare", "")
+        tls = files["server"] | {"client_ca_file": authority / "ca.pem"}
         self.start(
-            source={"tls": files["server"] | {"client_ca_file": authority / "ca.pem"}, "identify": {"subjects": subjects}},
+            source={"tls": tls, "identify": {"subjects": subjects}},
             broker=LoginBroker({}, authority.server_context("server", asks=True)),
             destination={"tls": files["admin"] | {"ca_file": authority / "ca.pem"}},
         )
@@ -68,8 +70,12 @@ class WrongPerson(IdentifyCase):
 
     def test_a_user_without_a_certificate_does_not_borrow_the_administrator_s(self):
         self.start_with_certificates({"CN=billing": "bare"})
-        self.connect_as("billing").send("Metadata", 12, {"topics": []})
-        self.wait_for_metric("broker_login_failing", 1, user="bare")
+
+        def is_refused():  # a reset can overtake the broker's TLS alert, and looks like an outage
+            self.connect_as("billing").send("Metadata", 12, {"topics": []})
+            return self.metric("broker_login_failing", user="bare")
+
+        wait_until(is_refused, TIMEOUT, "the broker to ask for a certificate")
         self.assertEqual(self.broker.relayed(), [])
 
     def test_no_claim_counts_but_the_password(self):
@@ -129,7 +135,7 @@ class WrongPerson(IdentifyCase):
         self.assertEqual(set(self.broker.relayed()), {"Metadata"})
 
     def test_only_the_whole_subject_counts_and_its_removal_closes_its_connections(self):
-        subjects = {"CN=billing": "billing", "CN=shop": "shop"}
+        subjects = {"CN=billing": "billing", "subject=CN=shop": "shop"}  # as openssl prints it
         self.start_with_certificates(subjects)
         for certificate in ("billing-Other", "billing-2"):
             client = self.connect_as(certificate)

@@ -128,11 +128,12 @@ class ForcedSwitch final : public cutover::Operation {
   Async<> judge_target() {
     auto clients = co_await inquire(target_);
     judge_routes(clients.instances, report_);
-    // Their `problems` are about the lost cluster by now.
+    // Their `problems` and `logins` are about the lost cluster by now.
     for (auto& instance : clients.instances) {
       const auto before = std::ranges::find(instances_, instance.id, &Member::id);
       const bool has_checked = before != instances_.end() && before->standby == target_.cluster_id();
       instance.problems = has_checked && instance.faults.empty() ? before->problems : std::vector<std::string>();
+      instance.logins = has_checked ? before->logins : LoginReport{command_.principals.identified.summary};
     }
     const ServiceQuestion question{nullptr, target_.site(), state_.transaction_version, command_.principals};
     const auto service = co_await survey_service(question, clients);

@@ -80,6 +80,7 @@ inline constexpr FindingType login_untested{"login_untested", "user {}: "};
 inline constexpr FindingType instance_login{"login_refused", "instance {}: "};
 inline constexpr FindingType instance_untested{"login_untested", "instance {}: "};
 inline constexpr FindingType users_differ{"users_differ", "instance {}: "};
+inline constexpr FindingType names_differ{"names_differ", "user {}: "};
 inline constexpr FindingType fewer_permissions{"fewer_permissions", "user {}: "};
 
 // The outcome

@@ -91,6 +91,13 @@ void judge_patterns(const AccessFacts& facts, cutover::Report& report) {
         !is_covered(acl, *facts.target->acls))
       missing.insert(describe(acl));
   }
+  for (const auto& [user, names] : facts.users.principals)
+    for (auto acl : *facts.source->acls) {
+      if (acl.principal != names.source || names.target.empty()) continue;
+      acl.principal = names.target;
+      if (acl.allows() && is_about_new_topics(acl) && !is_covered(acl, *facts.target->acls))
+        missing.insert(describe(acl));
+    }
   if (!missing.empty())
     report.refuse(found::acl_pattern, missing,
                   "is missing at the destination, so its applications could not create or use new topics",

@@ -20,13 +20,21 @@ struct IdentifiedUsers {
 };
 
 struct UserFacts {
+  // With `User:`. Empty where a token does not tell, as with IAM.
+  struct Principals {
+    std::string source, target;
+  };
+
+  bool moves_names = false;                           // `switch.acls` or `switch.quotas`
+  std::map<std::string, Principals> principals = {};  // by user
   std::string summary = {};
   std::map<std::string, std::set<std::string>> lost = {};  // by user: what the source allows, and the target does not
   std::map<std::string, std::string> untested = {};        // by user: why this command could not ask as that user
 };
 
-// Compares the operations that the two clusters authorize on each topic.
-Async<> compare_permissions(const Site& source, const Site& target, const IdentifiedUsers& users, UserFacts& facts);
+// Logs in as each user at both clusters, and compares the operations that they authorize on each topic.
+Async<> compare_users(const Site& source, const Site& target, const IdentifiedUsers& users,
+                      std::set<kafka::Permission> compared, UserFacts& facts);
 
 // `doubt` is the severity of what was not tested.
 void judge_users(const UserFacts& facts, const std::vector<Member>& instances, Severity doubt, cutover::Report& report);

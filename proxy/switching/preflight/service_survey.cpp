@@ -96,6 +96,7 @@ Async<> test_need(kafka::Client& login, const NeededAccess& need, std::map<Neede
 struct UserLogin {
   std::string user;
   kafka::Client* client;
+  kafka::Client* former;  // at the source, if that has an authorizer
 };
 
 // One user's broken file must not end the survey of a failover. Of a user that is not tested, nothing else is said.
@@ -108,6 +109,16 @@ Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
     auto testing = cutover::for_each(
         needs, [&](const NeededAccess& need) { return test_need(*login.client, need, facts.tested); });
     co_await testing;
+    // Who is refused now loses nothing.
+    std::erase_if(needs, [&](const NeededAccess& need) {
+      const auto tested = facts.tested.find(need);
+      return login.former == nullptr || tested == facts.tested.end() || tested->second;
+    });
+    std::map<NeededAccess, bool> before;
+    testing =
+        cutover::for_each(needs, [&](const NeededAccess& need) { return test_need(*login.former, need, before); });
+    co_await testing;
+    for (const auto& [need, was_allowed] : before) facts.tested[need] = !was_allowed;
   } catch (const kafka::Error& error) {
     facts.users.untested.emplace(login.user, error.what());
     for (const auto& need : needs) facts.tested.try_emplace(need, true);
@@ -115,21 +126,31 @@ Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
 }
 
 // By the name that the uses have afterwards. ACLs move under their principals' names, so then that is the principal's.
-std::map<std::string, UserLogin> find_user_logins(const Site& target, const IdentifiedUsers& users, bool moves_acls,
-                                                  std::set<ClientUse>& uses) {
+std::map<std::string, UserLogin> find_user_logins(const Site* source, const Site& target, const IdentifiedUsers& users,
+                                                  const AccessFacts& facts, std::set<ClientUse>& uses) {
   std::map<std::string, std::string> by_file;
   for (const auto& user : users.names) by_file[ClientUse::identified(user)] = user;
   std::map<std::string, UserLogin> logins;
   for (auto use : std::exchange(uses, {})) {
     const auto user = by_file.find(use.user);
     if (auto* client = user == by_file.end() ? nullptr : users.client_of(target, user->second)) {
-      if (const auto principal = client->cluster().principal(); moves_acls && principal.starts_with("User:"))
-        use.user = principal.substr(principal.find(':') + 1);
-      logins.try_emplace(use.user, UserLogin{user->second, client});
+      const auto names = facts.users.principals.find(user->second);
+      if (facts.moves_acls && names != facts.users.principals.end() && !names->second.target.empty())
+        use.user = names->second.target.substr(std::string_view("User:").size());
+      auto* former = source != nullptr && facts.source ? users.client_of(*source, user->second) : nullptr;
+      logins.try_emplace(use.user, UserLogin{user->second, client, former});
     }
     uses.insert(std::move(use));
   }
   return logins;
+}
+
+// A source without an authorizer allows everything, so only the uses tell what is needed. A standby with `switch.acls`
+// withholds Write until the switch.
+std::set<kafka::Permission> comparable_operations(const AccessFacts& facts) {
+  if (!facts.source || !facts.target) return {};
+  if (facts.moves_acls) return {kafka::Permission::read};
+  return {kafka::Permission::read, kafka::Permission::write};
 }
 
 }  // namespace
@@ -139,10 +160,14 @@ Async<AccessFacts> survey_access(const Site* source, const Site& target, Princip
   AccessFacts facts{.moves_acls = source != nullptr && source->mirror.acls};
   facts.users.summary = principals.identified.summary;
   facts.target = co_await survey_authorizer(target.client);
+  if (facts.target && source != nullptr) facts.source = co_await survey_authorizer(source->client);
+  facts.users.moves_names = source != nullptr && (source->mirror.acls || source->mirror.quotas);
+  const auto compared = comparable_operations(facts);
+  if (source != nullptr && (facts.users.moves_names || !compared.empty()))
+    co_await compare_users(*source, target, principals.identified, compared, facts.users);
   if (!facts.target) co_return facts;
-  if (source != nullptr) facts.source = co_await survey_authorizer(source->client);
 
-  const auto user_logins = find_user_logins(target, principals.identified, facts.moves_acls, uses);
+  const auto user_logins = find_user_logins(source, target, principals.identified, facts, uses);
   std::erase_if(uses, [&](const ClientUse& use) {
     if (use.user == ClientUse::no_login) return !principals.has_other_certificates;
     return "User:" + use.user == target.client.cluster().principal();
@@ -155,9 +180,6 @@ Async<AccessFacts> survey_access(const Site* source, const Site& target, Princip
     if (const auto login = principals.logins.find(need.user); login != principals.logins.end())
       tests.push_back(test_need(*login->second, need, facts.tested));
   for (const auto& [name, login] : user_logins) tests.push_back(test_user(name, login, facts));
-  // A source without an authorizer allows everything, so only the uses tell what is needed.
-  if (source != nullptr && facts.source && !facts.moves_acls)
-    tests.push_back(compare_permissions(*source, target, principals.identified, facts.users));
   for (auto& test : tests) co_await test;
   co_return facts;
 }

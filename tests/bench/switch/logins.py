@@ -1,4 +1,4 @@
-"""What `identify` costs: the throughput after a login, and a switch of many connections to a broker that limits logins."""
+"""What `identify` costs: the throughput after a login, and a switch to a broker that limits logins."""
 
 import asyncio
 import contextlib
@@ -37,7 +37,8 @@ def throughput(_: contextlib.ExitStack) -> None:
             if "connection closed" in bench.proxy.log():
                 raise RuntimeError(f"{shape.name}: not all went through\n{bench.proxy.process.log_tail()}")
         shares = [identified / plain for plain, identified in rounds]
-        print(f"| {shape.name} | {statistics.median(shares):.2f} | {min(shares):.2f} to {max(shares):.2f} |", flush=True)
+        spread = f"{min(shares):.2f} to {max(shares):.2f}"
+        print(f"| {shape.name} | {statistics.median(shares):.2f} | {spread} |", flush=True)
 
 
 class _Crowd:
@@ -94,7 +95,8 @@ async def _switch_crowd(deployment: Deployment, target: LoginCluster) -> None:
     await await_all(_CONNECTIONS)
     waits = [served - crowd.closed_at[0] for served in crowd.served.values()]
     refused = deployment.metrics().get("mirrorpid_broker_logins_failed_total", source="apps")
-    print(f"| {_CONNECTIONS} connections | {statistics.median(waits):.1f} s | {max(waits):.1f} s | {refused:.0f} refused |")
+    times = f"{statistics.median(waits):.1f} s | {max(waits):.1f} s"
+    print(f"| {_CONNECTIONS} connections | {times} | {refused:.0f} logins refused |")
     for task in tasks:
         task.cancel()
 

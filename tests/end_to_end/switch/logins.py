@@ -74,9 +74,10 @@ class LoginCluster(SwitchCluster, secured.SecuredCluster):
     def allow_mirrorpid(self):
         secured.allow(self, _MIRRORPID)
 
-    def allow_own_names(self, user, operations=None):
+    def allow_own_names(self, user, operations=None, principal=None):
         """The user may work only with the names that begin with its own."""
-        acl = {"resource_name": user, "resource_pattern_type": 4, "principal": f"User:{self.prefix}{user}", "host": "*"}
+        principal = principal or f"User:{self.prefix}{user}"
+        acl = {"resource_name": user, "resource_pattern_type": 4, "principal": principal, "host": "*"}
         creations = [
             acl | {"resource_type": resource, "operation": operation, "permission_type": secured.ALLOW}
             for resource, allowed in (operations or _APPLICATION).items()

@@ -12,6 +12,7 @@ from tests.end_to_end.switch.deployment import findings
 from tests.end_to_end.switch.logins import MARK, SCRAM, LoginCluster, OpenCluster, put
 from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import long_only
+from tests.proxy.peers import batch, produce
 from tests.support import sasl
 from tests.support.authority import Authority
 from tests.support.process import temporary_directory
@@ -112,6 +113,45 @@ class Logins(SwitchCase):
 
     def test_the_same_with_broker_sessions_of_five_seconds(self):
         self.move_there_and_back(5000)
+
+    def test_the_preflight_follows_each_user_s_principal_at_both_clusters(self):
+        users = ("shop",)
+        a, b = self.start_clusters(*(LoginCluster(version, self.authority, users) for version in ("3.9.2", "4.4.0")))
+        for cluster in (a, b):
+            cluster.allow_mirrorpid()
+        a.allow_own_names("shop")
+        for topic in ("shop-in", "billing-in"):
+            a.create_topic(topic)
+        same, other = (self.enterContext(TokenEndpoint(name, MARK)) for name in ("shop", "other"))
+        put(a.logins, "shop", a.with_password("shop", SCRAM))
+        put(b.logins, "shop", b.with_oauth(other))
+        listener = {"identify": {"everyone": "shop"}, "allow_clients": ["127.0.0.0/8"]}
+        deployment = self.deploy(a, b, instances=1, listener=listener, switch={"acls": True})
+
+        def write():
+            with deployment.connect(1) as client:
+                for topic, error_code in (("shop-in", 0), ("billing-in", 29)):
+                    (written,) = client.call("Produce", 9, produce(batch(-1), topic=topic))["responses"]
+                    self.assertEqual(written["partition_responses"][0]["error_code"], error_code)
+
+        write()
+        deployment.wait_for_refusal(b, "names_differ", "User:other")
+        put(b.logins, "shop", b.with_oauth(same))
+        deployment.wait_for_refusal(b, "acl_pattern", "User:shop")
+        b.allow_own_names("shop", {secured.TOPIC: (secured.READ, secured.WRITE)})
+        deployment.wait_until_switchable(b)
+
+        deployment.switch_settings = {}
+        deployment.write_files()
+        put(b.logins, "shop", b.with_oauth(other))
+        deployment.restart()
+        write()
+        refusal = deployment.wait_for_refusal(b, "fewer_permissions", "Read on topic shop-in")
+        self.assertIn("User:other", json.dumps(findings(refusal, "acl_pattern")))
+        self.assertNotIn("billing-in", json.dumps(refusal["problems"]))
+        b.allow_own_names("shop", principal="User:other")
+        deployment.switch(b, "--settle", "0s")
+        write()
 
     def test_stale_secrets_and_missing_acls_stop_a_switch_and_logins_outlive_the_old_cluster(self):
         users, passwords = ("billing", "shop"), temporary_directory("passwords-")
