@@ -28,7 +28,9 @@ Greeted greet_in_pieces(Input input, std::size_t piece) {
   for (Bytes window;;) {
     const auto step = greeting.take(window);
     require(step.consumed <= window.size(), "no more is consumed than has come");
-    require(step.response.empty() || has_right_size(step.response), "a response is one frame");
+    const auto& response = step.response;
+    require(response.empty() || response == framed(std::span(response).subspan(codec::frame_prefix_size)),
+            "a response is one frame");
     require(step.user.empty() != (step.kind == GreetingKind::accept), "only an accepted client has a user");
     if (step.kind == GreetingKind::more) {
       require(window.size() < Greeting::frame_size_max, "less than the largest frame is kept");
