@@ -31,6 +31,7 @@ destination:
     sasl.password: ${MIRRORPID_PASSWORD}
   # A client properties file, as for Kafka's tools or kcat. Keys under `client` override it.
   # client_file: /etc/mirrorpid/destination.properties
+  # logins: /etc/mirrorpid/logins  # USER.properties for each user of `identify`
 
   # API keys that clients are not told of; without this key they hear of all that the brokers speak.
   # hidden_apis: [80, 81]
@@ -79,6 +80,11 @@ sources:
     #   client_ca_file: /etc/mirrorpid/clients-ca.pem  # asks clients for a certificate of this authority
     #   min_version: 1.3                               # with ciphers, key_password and key_password_file as above
     #   server_names: [mirrorpid.example]  # clients must ask for one of these (SNI); "*." stands for one label
+
+    # Checks the clients here, and logs in for them from the files in destination.logins. One of:
+    # identify: {passwords: [/etc/mirrorpid/logins]}
+    # identify: {subjects: {"CN=billing,O=Acme": billing}}
+    # identify: {everyone: billing}
 
     # What brokers see of this source's clients, instead of destination.tls.cert_file.
     # destination_certificate: {cert_file: /etc/mirrorpid/us-east.pem, key_file: /etc/mirrorpid/us-east.key}
