@@ -81,7 +81,7 @@ def with_mounts(manifests):
     path = configuration(manifests)
     for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
         folder = temporary_directory("mirrorpid-secret-")
-        (folder / "billing.properties").touch()
+        (folder / "billing.properties").write_text("sasl.username=billing\nsasl.password=secret\n")
         path.write_text(path.read_text().replace(mount, str(folder)))
     return path
 

@@ -1,4 +1,5 @@
 // Whether a cluster can serve the clients: in the preflight, after a failover, in `switch status` and in readiness.
+#include "tests/copy/pair.hpp"
 #include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {
