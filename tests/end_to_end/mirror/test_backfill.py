@@ -12,11 +12,13 @@ HOLES = 4000
 
 
 class Backfill:
+    controllers = 1
+
     @classmethod
     def setUpClass(cls):
         cls.source = kafka.Cluster("4.4.0")
         copies = {"default.replication.factor": 3, "min.insync.replicas": 2}
-        cls.destination = kafka.Cluster(cls.version, nodes=3, extra=copies)
+        cls.destination = kafka.Cluster(cls.version, nodes=3, extra=copies, controllers=cls.controllers)
         kafka.start_all([cls.source, cls.destination])
         cls.addClassCleanup(cls.source.close)
         cls.addClassCleanup(cls.destination.close)
@@ -138,6 +140,7 @@ class BrokerFailures(Backfill, unittest.TestCase):
 
 class FollowerDown(Backfill, unittest.TestCase):
     version = "3.9.2"
+    controllers = 3  # any broker may be the one that is stopped
 
     def test_a_backfill_ends_as_an_under_replicated_copy(self):
         self.interrupt_backfill("short")
@@ -145,7 +148,8 @@ class FollowerDown(Backfill, unittest.TestCase):
         self.destination.stop(idle)
         self.addCleanup(self.destination.start, idle)
         self.assertIn("may be at wrong offsets", self.succeed("failover", "short", "--yes"))
-        self.assertEqual(histories.in_sync_counts(self.destination, "short"), [2, 2])
+        (topic,) = admin.call(self.destination, "Metadata", 11, {"topics": [{"name": "short"}]})["topics"]
+        self.assertEqual([len(row["isr_nodes"]) for row in topic["partitions"]], [2, 2])
         self.assertEqual(admin.configs(self.destination, "short")["min.insync.replicas"], "2")
 
 
