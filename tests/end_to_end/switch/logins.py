@@ -10,7 +10,8 @@ from tests.support.process import temporary_directory
 
 MARK = "sesame"  # in every secret of a user
 SCRAM = "SCRAM-SHA-512"
-_MIRRORPID = {
+# As in docs/permissions.md.
+MIRRORPID = {
     secured.TOPIC: (CREATE, READ, WRITE, DELETE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS),
     secured.GROUP: (READ,),
     secured.CLUSTER: (ALTER, DESCRIBE),
@@ -72,7 +73,7 @@ class LoginCluster(SwitchCluster, secured.SecuredCluster):
         return self._trust() | {"sasl.mechanism": "AWS_MSK_IAM"} | aws
 
     def allow_mirrorpid(self):
-        secured.allow(self, _MIRRORPID)
+        secured.allow(self, MIRRORPID)
 
     def allow_own_names(self, user, operations=None, principal=None):
         """The user may work only with the names that begin with its own."""

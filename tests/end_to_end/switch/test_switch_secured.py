@@ -4,22 +4,16 @@ import contextlib
 import unittest
 
 from tests.end_to_end import secured
-from tests.end_to_end.secured import ALTER, ALTER_CONFIGS, CREATE, DELETE, DESCRIBE, DESCRIBE_CONFIGS, READ, WRITE
+from tests.end_to_end.secured import CREATE, DELETE, DESCRIBE_CONFIGS, READ, WRITE
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import CLASSIC_ROLES, SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.switch.connect import Connect
+from tests.end_to_end.switch.logins import MIRRORPID
 from tests.end_to_end.versions import IS_LONG
 from tests.support.authority import Authority
 
 MECHANISM = "SCRAM-SHA-512"
-# As in docs/permissions.md.
-MIRRORPID = {
-    secured.TOPIC: (CREATE, READ, WRITE, DELETE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS),
-    secured.GROUP: (READ,),
-    secured.CLUSTER: (ALTER, DESCRIBE),
-    secured.TRANSACTIONAL_ID: (WRITE,),
-}
 APPLICATIONS = {
     secured.TOPIC: (CREATE, READ, WRITE, DELETE, DESCRIBE_CONFIGS),
     secured.GROUP: (READ,),
