@@ -116,7 +116,8 @@ Parsed<std::string> parse_header_name(std::string_view text) {
   if (text.empty()) return parse_not_empty(text);
   if (text.size() > size_max || !std::ranges::all_of(text, [](char letter) { return letter > ' ' && letter <= '~'; }))
     return {{}, "is not a header's name: use up to 200 ASCII characters without spaces, such as origin"};
-  // Such a name would stay in every record. These are a forgotten value, a switch, and a name with a value.
+  // A mistaken header name would stay in every merged record. So this refuses the likely mistakes: the next option
+  // after a forgotten value, NAME=VALUE, and a boolean.
   if (text.starts_with('-') || text.find('=') != std::string_view::npos || text == "true" || text == "false" ||
       text == "on" || text == "off")
     return {{}, "must be the header's name alone, such as origin. Leave the setting out for no header"};

@@ -20,8 +20,9 @@ struct TopicTemplate {
 
   std::string name_for(const std::string& topic) const { return prefix + topic + suffix; }
 
-  // Whether the name can stem from this template, also after other templates have extended it. `status.log` does not
-  // stem from `us.{topic}`. Where others add their text without a separator, the second occurrence counts.
+  // Whether this template may have produced the name, even if other templates have extended it since. The prefix and
+  // the suffix must each border on `.`, `-`, `_` or the name's edge, so `us.{topic}` does not match `status.log`. Text
+  // that occurs twice matches anywhere, because other templates may add theirs without a separator.
   bool may_have_made(std::string_view name) const {
     const auto has = [name](std::string_view text, bool is_prefix) {
       int count = 0;

@@ -91,7 +91,7 @@ def debian_mirror() -> str:
 
 
 def wanted_packages() -> list[str]:
-    """The compiler and the headers. Of alternatives, the lists name Debian 13's last."""
+    """The compiler and header packages. Where packages-build.txt has alternatives, Debian 13's is the last."""
     lines = (REPOSITORY / "scripts/packages-build.txt").read_text().splitlines()
     headers = [line.split()[-1] for line in lines if line.endswith("-dev") and not line.startswith("#")]
     return [f"g++-{GCC_VERSION}", "libcatch2-dev", *headers]

@@ -23,7 +23,8 @@ class BrokerLogin {
   static constexpr std::chrono::seconds failure_validity{30};
   static constexpr std::int32_t any_node = -1;
 
-  // The file inherits the CA and the terms of the cluster's `tls`, and nothing that could identify mirrorpid itself.
+  // The user's file inherits the cluster's `tls`: its CA, minimum version, ciphers and server name. It inherits neither
+  // the client certificate nor the `client` properties, with which the user would act as mirrorpid's own principal.
   static Result<std::shared_ptr<BrokerLogin>> make(const config::Cluster& cluster, std::string user,
                                                    const std::string& path, const config::ClientFile& file);
 

@@ -37,7 +37,8 @@ class LoginPace {
   };
 
   std::mutex mutex_;
-  std::map<std::int32_t, Node> nodes_;  // only those with a listener
+  // By the node id of the client's listener, or -1 for a bootstrap listener. So the map stays small without cleanup.
+  std::map<std::int32_t, Node> nodes_;
 };
 
 }  // namespace proxy

@@ -13,7 +13,8 @@ using namespace std::chrono_literals;
 
 constexpr auto test_interval = 10min;
 constexpr auto failed_test_interval = 10s;
-// With very many users, a repetition outlasts the caller's patience. Its results count for the next one.
+// With `repeats`, run() accepts a result of up to this age. Testing very many users again takes longer than one call
+// waits, so some would always be untested if the results of earlier calls did not count.
 constexpr auto repetition_validity = 2min;
 constexpr int tests_in_flight_max = 8;
 

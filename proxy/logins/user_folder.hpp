@@ -17,7 +17,7 @@ namespace proxy {
 struct UserFile {
   std::string user, path;
   config::ClientFile content;
-  std::uint64_t fingerprint = 0;  // of the content, and of the keystores that it names
+  std::uint64_t fingerprint = 0;  // of the content, and of the size and modification time of each keystore it names
 };
 
 struct FolderListing {

@@ -95,7 +95,7 @@ std::shared_ptr<BrokerLogin> Users::login_of(const config::Cluster& cluster, con
   return found != nullptr && found->logins.contains(user) ? found->logins.at(user) : nullptr;
 }
 
-// The connections of a source or a cluster that has left the configuration are being drained.
+// A source or a cluster that has left the configuration revokes nobody: its connections are being drained anyway.
 bool Users::is_revoked(const config::Source& source, const config::Cluster& cluster, const std::string& user,
                        const std::string& subject) const {
   if (const auto* found = find(cluster); found != nullptr && !found->logins.contains(user)) return true;

@@ -15,7 +15,8 @@ namespace proxy {
 // OpenSSL or the socket has left some bytes over.
 class TlsWire {
  public:
-  // Bytes for one system call. A read can end a record that the one before has begun, so a write takes one more.
+  // The most that one system call receives, and the most plaintext that one sends. A read can also complete a TLS
+  // record that the previous read began, so `burst_max` is one record larger, and one write can forward all of a read.
   static constexpr std::size_t receive_max = 512 << 10, burst_max = receive_max + (16 << 10);
 
   explicit TlsWire(int socket) : socket_(socket) {}

@@ -31,7 +31,7 @@ asio::awaitable<BrokerOffers::Offer> BrokerOffers::get(const ServerContext& serv
   if (is_due) kept = std::make_shared<Entry>();
   const auto entry = kept;
   if (is_due) {
-    // A restarted broker may have other versions, and no restart takes less than this.
+    // A response is cached for only 2 s: a restarted broker may have other versions, and no restart is that quick.
     const Finally settle([entry] {
       if (!entry->offer) entry->offer = Failure{"the request for its versions has failed"};
       entry->expires_at = Clock::now() + (*entry->offer ? 2000ms : 100ms);

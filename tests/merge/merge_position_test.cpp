@@ -39,7 +39,8 @@ TEST_CASE("a merge goes on where it was after its group has expired") {
   pair.write_batches(pair.a, orders, 10);
   REQUIRE(pair.has_merged());
   const bool restarts = GENERATE(true, false);
-  if (restarts) pair.mirror.reset();  // before the copy at the destination has the last position
+  // Kills the merge before it has stored its last position at the destination, so only the group has that position.
+  if (restarts) pair.mirror.reset();
   pair.a.stop();
   pair.run_for(10min);
   pair.a.delete_group(pair.group());
@@ -109,7 +110,8 @@ TEST_CASE("a merge goes on after its source is promoted, and after the way back"
     CHECK(codes_of(pair.merge_status().findings.all()).contains("source_moved"));
     pair.fill(*to, orders, 10);
     pair.aim(*to, pair.b);
-    if (forgotten && to == &pair.a) break;  // it is at that address
+    // The forgotten instance still reads from a. No other merge runs now, so the checks below see what that one does.
+    if (forgotten && to == &pair.a) break;
     REQUIRE(pair.merge_once() == 0);
     CHECK(merged_keys(pair.b, orders) == merged_keys(*to, orders));
     CHECK(pair.verify_merge().at(0).counts.differences() == 0);
@@ -153,7 +155,8 @@ TEST_CASE("after a failover a merge goes on from what has survived, and says wha
   pair.run_for(2s);
   pair.aim(is_source ? pair.c : pair.a, is_source ? pair.b : pair.c);
   pair.fill(*pair.forth.from, orders, 10);
-  CHECK(pair.merge_status().topics.at(0).lag() == (is_source ? 11 : 15));  // a failover appends a marker
+  // The lag is the 10 new records, plus the failover's marker at a new source, or the 5 that a new destination lacks.
+  CHECK(pair.merge_status().topics.at(0).lag() == (is_source ? 11 : 15));
   REQUIRE(pair.merge_once() == 0);
   REQUIRE(pair.merge_once() == 0);
   CHECK(merged_keys(*pair.forth.to, orders).size() == 35);

@@ -61,7 +61,7 @@ class MergeRun {
         for (auto& instance : source.instances)
           if (!instance && draw(3) > 0) instance = start(source);
       write_burst();
-      // Mostly within the burst's runs.
+      // The wait is usually short, so that the fault or event comes while the burst's Produce requests are in flight.
       world_.run_for(draw(3) == 0 ? world_.clock.between(0s, 15s) : world_.clock.between(0ms, 100ms));
       if (events_.contains(step))
         cause(events_.at(step));
@@ -143,10 +143,12 @@ class MergeRun {
     return instance;
   }
 
-  // A producer writes each record to every partition of every source, so all their batches have twins with the same ID,
-  // sequence and bytes. Only some producers are the exception: their keys name the partition, and show the order.
+  // Each batch goes to every partition of every source, mostly as twins with the same producer ID, sequence and bytes,
+  // which a merge could mistake for each other. Two producers, and a quarter of the other batches, have keys that name
+  // the partition instead, so that the order can be checked.
   void write_burst() {
-    constexpr std::int64_t chained = 4;  // stands for a producer of a third cluster, which differs by source
+    // This producer's ID is already mapped, as if merged from a third cluster. Its region differs for each source.
+    constexpr std::int64_t chained = 4;
     constexpr std::array<std::int64_t, 6> producers{1, 2, 3, -1, mapping::mark::bit + 1, chained};
     for (int batches = 1 + draw(40); batches > 0; --batches) {
       const auto id = producers.at(static_cast<std::size_t>(draw(producers.size())));
@@ -300,8 +302,9 @@ class MergeRun {
     if (!copy_rest(source)) result_.violation = "a run fails";
   }
 
-  // A partition has records and no position if a second event meets a move, or if a request in flight
-  // reaches a recreated topic of Kafka 3.9. The operator then follows the remedy.
+  // Runs `merge --once`. A partition can have merged records but no position after a promotion or failover combined
+  // with a second event, or after a request in flight has reached a recreated topic of Kafka 3.9. Only then may the
+  // merge stop. The test then commits an offset, as the error advises, and retries.
   bool copy_rest(const Source& source) {
     const auto earlier_lines = std::ssize(world_.log());
     if (world_.copy_once(in_some_form(source.route)) == 0) return true;
@@ -403,7 +406,8 @@ class MergeRun {
     return std::ranges::any_of(texts, [this](const char* text) { return world_.has_logged(text); });
   }
 
-  // A lost, doubled or reordered record needs a finding or a doubt, and an event or a handicap that can explain it.
+  // Merges the rest and returns the violation, if any. A record may be lost only if the merge has logged a possible
+  // loss. It may be doubled or reordered only if the merge has warned of that, and an event or a handicap explains it.
   std::string finish() {
     if (!result_.violation.empty()) return result_.violation;
     destination_->end_transaction("other", true);
@@ -487,9 +491,9 @@ class MergeRun {
   std::vector<Source> sources_;
   std::vector<std::unique_ptr<MirrorProcess>> forgotten_;
   std::map<int, Event> events_;  // by step
-  int damaged_runs_ = 0;         // that are still to come
+  int damaged_runs_ = 0;         // how many more series of pipelined requests are to lose or swap a batch
   std::map<std::pair<std::int32_t, std::string>, int>
-      deleted_;                                     // merged records of recreated topics, by partition and key
+      deleted_;                                     // records that a source has deleted, by merged partition and key
   std::map<std::int64_t, std::int32_t> sequences_;  // by producer
   int keys_ = 0;
   RunResult result_;

@@ -1,4 +1,4 @@
-// What can happen to a run between a merge and the broker.
+// Faults on the way to the broker that hit a run: a series of batches that a merge sends without awaiting responses.
 #include "tests/merge/merging.hpp"
 
 namespace standby {

@@ -98,7 +98,7 @@ void OperatorWalk::start_any_mirror(Cluster& from, Cluster& to) {
   if (one_in(4)) disturb_links(*mirrors_.back());
 }
 
-// The operator has asked for what a command does to an original.
+// The operator has asked for whatever a command changes in an original topic, so that becomes the expected state.
 void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
   if ((verb == Verb::reverse || verb == Verb::recopy) && &to == live_) return;
   const bool was_copy = to.has_topic(side_topic) && proxy::is_a_copy(world_.record(to, side_topic));

@@ -26,7 +26,9 @@ class OperatorWalk {
   // A record that some cluster must have.
   struct Written {
     std::int64_t offset;
-    bool is_lost_at_live = false;  // so a deletion there does not concern it
+    // The cluster that applications write to has lost it in an unclean election or a recreation. Deleting its offset
+    // there then deletes another record, and does not allow the copies to lose this one.
+    bool is_lost_at_live = false;
   };
 
   static constexpr const char *user = "User:admin", *side_topic = "side", *short_retention_ms = "1000";

@@ -20,7 +20,7 @@ class Pipeline {
   static void hang(World& world, Cluster& cluster, const char* topic);
   static void resume(Cluster& cluster);
 
-  // Whether the second stage has just caught up.
+  // Whether both stages have processed and committed all their input.
   static bool is_drained(const Cluster& cluster);
   // The inputs that would never get their output if the pipeline went on at this cluster.
   static std::size_t skipped_inputs(const Cluster& cluster);

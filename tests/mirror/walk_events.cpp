@@ -83,7 +83,7 @@ void OperatorWalk::reassign(Cluster& cluster) {
   auto nodes = cluster.nodes();
   std::ranges::rotate(nodes, nodes.begin() + static_cast<std::ptrdiff_t>(world_.clock.random() % nodes.size()));
   std::ranges::iter_swap(nodes.begin(),
-                         std::ranges::find(nodes, cluster.leader(side())));  // the model keeps the leader
+                         std::ranges::find(nodes, cluster.leader(side())));  // the model refuses to remove the leader
   nodes.resize(std::max<std::size_t>(cluster.replicas(side()).size(),
                                      static_cast<std::size_t>(cluster.options().default_replication_factor)));
   world_.note("the partition is reassigned at " + cluster.id());

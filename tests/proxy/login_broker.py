@@ -17,8 +17,9 @@ _API_KEYS.append({"api_key": _CREATE_DELEGATION_TOKEN, "max_version": 3})
 
 
 class LoginBroker:
-    """A Metadata response has the principal in place of the cluster id. Like Kafka, the broker closes a connection that
-    sends a request without a session. Without `passwords`, the principal is the common name of a certificate."""
+    """A Metadata response has the principal in place of the cluster id. Like Kafka, the broker closes the connection if
+    a request comes before the login or after the session has expired. Without `passwords`, the principal is the common
+    name of the client's certificate."""
 
     def __init__(self, passwords, tls=None):
         self.passwords = passwords

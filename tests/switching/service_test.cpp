@@ -9,7 +9,8 @@ using AclResource = kafka::Acl::Resource;
 
 namespace {
 
-// The simulated clients have no login, so they stand for those with a certificate of their source's own.
+// The preflight takes a client without SASL for mirrorpid's own principal, and skips its ACLs, unless a source has a
+// `destination_certificate`. The simulated clients have no SASL, so this pretends that their source has one.
 void use_certificates(Deployment& world) {
   world.file.has_other_certificates = true;
 }
@@ -19,7 +20,7 @@ void use_certificates(Deployment& world) {
 TEST_CASE("an authorizer that would lock the clients out is a problem of each command, until they have ACLs") {
   Deployment world(1, {}, {.has_authorizer = true}, {.has_transactions = false});
   use_certificates(world);
-  // The mirror's own ACLs could be the clients' too, for all that a certificate shows.
+  // The certificate's principal is unknown, and could be that of the mirror's ACLs. So access is untested, not denied.
   CHECK_THAT(expect_problem(world, "login_untested", SwitchVerb::move, 1), mentions("Write on topic orders"));
   CHECK(codes_of(world.command(SwitchVerb::status), proxy::Severity::warning).contains("login_untested"));
   world.b.add_acl(standby::allow("User:*", kafka::Permission::write, topic_name));
@@ -110,7 +111,9 @@ TEST_CASE("a broker of the active cluster that an instance cannot forward to mak
   auto& instance = *world.instances[0];
   instance.route_faults[0] = {{1, "node 1 cannot be used", lacks_port}};
   world.run_for(12s);
-  CHECK(instance.status().outage.empty() != lacks_port);  // a broker that has crashed is still listed
+  // A missing port is an outage at once. A failed connection is one only after 20 s, because a crashed broker stays in
+  // the metadata for almost that long.
+  CHECK(instance.status().outage.empty() != lacks_port);
   world.run_for(22s);
   CHECK(instance.status().outage == "node 1 cannot be used");
   CHECK(world.instances[1]->status().outage.empty());

@@ -17,7 +17,8 @@ class Job {
   struct Setting {
     kafka::Client& source;
     kafka::Client& destination;
-    std::function<std::optional<std::uint64_t>()> lease;  // see ReplicationContext
+    // Returns nothing while the instance may not write. Otherwise a number that changes whenever the lease has lapsed.
+    std::function<std::optional<std::uint64_t>()> lease;
     Instance::Subscribe subscribe;
     bool is_once;
   };
@@ -28,7 +29,7 @@ class Job {
   virtual const config::Copy& config() const = 0;
   // The log line that says that the job has begun.
   virtual const char* activity() const = 0;
-  // What the destination's addresses must lead to.
+  // Whether the destination's addresses must be those of Kafka brokers, of a listener of the proxy, or may be either.
   virtual kafka::Target target() const { return kafka::Target::brokers; }
 
   // One attempt to get all that start() needs. After any error but FatalError, the runner may try again.

@@ -32,7 +32,7 @@ Async<CatchUp::Result> CatchUp::run() {
       ++result_.failed;
       break;
     }
-    // Just after the partitions have looked, so that the last one's end is seen at once.
+    // Wakes 1 ms after the wait_for() tasks poll, so that it sees the last one finish without another poll interval.
     co_await scheduler_.sleep_until(scheduler_.next_tick(poll_interval) + 1ms);
   }
   for (auto& entry : waits_)

@@ -22,7 +22,8 @@ class CatchUp {
    public:
     virtual ~Subject() = default;
 
-    // Those whose partitions are waited for. A copy is waited for again if its settings are another object.
+    // The topics whose partitions are to be waited for. If a topic's `settings` pointer changes, as when the topic is
+    // recreated, its finished partitions are waited for again.
     virtual std::map<std::string, Topic> ready_topics() = 0;
     // Whether more has to happen than the copying of those. `failed` has the topics with a failed partition.
     virtual bool has_pending_topics(const std::set<std::string>& failed) const = 0;
@@ -36,7 +37,7 @@ class CatchUp {
 
   struct Result {
     CopiedPartitions copied;
-    std::size_t failed = 0;             // partitions that have stopped, here or at another instance
+    std::size_t failed = 0;             // partitions that have failed at any instance, plus one if the wait stalled
     std::size_t open_transactions = 0;  // partitions with offsets behind one
 
     MirrorOutcome outcome() const {

@@ -18,7 +18,8 @@ struct Write {
   std::shared_ptr<const void> owner = {};  // keeps `batch` alive
   std::int64_t null_records = 0;           // that seeding has put between the records
   bool precedes_records = false;           // the next write is a batch, and is ready
-  bool is_pipelined = false;               // set by the writer, for markers
+  // Set by the writer on markers that it sends together with the preceding batches, with no round trip in between.
+  bool is_pipelined = false;
 };
 
 }  // namespace proxy

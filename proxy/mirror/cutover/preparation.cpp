@@ -155,7 +155,7 @@ Async<> Preparation::prepare_claim() {
     if (is_in(committed_)) changes_[topic.topic.destination_name] = {record, *record};
     if (!is_in(moving_)) continue;
     if (!record) throw RetriableError("no mirror has given " + topic.topic.name + " its topic record");
-    // A mirror that was just started notes its options in the record.
+    // A mirror that has just started writes its options to the topic record. The survey is then stale, and is retried.
     if (record != current_record(records(), topic.topic))
       throw RetriableError("the record of " + topic.topic.name + " is changing");
     changes_[topic.topic.destination_name] = {record, promoting(topic, options_, clusters_->options())};
@@ -167,7 +167,8 @@ Async<> Preparation::prepare_claim() {
 Async<> Preparation::claim() {
   co_await claim_->take(changes_);
   const auto all = targets();
-  // The topic record has these too, but not for an operator who has lost the destination.
+  // Logs the source topic's settings that the fence overwrites. The topic record has them too, but it is at the
+  // destination, and an operator who has lost that cluster needs them to lift the fence.
   for (const auto& one : all)
     if (one.original && (one.original->is_override || !one.original->flush_ms.empty()))
       log::info("the fence replaces the topic's own settings",
@@ -243,7 +244,8 @@ Async<> Preparation::store_cutover_of(const SelectedTopic& topic) {
   return claim_->update(topic.destination_name, [this, &topic](TopicRecord& record) {
     record = in_state(record, options_.commits ? State::committed : State::prepared);
     record.cutover = cutovers_.at(topic.name);
-    // A mirror may be copying a later write to a source without a fence.
+    // No `unfenced` means that the source was not fenced, so it can still get records, and a mirror may be copying one.
+    // The measured offsets are then not final. Without them, activation finds the cutover offsets in the copy.
     if (options_.commits && !record.unfenced) record.cutover.offsets.clear();
   });
 }

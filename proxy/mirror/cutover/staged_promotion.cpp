@@ -37,7 +37,8 @@ Async<> StagedPromotion::find_urgent_topics() {
   for (const auto& topic : held.needs_promotion ? moving_ : Topics()) urgent_.insert(topic.name);
 }
 
-// These settings decide how a record is stored. The copy's other ones only keep or admit more than the real ones.
+// The timestamp type, compression and cleanup policy decide how a broker stores a record. So a copy that differs in one
+// needs its real settings before the applications write. Its other settings only retain or accept more, and can wait.
 Async<> StagedPromotion::note_if_urgent(const SelectedTopic& topic) {
   const auto record = claim_->owned(topic.destination_name);
   const auto copy = co_await destination_.describe_config(topic.destination_name);

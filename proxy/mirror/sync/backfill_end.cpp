@@ -11,7 +11,7 @@ namespace {
 using namespace std::chrono_literals;
 using State = TopicRecord::State;
 
-// A running mirror returns the replicas within this time.
+// A running mirror restores a backfilled copy's replicas within this time. After it, BackfillWatch does so itself.
 constexpr auto replicating_patience = 30s;
 constexpr auto replicating_max = 30min;
 
@@ -32,7 +32,9 @@ void warn_of_early_end(const std::string& mirror, const std::string& topic, std:
   log::warn(fmt::format("topic {}: the backfill ends early, because {}", topic, reason), {{"mirror", mirror}});
 }
 
-// Two kinds of request must not arrive once the followers are being added: see Backfill::replicate().
+// Waits for `backfill_request_age_max` before it adds the followers, because two kinds of request of other instances
+// may still be in flight. A reassignment would remove the followers again. And once min.insync.replicas is above 1, the
+// broker would refuse the markers of a backfill's write but take its records.
 Async<> end_backfill(kafka::Client& destination, TopicRecords& records, std::string mirror, std::string copy,
                      std::string reason) {
   auto& scheduler = destination.scheduler();

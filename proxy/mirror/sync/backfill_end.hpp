@@ -2,12 +2,13 @@
 #include "proxy/mirror/lifecycle/topic_records.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 
-// The end of a backfill. It needs only the destination, because a copy needs its replicas most when its source is gone.
+// A backfill copies a topic's history to a single replica, which is faster, and adds the followers at its end. Ending
+// one needs only the destination, because a copy needs its replicas most when its source is gone.
 namespace proxy {
 
 // A backfill that does not advance for this long ends early.
 inline constexpr std::chrono::minutes backfill_stall_max{5};
-// How long after a record has changed the requests of other instances can arrive.
+// For this long after a topic record has changed, brokers can get requests that other instances based on the old one.
 inline constexpr auto backfill_request_age_max = TopicRecords::lease + kafka::transit_max;
 
 inline bool is_backfill(TopicRecord::State state) {

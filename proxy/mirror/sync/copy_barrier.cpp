@@ -86,7 +86,9 @@ Async<bool> CopyBarrier::await_watermarks(Purged purged) {
   bool is_valid = true;
   for (auto pause = 50ms;; pause = std::min(2 * pause, 800ms)) {
     std::erase_if(awaited, [this](const Awaited& one) { return !is_mirrored(one.partition.topic); });
-    // In this order: what a copy has skipped must have been purged before any watermark is read, or else be noticed.
+    // The copies are read before the source, because a copy's end also advances over records that the source has
+    // purged. In this order, such records were purged before the watermarks are read, so their output lies below the
+    // watermarks. look_at_source() detects a later purge.
     auto looking = look_at_all(awaited, [this](Awaited& one) { return look_at_copy(one); });
     co_await looking;
     looking = look_at_all(awaited, [this](Awaited& one) { return look_at_source(one); });
@@ -124,8 +126,9 @@ Async<> CopyBarrier::look_at_copy(Awaited& one) {
   one.copied = end.value_or(one.copied_before);
 }
 
-// The watermark follows a log that is truncated. A copy that is longer than its source has other records, which only
-// the instance that owns it has noticed.
+// If the source's log is truncated, the awaited watermark is lowered, or the copy might never reach it. A copy that is
+// longer than its source has diverged and does not count as arrived. That is checked here, because only the instance
+// that owns the partition knows of a divergence.
 Async<> CopyBarrier::look_at_source(Awaited& one) {
   const auto settings = topics_.settings(one.partition.topic);
   const bool may_be_purged = settings && settings->is_purged_by_applications();

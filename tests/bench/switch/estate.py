@@ -13,7 +13,8 @@ from tests.end_to_end.switch.clusters import SwitchCluster
 from tests.end_to_end.switch.deployment import Deployment
 from tests.support.process import Process, temporary_directory, wait_until
 
-# Linux shares the CPU between sessions first, and each broker and instance is one. So these make a load of 16.
+# Linux divides the CPU among process sessions first, and each broker and instance has its own. Busy loops in a single
+# session would hardly slow them, so the load of 16 comes from four sessions with four loops each.
 _BUSY_SESSIONS = 4
 _BUSY_LOOP = """
 import os, time

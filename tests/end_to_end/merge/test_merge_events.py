@@ -207,7 +207,7 @@ class Topics(unittest.TestCase):
 
         wait_for_commit(5)
         HUB.delete_topic("recreated")
-        with contextlib.suppress(RuntimeError):  # the merge may be faster
+        with contextlib.suppress(RuntimeError):  # the merge may have recreated the topic already
             HUB.create_topic("recreated", replication_factor=3)
         write(SOURCE, "recreated", ["next"])
         wait_for_commit(6)

@@ -118,7 +118,8 @@ class PipelineFailover(unittest.TestCase):
             self.source.kill(1)
 
     def await_the_end(self, name):
-        """So many last inputs take each way through the repartition topic."""
+        """Writes final inputs and waits for their output. With 20 per partition, some pass through each partition of
+        the repartition topic, so all earlier inputs have been processed by then."""
         last, now = set(), int(time.time() * 1000)
         for partition in range(PARTITIONS):
             records = [(None, b"last-%d-%d" % (partition, number)) for number in range(20)]

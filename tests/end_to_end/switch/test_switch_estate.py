@@ -1,4 +1,5 @@
-"""What a switch finds in an estate: strangers, an authorizer, other limits, and what weeks leave behind."""
+"""A switch in a long-running installation: producers that bypass the proxy, an authorizer or other broker limits at the
+standby, and topics and groups that were deleted at the source."""
 
 import contextlib
 import threading
