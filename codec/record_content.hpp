@@ -10,7 +10,8 @@
 
 namespace codec {
 
-// The parts of a record's content, as they are encoded. The number of headers stands between the first two.
+// The parts of a record's content, as they are encoded. On the wire, `header_count` is a varint between `key_and_value`
+// and `headers`.
 struct RecordContent {
   std::span<const std::byte> key_and_value;
   std::span<const std::byte> headers;

@@ -24,7 +24,8 @@ Async<bool> follow_source(LogView source, FormerTopic former, Takeover& takeover
   co_return false;
 }
 
-// Goes back to what the copy has got. Returns whether that is less than was stored.
+// After the destination has moved, rewinds the takeover to the last mark within the part of the log that was mirrored,
+// which ends at `cutover`. Returns whether the move has lost records that the merge had written.
 bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover& takeover) {
   auto& details = takeover.details;
   auto& marks = details.marks;
@@ -38,8 +39,9 @@ bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover&
   return true;
 }
 
-// After a move the search must end before the first commit, because only the former position says that it goes by
-// content.
+// Looks for records that were sent after the position, by content, because a mirror replaces producer IDs. This must
+// finish before the first commit: that commit replaces the position from before the move, so the next owner would
+// search by producer ID, find nothing and send the records again.
 Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
                Takeover& takeover) {
   auto& details = takeover.details;
@@ -89,7 +91,8 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
     if (!position.destination->cutover) throw RetriableError("the destination is not promoted yet");
     has_lost = follow_destination(route, *position.destination->cutover, takeover);
   }
-  // The copy at the destination says `clean` also if an instance of release 0.4 has continued since.
+  // Release 0.4 does not update the position's copy at the destination, so that copy can say `clean` although such an
+  // instance has sent more since. Only a clean commit in the group proves that nothing was sent after the position.
   const bool is_final = was_clean && position.place == Position::Place::group;
   if (has_lost || (may_have_sent && !is_final)) {
     const auto source_end = position.source ? position.source->cutover : std::nullopt;

@@ -4,8 +4,8 @@
 
 namespace proxy {
 
-// The batches of a partition that are fetched and not sent yet. A run can have those of two slices, because a short run
-// at the end of each would cost its round trips too.
+// The batches of a partition that are fetched and not sent yet. A run (see kafka::BatchRun) can take batches from two
+// Fetch responses. Otherwise each response would end in a short run, which costs as many round trips as a full one.
 class BatchQueue {
  public:
   // Where the partition is once all is sent.
@@ -19,7 +19,7 @@ class BatchQueue {
   bool is_idle() const { return !end_; }
   // Whether another slice would make the next run longer.
   bool is_short_of(RunLimit limit) const { return !plan_ && !error_ && !waiting_.empty() && has_room(limit); }
-  // Only if one of these two holds.
+  // Requires is_idle() or is_short_of(), because it would drop the unprepared batches of the previous slice.
   void add(const LogSlice& slice, std::int32_t source_epoch);
 
   // Prepares batches up to the limit. An error comes only when the batches before it are sent.
@@ -36,7 +36,7 @@ class BatchQueue {
   std::optional<MergePlan> plan_;  // until all its batches are prepared
   std::optional<End> end_;
   std::vector<Write> waiting_;
-  std::size_t size_ = 0;  // of those
+  std::size_t size_ = 0;  // bytes in `waiting_`
   std::exception_ptr error_;
 };
 

@@ -65,7 +65,8 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
 
 }  // namespace
 
-// The mark that goes is the one whose neighbours are the closest for their age.
+// When the list is full, removes the mark whose two neighbours are closest together relative to their distance from the
+// newest position. So recent marks stay dense, and old ones become sparse.
 void add_mark(Marks& marks, const Mark& mark) {
   constexpr std::size_t marks_max = 10;
   marks.push_back(mark);
@@ -93,8 +94,9 @@ mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::To
   return id;
 }
 
-// Release 0.4 would not find joined batches, and send their records again in silence. It counts a doubt if the commit
-// names another partition than its own.
+// Release 0.4 does not recognise joined batches, so after a takeover it would send their records again without a
+// warning. It does warn of duplicates if the commit names another destination partition. So while joined batches may
+// follow the position, `partition` is INT32_MAX and `joining` has the real number.
 std::string text_of(const CommitDetails& details) {
   const bool is_joining = details.is_joining && !details.is_clean;
   auto text = fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}",

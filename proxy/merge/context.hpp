@@ -42,12 +42,16 @@ class MergeClusters {
   const std::unique_ptr<IdMapper> mapper;
   const std::optional<config::TopicTemplate> renaming;  // `into`, if it is a template
   const std::string group;                              // the instances' consumer group at the source
-  Origin origin;                                        // the destination's IDs at the source
-  Origin own_ids;                  // the source's IDs at the destination, for commands that map none themselves
+  // Recognises the mapped producer IDs in the source's logs that belong to the destination's producers.
+  Origin origin;
+  // Recognises the mapped producer IDs in the destination's logs that belong to the source's producers. Commands such
+  // as `verify` need it, because they have no mapper.
+  Origin own_ids;
   PositionStore positions;         // at the destination
   PositionStore source_positions;  // of the merges into the source
   Moves source_moves, destination_moves;
-  bool may_pipeline;  // until a run is damaged
+  // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
+  bool may_pipeline;
 
   const ReplicationContext& context() const { return context_; }
 

@@ -57,7 +57,8 @@ Likeness compare_batches(std::span<const std::byte> stored, std::span<const std:
   if (there.producer_id != *stored_id) return {};
   if (is_equal_but_for_id(stored, sent) || (there.base_sequence == here.base_sequence && begins_with(sent, stored)))
     return {there.record_count};
-  // A batch that follows shortly would be sent again, too.
+  // All batches after a missing one are sent again too. So a stored batch of this producer is a possible duplicate if
+  // it overlaps the sent one, or follows it within this many sequence numbers.
   constexpr std::int64_t nearby = 1 << 16;
   return {.is_possible = sequences_between(there.base_sequence, here.base_sequence) <= there.last_offset_delta ||
                          sequences_between(here.base_sequence, there.base_sequence) <= here.last_offset_delta + nearby};
@@ -138,10 +139,13 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
   co_return 0;
 }
 
-// Whether the joined batch that was just looked at stands for the place. A later one of the source raises a doubt.
+// Whether `stored` is a joined batch of this source that covers the source offset of `place`. If it covers only later
+// offsets, sending on from `place` would duplicate its records, so `doubt_` is set.
 Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
                                           const JoinedPlace& place) {
-  constexpr std::int64_t following_max = 1 << 22;  // other partitions' sequences are rarely that near
+  // Joined batches of the source's other partitions have the same producer ID, and only their sequences differ. The
+  // limit makes it unlikely that one of those is taken for a later batch of this partition.
+  constexpr std::int64_t following_max = 1 << 22;
   const auto span = *JoinedSpan::of(header_);
   const bool covers = span.covers(place.sequence);
   if (!covers && sequences_between(place.sequence, span.sequence) >= std::min(place.following, following_max))
@@ -165,7 +169,8 @@ std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const
   };
   std::size_t count = 0;
   if (span.covers(place.sequence)) {
-    // The source may have removed records since, and the gaps can be on either side of this one.
+    // The header tells how many offsets the joined batch has skipped, but not where, and the source may have removed
+    // records since. So the wanted record is at `latest`, or up to `span.gaps` offsets before it.
     const auto latest = header_.base_offset + sequences_between(span.sequence, place.sequence);
     while (!records_.empty() && records_.front().offset < latest &&
            (records_.front().offset < latest - span.gaps || !is_next(0)))

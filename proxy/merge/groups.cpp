@@ -55,7 +55,8 @@ Async<std::optional<MergeCommit>> read_commit(const MergeRoute& route) {
   co_return is_superseded ? other : own;
 }
 
-// The merge that is ahead keeps running, and the other one commits nothing while it waits.
+// If both default groups have members, the merge with the higher committed offset continues. The other one commits
+// nothing while it waits, so it cannot get ahead and stop the first.
 Async<> require_no_other_merge(const MergeRoute& route) {
   const auto group = other_default_group(route);
   co_await route.clusters.positions.refresh();
@@ -124,7 +125,8 @@ Async<bool> needs_shift(const MergeRoute& route) {
   const bool is_alone = config.topics.size() == 1 && config::as_topic_name(config.topics[0]) == route.from.topic &&
                         route.from.partition == route.to.partition &&
                         (namesake == topics.end() || namesake->second.partitions() == 0);
-  // Other merges find only those in the default groups that are named after a topic.
+  // A merge finds the unshifted partitions of other merges only in default groups that are named after a topic (see
+  // find_unshifted_peer()). With a `group` of its own or a template this one would go unnoticed, so it must shift.
   if (!is_alone || !config.group.empty() || route.clusters.renaming) co_return true;
   const auto peer = co_await find_unshifted_peer(route);
   co_return peer.has_value();
@@ -170,7 +172,8 @@ Async<std::optional<Finding>> judge_group(MergeClusters& clusters) {
     description = co_await clusters.source.describe_group(group);
     commits = co_await clusters.source.group_offsets(group);
   } catch (const kafka::Error& error) {
-    if (error.is_retriable()) throw;  // a group that may not be described cannot be joined either
+    // Other errors are ignored: a merge that may not describe the group cannot join it either, so it cannot harm it.
+    if (error.is_retriable()) throw;
   }
   const auto remedy =
       fmt::format("{} names the merge's own group: leave it out, or choose an unused name", clusters.setting("group"));

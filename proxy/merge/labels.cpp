@@ -16,7 +16,8 @@ Label label_of(const codec::RecordBatchHeader& header, std::int64_t offset, cons
   Label label{header.producer_id, header.producer_epoch, header.base_sequence};
   const mapping::ProducerId id{label.producer_id};
   if (id == mapping::no_producer_id) label.producer_id = anonymous_producer_id;
-  // The proxy would take it for one of the destination's own. The next bit keeps it apart from the source's low IDs.
+  // The proxy takes an ID with bit 62 for one that the destination has allocated, and would not map it. Bit 61 replaces
+  // that bit, so that the ID still differs from the source's ordinary ones.
   if (mapping::mark::is_on(id)) label.producer_id = mapping::mark::cleared(id).value | mapping::mark::bit >> 1;
 
   const bool is_sequenced = id != mapping::no_producer_id && label.epoch >= 0 && label.sequence >= 0;

@@ -7,7 +7,7 @@
 
 namespace proxy {
 
-// A stretch of the source, by which its batches are known at the destination.
+// A range of source offsets, and the keys by which its batches are recognised in the destination's log.
 struct SourceBatches {
   OffsetRange range = {};
   std::unordered_map<std::uint64_t, std::int64_t> offsets = {};  // of those that are not joined, by batch_key()
@@ -15,7 +15,8 @@ struct SourceBatches {
   bool empty() const { return range.from >= range.to; }
 };
 
-// Up to 2,000 batches or 1 MiB. A late run begins at the first of these offsets, so its beginning shows it.
+// Reads the first 2,000 batches or 1 MiB of `offsets`. That is enough to notice delayed requests, because they carry
+// the batches from `offsets.from` on, in order.
 Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool is_shifted, OffsetRange offsets);
 
 // A request can arrive after the search for it has ended, as from a frozen machine or behind a quota. Nothing can keep

@@ -6,7 +6,8 @@
 
 namespace proxy {
 
-// A file says which it is. The command has only an address.
+// A configuration file says whether the destination is a listener of the proxy or the brokers themselves. The `merge`
+// command has only the address in --to, which can be either.
 kafka::Target MergeJob::target() const {
   if (!config_.is_from_file()) return kafka::Target::either;
   return config_.listener ? kafka::Target::listener : kafka::Target::brokers;

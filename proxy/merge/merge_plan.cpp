@@ -107,8 +107,9 @@ void MergePlan::next_record() {
   batch_ = {};
 }
 
-// The limit applies before compression, which can also add a little. Joined batches go one per round trip, so they are
-// fuller. The others must end where those of earlier releases do.
+// Whether the current record fits into the batch being written. Sizes are measured before compression, which can add a
+// few bytes, so both limits leave a margin. A full joined batch takes a round trip of its own, so its margin is small.
+// Other batches must be split where earlier releases split them, or those would not recognise them after a takeover.
 bool MergePlan::fits(const codec::BatchWriter& writer) const {
   constexpr std::size_t headers_size = 100;
   const auto size = writer.size() + record_.content_size + added_header_.size();

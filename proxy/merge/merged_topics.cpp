@@ -125,7 +125,9 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
   for (const auto& source : selected) found_.erase(source.name);
   const auto foreign = std::ranges::find(findings_, Severity::problem, &Finding::severity);
   try {
-    if (foreign != findings_.end()) {  // the instance has to leave that group
+    // An application has members in the merge's group, and would lose partitions to it. Without settings for its
+    // topics, this instance ends its subscription.
+    if (foreign != findings_.end()) {
       for (const auto& source : selected) topics_.at(source.name).settings.reset();
       throw BlockedError(foreign->explanation());
     }
@@ -257,7 +259,9 @@ std::string MergedTopics::write_obstacle(const Destination& destination) const {
   return "";
 }
 
-// Such as _schemas or the topics of Kafka Connect, which every cluster has for itself.
+// Whether the destination is a compacted topic with records that no merge has written, whose values this merge would
+// overwrite. A pattern easily selects such a topic by accident: every cluster has its own _schemas, for example. A
+// topic that `topics` or `into` names literally is exempt.
 Async<bool> MergedTopics::is_foreign_table(const Source& source, const Destination& destination) {
   const auto& config = clusters_.config;
   const auto is_its_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == source.name; };
@@ -274,7 +278,8 @@ Async<bool> MergedTopics::is_foreign_table(const Source& source, const Destinati
   for (TopicPartition partition{destination.name}; partition.partition < destination.partitions; ++partition.partition)
     pending.push_back(contents_of(clusters_.destination, partition));
   const auto contents = co_await gather(std::move(pending));
-  // A listener's clients have mapped IDs too, so those count only where no position could show a merge.
+  // Clients of a listener write with mapped producer IDs too. So such IDs are taken for a merge's only if the positions
+  // topic, which would have shown that merge, cannot be used.
   const auto most = std::ranges::max(contents);
   co_return most == Contents::foreign || (most == Contents::mapped && clusters_.positions.refusal().empty());
 }
@@ -315,8 +320,8 @@ Async<> MergedTopics::admit(const Source& source, const Destination& destination
   settings->batch_size_max = SIZE_MAX;  // until the destination tells its limit
 }
 
-// Only a compacted log can end with a hole, so without its configuration a partition would wait there, and lose
-// nothing.
+// A source without DescribeConfigs gets an empty configuration, so its topics count as not compacted. That is safe: if
+// such a log does end with a compaction gap, the partition waits there and loses no record.
 Async<MergedTopics::Source> MergedTopics::describe_source(SelectedTopic topic) {
   if (topic.partitions == 0) throw RetriableError("the source does not list the partitions of " + topic.name);
   Source source{topic, {}};
@@ -385,14 +390,17 @@ Async<> MergedTopics::follow_history(std::string destination, std::vector<Source
       partitions[partition] = settings(partition);
   const bool has_caught_up = co_await history->has_caught_up(partitions);
   if (!has_caught_up) co_return;
-  const bool has_ended = co_await history->end(30s);  // a source with a rate limit comes in bursts
+  // Another merge may still be copying old records into the topic, in bursts if its source has a rate limit. So the
+  // topic gets its segment.ms only after 30 s without an old record.
+  const bool has_ended = co_await history->end(30s);
   if (has_ended) histories_.erase(destination);
 }
 
 Async<> MergedTopics::end_histories() {
   const auto histories = std::exchange(histories_, {});
   if (histories.empty()) co_return;
-  // The first round takes the samples. A history that is still arriving is ended by its own merge.
+  // History::end() looks for old records between two readings of the destination's high watermarks, so it can take two
+  // calls. If old records still arrive then, they are another merge's, which will restore segment.ms itself.
   for (int round = 0; round < 2; ++round) {
     if (round > 0) co_await clusters_.scheduler.sleep(2s);
     std::vector<Async<bool>> ending;
@@ -431,7 +439,8 @@ void MergedTopics::publish(std::vector<Finding>& standing, std::vector<Finding> 
 
 std::vector<Finding> MergedTopics::findings() const {
   auto all = findings_;
-  auto left_out = returning_topics(clusters_, {});  // one for all, because a healthy exchange has many
+  // One finding lists all topics that are left out as other merges' copies, because a healthy two-way merge has many.
+  auto left_out = returning_topics(clusters_, {});
   for (const auto& [name, topic] : topics_) {
     if (topic.renaming == Renaming::returning)
       left_out.subjects.insert(name);

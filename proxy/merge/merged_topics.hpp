@@ -30,7 +30,8 @@ class MergedTopics {
   // Lists both clusters again and again, and calls `on_pass` each time.
   Async<> run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass);
   Async<> pass(std::set<std::string> busy = {});
-  // Once all is copied; see History. A pass does that by itself when the group has caught up.
+  // Gives compacted destination topics their segment.ms, which is suspended while old records are copied (see History).
+  // `--once` calls this when all is copied. In a running merge, pass() does it once the group has caught up.
   Async<> end_histories();
 
   const std::map<std::string, Topic>& topics() const { return topics_; }

@@ -64,8 +64,9 @@ Async<bool> OutgoingBatches::is_returning(std::int64_t producer_id) {
   co_return false;
 }
 
-// The destination's own records go back to it only if the source's positions show that they came from other topics, and
-// nothing merges the topic on. A merge stores its position before its first batch, so reading now finds it.
+// Whether records that came from the destination cluster could loop if they were sent back to it. They cannot if the
+// positions stored at the source show that they came from other topics, and no merge reads the destination topic. A
+// merge stores its position before its first batch, so the position for a fetched batch is already there.
 Async<bool> OutgoingBatches::may_circulate() {
   auto& clusters = route_.clusters;
   if (clusters.scheduler.now() < judged_until_) co_return may_circulate_;

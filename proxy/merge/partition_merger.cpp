@@ -142,7 +142,7 @@ Async<> PartitionMerger::run() {
     } catch (const std::exception&) {
       handle(std::current_exception());
     }
-    // Partitions that failed together retry together, and so share their requests.
+    // The pause ends at a multiple of its length, so partitions that failed together retry together and share requests.
     const auto pause = progress_.status().is_stuck ? 3000ms : progress_.failing_for() < 3s ? 100ms : 1000ms;
     co_await scheduler_.sleep_until(scheduler_.next_tick(pause));
   }
@@ -225,7 +225,8 @@ Async<Tail> PartitionMerger::check_source(LogPair logs) {
   tail.source_start = co_await starting;
   if (!batches_) {
     co_await resume(logs, tail);
-    // The previous owner, or `start`, may have seen a later one.
+    // Reads the last stable offset again, because the previous owner or `start` may have seen a higher one meanwhile.
+    // The search for that owner's batches ends at this offset, so with a stale one the rest would be sent twice.
     tail.source_stable_offset = co_await source.log.list_offset(source.leader, OffsetSpec::last_stable);
   }
   const auto end = co_await source.log.list_offset(source.leader, OffsetSpec::high_watermark);

@@ -67,13 +67,15 @@ PositionChoice choose_position(const PositionFacts& facts) {
   if (known.empty() && facts.departure) return {.departure = facts.departure};
   if (known.empty()) return {.is_recreated = facts.own || !facts.stored.empty()};
 
-  // An older release may have gone back without a new serial, so its commit is not compared with the copy.
+  // A commit without marks is from release 0.3 or 0.4, which can move the position back without raising the serial. The
+  // copy at the destination would then win with its higher offset and skip records, so it is ignored.
   if (facts.own && (!facts.own->details || facts.own->details->marks.empty()))
     std::erase_if(known, [&](const Position& one) {
       return one.place == Position::Place::destination && one.commit.pair == facts.own->pair;
     });
   const auto& chosen = *std::ranges::max_element(known, {}, rank);
-  // Only a promotion brings the partition back from where it has gone.
+  // A departure says that the partition is merged from another cluster now. It may continue here only at a position
+  // from the former source once this topic is promoted, or at one whose serial has reached the departure's.
   if (chosen.source ? !chosen.source->cutover && facts.departure : chosen.serial() < departed_at)
     return {.departure = facts.departure};
   return {chosen, false, chosen.source || chosen.destination ? highest + 1 : highest};

@@ -38,12 +38,13 @@ struct PositionFacts {
 struct PositionChoice {
   std::optional<Position> position = {};
   bool is_recreated = false;                // there is none, because a topic is not the one that it was taken for
-  std::int64_t serial = 0;                  // that the partition continues with
+  std::int64_t serial = 0;                  // the CommitDetails::serial for the new owner's commits
   std::optional<Position> replaced = {};    // by an operator's commit
   std::optional<Departure> departure = {};  // the partition must not continue here
 };
 
-// An operator's commit counts above all. Otherwise the highest serial does, and then the group.
+// An operator's commit wins. Otherwise the highest serial does, then a position for the present topics over one from
+// before a move, and then the highest offset. Among equals the group's commit wins.
 PositionChoice choose_position(const PositionFacts& facts);
 
 Async<PositionChoice> find_position(const MergeRoute& route);

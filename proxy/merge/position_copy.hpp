@@ -8,7 +8,7 @@ class PositionCopy {
  public:
   explicit PositionCopy(const MergeRoute& route) : route_(route) {}
 
-  // Writes nothing if nothing has changed.
+  // Skips the write if nothing has changed, unless the destination refuses access to the positions topic.
   Async<> store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings);
   // The group of another merge that has replaced the copy, as last read, unless that was reported before. Merges that
   // begin together do not see each other's positions at their takeover.

@@ -15,7 +15,8 @@ struct PositionKey {
 
 struct DatedFinding {
   Finding finding;
-  std::int64_t until = 0;  // in milliseconds since 1970; 0: as long as its owner waits
+  // When the finding expires, in milliseconds since 1970. 0: it holds while the partition's owner sees its cause.
+  std::int64_t until = 0;
 };
 
 // A copy of a partition's commit, which may lag behind it.
@@ -31,7 +32,7 @@ struct StoredPosition {
 struct Departure {
   std::string cluster_id;
   mapping::TopicId topic_id;  // of the topic that was left
-  std::int64_t serial = 0;    // of the position there
+  std::int64_t serial = 0;    // with which the partition continues at `cluster_id`
 };
 
 std::string serialize(const StoredPosition& position);

@@ -132,7 +132,8 @@ Async<RunWriter::Stored> RunWriter::check(std::span<const Write> run, LogView de
       alone_from >= span.from ? run.size() : 0, {run.back().to, span.to, destination.leader.epoch}, span.to};
 }
 
-// The partition notes an acknowledgement in the same turn in which the run ends.
+// Waiting for the run in flight is enough to make the position final: the caller of write() records the acknowledgement
+// in the same turn of the scheduler, before this coroutine resumes.
 Async<> RunWriter::close() {
   is_closing_ = true;
   for (const auto deadline = scheduler_.now() + 7s; is_in_flight_ && scheduler_.now() < deadline;)

@@ -28,7 +28,8 @@ Async<> begin_afresh(const MergeRoute& route, LogView destination, Takeover& tak
   details.watches.clear();
 }
 
-// An operator may mean to skip or repeat records, and a group's name may be a mistake.
+// Reports that the group's offset was not committed by a merge. It is obeyed, because an operator may mean to skip or
+// repeat records. It gets a warning, because `group` may name an application's group by mistake.
 void note_reset(const MergeRoute& route, const std::optional<Position>& replaced, Takeover& takeover) {
   const auto position = takeover.position;
   if (replaced && replaced->commit.details) takeover.details.doubts = replaced->commit.details->doubts;
@@ -79,7 +80,9 @@ Async<> require_first_start(const MergeRoute& route, LogPair logs, config::Start
   const Labelling labelling{is_shifted, stored && stored->destination_id != route.settings.destination_id};
   const char* sign = "holds its records";
   bool was_merged = co_await holds_records_of(route, logs, labelling);
-  // A late start skips records even if the source has deleted all that could be recognised.
+  // The search above finds nothing if the source has deleted all records that were merged, and a `start` other than
+  // `earliest` would then skip the rest. A move of the destination can lose the position, so with such a `start` any
+  // record in a moved topic counts as a sign of an earlier merge.
   const auto& moves = route.clusters.destination_moves;
   if (!was_merged && start.kind != config::Start::Kind::earliest &&
       moves.record_of(route.to.topic, route.settings.destination_id)) {

@@ -28,7 +28,8 @@ Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks mark
 
 Finding source_truncation(std::int64_t offsets);
 Finding source_deletion(std::int64_t position, std::int64_t log_start);
-// For records that are lost at the destination, and cannot be found again at the source.
+// For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark, or
+// may not be read. An operator has to reset the group's offset to copy the lost records again.
 Finding unrepaired_truncation(const MergeRoute& route);
 
 }  // namespace proxy

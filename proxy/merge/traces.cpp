@@ -102,7 +102,8 @@ Async<bool> has_original(const MergeRoute& route, kafka::Leader leader, const Sa
   const bool is_stamped = stored.begin()->first.first == replaced_timestamp;
   OutgoingBatches batches(route, labelling.is_shifted);
   for (const auto batch : originals) {
-    // What this merge leaves out has come to the destination another way.
+    // This merge never sends the batches that `chained` leaves out, so their records at the destination are no sign
+    // that it has run before.
     bool is_left_out = false;
     if (is_mapped(batch)) is_left_out = co_await batches.is_returning(codec::load<StoredHeader>(batch).producer_id);
     if (is_left_out) continue;

@@ -8,7 +8,9 @@ namespace proxy {
 // How the partition's batches would have been stored.
 struct Labelling {
   bool is_shifted;
-  bool has_any_salt;  // a request for a deleted topic can reach its successor with the former's salt
+  // Whether a stored producer ID matches with any salt. Set if the destination topic was recreated, because a Produce
+  // request for the deleted topic can be appended to the new one, with the salt for the old one.
+  bool has_any_salt;
 };
 
 // Whether it holds records of this source partition. False if it may not be read.

@@ -29,7 +29,9 @@ MergeCommand merge_of_flags(const Arguments& arguments) {
   return command;
 }
 
-// A merge's group depends on its `topics`, so TOPIC narrows it by exclusion. A merge without any of them is left out.
+// The name of a merge's default consumer group depends on its `topics`, so replacing them with the TOPIC operands could
+// select another group's offsets. The operands therefore exclude all other topics instead. A merge that selects none of
+// the operands is left out.
 std::vector<MergeCommand> merges_of_file(const Arguments& arguments, const config::Config& file) {
   const auto path = arguments.value("--config");
   for (const auto* name : settings_of_merges)

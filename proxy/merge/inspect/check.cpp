@@ -69,7 +69,7 @@ Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
   MergedTopics topics(clusters, kafka::AdminMode::validate_only);
   co_await topics.pass();
   report.selection = *topics.selection();
-  // A service waits for topics to be created.
+  // A pattern that matches no topic is only a warning, because a running merge waits for topics to be created.
   if (!report.selection.unmatched.empty())
     report.add(found::unmatched, Severity::warning, {}, report.selection.unmatched_message());
   for (auto& finding : topics.findings()) report.findings.add(std::move(finding));

@@ -42,7 +42,8 @@ const std::vector<SoughtRecords::Entry>& SoughtRecords::sorted(Form form) {
   return entries;
 }
 
-// A joined batch that an earlier merge has made is kept, so it can be of either form.
+// A stored joined batch was either joined by this merge, or joined by an earlier merge of a chain and copied unchanged.
+// So its records are looked up both by source offset and by producer epoch and sequence.
 SoughtRecords::Claims SoughtRecords::claims_of(const HashedRecord& stored, const Numbers& numbers) const {
   constexpr std::uint32_t sequence_max = INT32_MAX;
   Claims claims;

@@ -23,7 +23,8 @@ struct Numbers {
   std::uint32_t kept = 0;  // from its producer's epoch and its sequence
   // From its offset in the source, as sequence_of_offset() gives it. Nothing: a stored batch is not joined.
   std::optional<std::int32_t> joined = {};
-  std::int32_t gaps = 0;  // a stored record's offset can be higher by so much
+  // How many source offsets a stored joined batch has skipped. The record's true number can exceed `joined` by that.
+  std::int32_t gaps = 0;
 };
 
 // For a record of a batch that has this label, `index` offsets behind the batch's first.
@@ -86,7 +87,8 @@ class SoughtRecords {
   std::array<std::vector<Entry>, 2> sorted_;  // by form, once it is needed
   std::vector<std::pair<std::uint32_t, std::uint32_t>>
       stretches_;  // the first and last joined number of each partition
-  // By key, the records at an edge that were taken for sought ones. Their true copies may follow, and are no surplus.
+  // By key, how many stored records were matched although they may be copies of equal records that are not sought (see
+  // is_at_edge()). The true copies may still follow, and must not count as duplicates.
   std::map<std::uint64_t, std::int64_t> uncertain_;
   std::size_t next_ = 0;  // follows the last one that was found
   std::int64_t earliest_ = INT64_MAX, latest_ = INT64_MIN;

@@ -38,7 +38,8 @@ Async<PartitionState> state_of(MergeClusters& clusters, const SurveyedPartition&
     state.findings.push_back(source_deletion(*position, partition.log_start));
   const auto obstacle = co_await find_obstacle(clusters, partition);
   if (obstacle) state.findings.push_back(*obstacle);
-  // Only the instance that reported an obstacle can vouch for it.
+  // A stored finding without an expiry time describes the state of a running instance. So it is shown only while the
+  // topic is being merged, and only if find_obstacle() has found no more recent cause.
   if (const auto stored = clusters.positions.find(partition.route(clusters).key()))
     for (const auto& [finding, until] : stored->findings)
       if (until > 0 ? until > clusters.scheduler.timestamp() : partition.is_being_merged && !obstacle)

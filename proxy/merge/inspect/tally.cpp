@@ -36,7 +36,9 @@ void Tally::add(const Sighting& sighting) {
     }
     return;
   }
-  unmerged_ = 0;  // the position lags behind what is stored
+  // This record was merged, so the absent ones before it were too, even if the position lags behind them. Compaction at
+  // the destination may therefore explain their absence.
+  unmerged_ = 0;
   close_gap(sighting.holes);
   found_ = sighting;
   if (sighting.surplus > 0) {

@@ -33,11 +33,13 @@ struct Counts {
 // Why a record may be absent. The merge's position only narrows the excuses, and never proves that a record is there.
 struct Excuses {
   // These two hold only before the first record that is found.
-  std::int64_t skipped_to = 0;                // `start` may have left out the offsets before this one
-  std::int64_t expired_to = 0;                // the destination's retention may have deleted them
-  std::uint64_t expired_max = 0;              // that it has deleted in all
-  bool is_compacted = false;                  // the destination; then each of its holes excuses one record
-  std::optional<std::int64_t> position = {};  // nothing from there on was merged. Without one, a record must be found
+  std::int64_t skipped_to = 0;    // `start` may have left out the offsets before this one
+  std::int64_t expired_to = 0;    // the destination's retention may have deleted them
+  std::uint64_t expired_max = 0;  // that it has deleted in all
+  bool is_compacted = false;      // the destination; then each of its holes excuses one record
+  // The merge's position. Records from there on are not merged yet, so compaction does not excuse their absence.
+  // Without a position, no excuse holds unless at least one record is found.
+  std::optional<std::int64_t> position = {};
 };
 
 class Tally {

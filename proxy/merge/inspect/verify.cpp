@@ -144,7 +144,9 @@ class Comparison {
         is_left_out = co_await batches.is_returning(header.producer_id);
       if (is_left_out) verdict.left_out += records.size();
       if (is_left_out || records.empty()) continue;
-      // Equal records must be sought together, and have equal timestamps.
+      // If equal records were split between two searches, each search would count the other's copies as duplicates.
+      // Equal records have equal timestamps, so a full set is searched where the timestamp changes, or at twice the
+      // limit.
       const auto size = sought_.sightings().size();
       if (size >= resources_.sought_max &&
           (records.front().timestamp != last_timestamp || size >= 2 * resources_.sought_max))

@@ -9,12 +9,14 @@ struct PartitionVerdict {
   kafka::TopicPartition source, destination;
   std::int64_t from = 0, to = 0;  // the source's offsets that were read
   Counts counts = {};
-  std::uint64_t left_out = 0;  // as `chained` says
+  // Records that another merge wrote to the source, and that this one does not copy because of its `chained` setting.
+  std::uint64_t left_out = 0;
   bool is_by_content = false;  // so an equal record of another producer could pass for one of these
   std::vector<std::string> remedies = {};
 };
 
-// How many records are sought at once in one partition of the destination. Twice as many are in all.
+// How many source records are held in memory for one search of a destination partition. Concurrent searches share a
+// budget of twice as many. A search can grow to twice its share while the records' timestamps are equal.
 inline constexpr std::size_t sought_records_max = 1 << 20;
 
 // Reads both clusters, and returns a verdict for each partition of the source. Throws std::invalid_argument if a
