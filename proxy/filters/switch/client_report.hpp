@@ -14,7 +14,8 @@ struct ClientUse {
   // A topic by its id is named by the text of the id that the client has.
   enum class Kind : std::uint8_t { write_topic, write_topic_id, read_group, write_transactional_id };
   static constexpr std::string_view no_login{}, unknown_user = "*";
-  // A user of `identify` goes by its file, because its principal may differ between the clusters.
+  // How a report names a user for whom the proxy logs in (`identify` in the configuration): by the name of the user's
+  // credentials file, because the principal may differ between the clusters.
   static std::string identified(const std::string& user) { return user + ".properties"; }
 
   std::string user;
@@ -38,7 +39,7 @@ struct ClientReport {
   std::map<std::uint64_t, std::int32_t> sessions_ms = {};       // of those classic members that were seen joining
   std::map<std::uint64_t, std::int32_t> poll_timeouts_ms = {};  // likewise, of all protocols
   std::int32_t request_size_max = 0;                            // on the open connections
-  std::set<std::int64_t> connected_producers = {};              // the last one of each
+  std::set<std::int64_t> connected_producers = {};              // the last producer id of each open connection
   // By topic: the producers that the brokers have seen writing, through the proxy or not.
   std::map<std::string, std::set<std::int64_t>> writers = {};
 

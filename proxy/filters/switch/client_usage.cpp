@@ -10,7 +10,7 @@
 namespace proxy {
 namespace {
 
-constexpr std::size_t name_size_max = 255;  // of what a report has
+constexpr std::size_t name_size_max = 255;  // longer names of users and resources are left out of a ClientReport
 
 }  // namespace
 
@@ -127,7 +127,8 @@ void ConnectionUsage::note_request(std::span<std::byte> bytes, std::string_view 
   if (client_id_.empty()) client_id_ = sender.client_id.substr(0, client_id_size_max);
 }
 
-// The name is reported only with a use, for which the broker has to accept the login first.
+// The name is noted before the broker has checked the login. It is reported only together with a later request, which
+// an ordinary client sends only after a successful login.
 void ConnectionUsage::note_login(std::span<std::byte> bytes, std::string_view mechanism) {
   if (auto user = codec::peek_user(bytes, mechanism); !user.empty() && user.size() <= name_size_max)
     user_ = std::move(user);

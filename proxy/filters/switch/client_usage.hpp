@@ -48,13 +48,16 @@ class ClientUsage {
 
   mutable std::mutex mutex_;
   std::set<std::string> mechanisms_;
-  ClientReport current_, previous_;  // without what the connections have
+  // What was noted in this period and in the one before. report() adds the API versions, request sizes and last
+  // producer ids of the open connections, which each ConnectionUsage keeps.
+  ClientReport current_, previous_;
   MemberNews news_;
   std::list<const ConnectionUsage*> connections_;
   std::atomic<std::int64_t> period_ = 0, version_2_period_ = -3;
 };
 
-// One connection's part. It takes the lock only for what it has not noted in this period.
+// Notes one connection's traffic in the shared ClientUsage. It remembers its last producer and its uses for a period,
+// so that Produce requests rarely take the lock. Every request with a member id takes it.
 class ConnectionUsage {
  public:
   explicit ConnectionUsage(ClientUsage& usage);

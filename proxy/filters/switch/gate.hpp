@@ -17,7 +17,7 @@ enum class Gate : std::uint8_t {
   quiet,      // only this one: Fetch responses are empty, so consumers get no records that they could not commit
   settling,   // no new member joins a classic group, and members that cannot be carried give up their partitions
   draining,   // EndTxn responses are withheld, so producers stop between two transactions
-  holding,    // no request is forwarded
+  holding,    // no request is forwarded, except ApiVersions and those of SASL
   releasing,  // but the EndTxn responses leave, because some clients never retry that request
 };
 
@@ -49,7 +49,9 @@ struct GroupOrders {
   std::set<std::uint64_t> late_members = {};
   // The groups of the newer protocols that are still carried. Their members keep their ids when they join again.
   std::set<std::uint64_t> awaited_groups = {};
-  bool is_rebalance_due = true;  // false: carried members run on at the new cluster; see validation_time()
+  // False just after the move: carried members consume at the new cluster without a rebalance, because a Java consumer
+  // leaves a position out of its commit while it validates it at the new leader. See validation_time().
+  bool is_rebalance_due = true;
 
   bool operator==(const GroupOrders&) const = default;
 };

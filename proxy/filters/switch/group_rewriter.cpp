@@ -59,7 +59,8 @@ bool GroupRewriter::needs_prefix(std::int16_t api_key) {
   return api_key == codec::api("JoinGroup") || api_key == codec::api("LeaveGroup");
 }
 
-// A member whose JoinGroup has reached the coordinator before the gate has committed too.
+// A member commits its offsets before it sends JoinGroup. So it is reported as held until the response, whether the
+// gate holds that request or it has already reached the coordinator.
 void GroupRewriter::note_prefix(std::span<std::byte> prefix) {
   const auto sender = codec::peek_sender(prefix);
   const auto member = member_hash(sender.member_id);
@@ -100,7 +101,8 @@ groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {
     if (heartbeat.member_epoch < 0 && setup_.gate != Gate::open) usage_.note_left(member);
     if (is_awaited && (heartbeat.ownership == codec::Ownership::none || heartbeat.member_epoch < 0))
       usage_.note_revoked(member);
-    // The coordinator would convert a classic group for this member, and give it partitions that carried members own.
+    // If this member joined a classic group, the coordinator would convert the group and assign it partitions that
+    // carried members still own. So its join gets an epoch that the coordinator refuses, and the member retries.
     const auto* found = find_group(group);
     request.is_join_deferred =
         heartbeat.member_epoch == 0 && setup_.gate != Gate::open && found != nullptr && found->is_classic;

@@ -24,11 +24,12 @@ struct Request {
   Standing standing = Standing::ordinary;
   std::uint64_t group = 0, member = 0;  // see member_hash()
   bool is_rebalance_due = true;         // see GroupOrders
-  bool is_join_deferred = false;        // the coordinator has got another epoch, which it refuses
+  bool is_join_deferred = false;        // the proxy has replaced epoch 0, so that the coordinator refuses the join
 };
 
-// To a member that joins while its group may have a placeholder. That of the newer protocols has a protocol type of its
-// own, so the coordinator lets nobody in, with errors at which a client would give up.
+// The error for a member that joins while its group may have a placeholder. The placeholder of a consumer or streams
+// group has a protocol type of its own, so the coordinator refuses every join. Clients take those errors for fatal, so
+// they get a retriable one instead.
 constexpr Code admission_error(Code code) {
   const bool is_refused = code == Code::group_id_not_found || code == Code::inconsistent_group_protocol;
   return is_refused ? Code::coordinator_load_in_progress : code;
@@ -82,10 +83,11 @@ constexpr Code transactional_commit_error(Code code) {
 
 // ---- The consumer and streams protocols
 
-// The proxy responds to an awaited member in the coordinator's place. When the rebalance is due it takes the member's
-// partitions, so the member commits as in any rebalance.
-// A late member has lost them already. Without a rebalance listener it would join again in the middle of a batch, and
-// commit that with its new epoch.
+// Whether the proxy replaces the error of a coordinator that does not know the member with a successful heartbeat
+// response. Once the rebalance is due, that response has an empty assignment, so an awaited member commits and gives up
+// its partitions as in any rebalance.
+// A late member has lost its partitions already, but gets that response too. After the error, one without a rebalance
+// listener would rejoin while it still processes old records, and commit their offsets with its new epoch.
 constexpr bool stands_in(const Request& request, Code code) {
   const bool is_unknown = code == Code::group_id_not_found || code == Code::unknown_member_id;
   return (request.standing == Standing::awaited || request.standing == Standing::late) && is_unknown &&
@@ -97,8 +99,9 @@ constexpr Code member_heartbeat_error(bool has_switched, const codec::HeartbeatR
   // A member of a former cluster's group would give up.
   if (code == Code::group_id_not_found && has_switched) return Code::unknown_member_id;
   if (code != Code::none || request.member_epoch < 0 || request.endpoint_epoch != emptied_endpoint_epoch) return code;
-  // A failover has taken a streams member back to a coordinator that repeats an assignment only for one that joins. Any
-  // error makes a member state its tasks, and one that still has some must not lose them.
+  // The proxy has taken this streams member's tasks, and then a failover has brought it back to its old coordinator,
+  // which repeats an assignment only to a member that joins. So a member without tasks is fenced, and rejoins. One that
+  // may still have tasks must not lose them: it gets a retriable error, after which its heartbeats list its tasks.
   return request.ownership == codec::Ownership::none ? Code::fenced_member_epoch : Code::coordinator_load_in_progress;
 }
 

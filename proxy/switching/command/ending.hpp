@@ -7,10 +7,12 @@
 
 namespace proxy::switching {
 
-// What the command of a planned switch does after its lead, whether that has succeeded or not.
+// The last part of the command for a planned switch. After Lead::run() has returned or thrown, it finishes or cancels
+// the switch, and reports the outcome.
 class Ending {
  public:
-  // It ends the promotion, and with it the claim on the topics, once that is of no more use.
+  // Ending resets `promotion` as soon as it no longer needs it, which ends the command's claim on the topic records
+  // (see cutover::Claim).
   Ending(SwitchContext& context, Presence& presence, const Lead& lead,
          std::optional<cutover::StagedPromotion>& promotion);
 

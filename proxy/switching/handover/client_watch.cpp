@@ -73,7 +73,9 @@ std::set<std::string> ClientFacts::bypassed_topics() const {
   return topics;
 }
 
-// A client that has just started, or whose instance has just restarted, is seen with its next request.
+// An instance sees a client only with its next request, so one that has just started, or whose instance has just
+// restarted, seems to bypass the proxy. Therefore a client counts as bypassing only if it still seems to after every
+// group member has had time for a heartbeat.
 Async<ClientFacts> look_at_clients(Journal& active) {
   auto first = co_await look_once(active);
   const auto suspects = first.unseen_members();

@@ -78,7 +78,9 @@ class FormerTopics {
       if (stored != TopicRecords::Stored::yes)
         throw RetriableError("the record of topic " + topic.name + " is changing");
     }
-    // What an interrupted switch has noted may be missing after a failover, and is not needed.
+    // After a failover, the record may list an owner mark and a DENY ACL that an interrupted switch has never set, and
+    // Fence fails if a listed mark is missing. The size limit stops writes without either, so this fence never requires
+    // the mark, and sets no ACL after a failover.
     auto original = *record.unfenced;
     original.has_owner = false;
     original.has_acl = original.has_acl && !state_.attempt.is_failover;
@@ -86,7 +88,8 @@ class FormerTopics {
                           number_of(config, fence_key, INT64_MAX)};
   }
 
-  // Each portion has to be changed within a lease of reading its settings.
+  // The topics whose max.message.bytes is above `size_limit`, in portions. Fence may alter a topic only within
+  // TopicRecords::lease of reading its settings, and would miss that deadline with too many topics at once.
   std::vector<cutover::Fence::Targets> portions_above(std::int64_t size_limit) const {
     constexpr std::size_t topics_max = 250;
     std::vector<cutover::Fence::Targets> portions;

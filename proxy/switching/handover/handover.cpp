@@ -88,7 +88,8 @@ Async<> Handover::add_placeholders(Scheduler::Time deadline) {
   co_await await_placeholders();
 }
 
-// The tasks outlive a caller that is cancelled, so it must not await them.
+// Polls the tasks in `adding_` instead of awaiting them. They outlive a caller that is cancelled, and an awaited task
+// would then resume a destroyed coroutine.
 Async<> Handover::await_placeholders() {
   while (!std::ranges::all_of(adding_, [](const auto& entry) { return entry.second.is_done(); }))
     co_await scheduler_.sleep(10ms);
@@ -104,7 +105,8 @@ Async<> Handover::add_placeholder(MovingGroup& group) {
   } catch (const kafka::Error& error) {
     group.obstacle = std::string("the destination has refused a placeholder: ") + error.what();
   }
-  // It may have joined. If it stays, the group's offsets cannot be set, and that cancels the switch.
+  // The placeholder may have joined despite the error. While it is a member, the coordinator refuses to set the group's
+  // offsets, which would cancel the switch.
   try {
     co_await target_.remove_placeholder(group.group.id);
   } catch (const kafka::Error& error) {
@@ -164,12 +166,14 @@ PreparedGroups Handover::prepared_groups() const {
   return all;
 }
 
-// ---- Up to the decision
+// ---- Phases `settle` and `hold`, while the switch can still be cancelled
 
-// Streams does not commit during a rebalance, which cannot end once some of its members wait in a commit.
+// An exactly-once Streams group has to be stable before phase `drain`. Streams does not commit during a rebalance, and
+// the rebalance cannot end while some members wait for a withheld EndTxn response, so the others' transactions would
+// stay open.
 bool Handover::is_settled(const MovingGroup& group, const std::set<std::string>& transactional_ids) const {
   if (group.lacks_placeholder() && !revoking_->contains(member_hash(group.group.id)))
-    return false;  // it has just begun
+    return false;  // the group has become active during `settle`, and has no placeholder yet
   if (!group.is_revoking())
     return group.old.is_stable || group.old.members.empty() || !is_exactly_once_streams(group, transactional_ids);
   return std::ranges::all_of(group.late,
@@ -206,7 +210,8 @@ Async<> Handover::close() {
   for (auto& entry : groups_) note_lost(entry.second, history_.left, settings_.settle);
 }
 
-// prepared() hands out the ids that were reserved last.
+// If a coordinator has moved, it may have forgotten the reserved ids, so each dynamic member gets a new one. The old
+// ones stay in the list as spares, because prepared() hands out ids from its end.
 Async<> Handover::close(MovingGroup& group, bool may_have_lost_ids) {
   auto reserving = reserve_ids(group, dynamic_members(group) + (may_have_lost_ids ? group.reserved_ids.size() : 0));
   const kafka::Group classic{group.group.id};
@@ -226,7 +231,8 @@ Async<> Handover::await_return(Rejoining& rejoining, std::chrono::milliseconds p
   for (auto& entry : groups_) waiting.push_back(await_return(entry.second, rejoining));
   for (auto& one : waiting) co_await one;
   history_.left.insert(rejoining.left().begin(), rejoining.left().end());
-  // A hold can outlast a short session, because it holds the heartbeats too, and a poll's commit waits for its end.
+  // While clients are held, so are their heartbeats and commits. A short session can then expire, and a poll loop that
+  // waits for a commit can exceed max.poll.interval.ms, so the pause counts toward the longest time between polls.
   for (auto& entry : groups_) note_lost(entry.second, history_.left, pause + settings_.settle);
 }
 

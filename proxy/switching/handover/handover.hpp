@@ -21,12 +21,15 @@ class Handover {
       : journal_(source), target_(target), scheduler_(target.scheduler()), joining_(scheduler_, 250) {}
 
   // ---- In `prepare`, which no client notices
-  // Once all instances report what they hear.
+  // Call this only after all instances have confirmed that phase, because before it they do not report which members
+  // send requests.
   Async<> begin(Settings settings);
   void note_poll_timeouts(const ClientReport& seen);
-  // Until each group has a placeholder or an obstacle. A classic one has to be seen stable once.
+  // Returns when each group with members has a placeholder or an obstacle. A classic group's protocol is known only
+  // once it has been seen stable, and the wait for that ends at `deadline`.
   Async<> add_placeholders(Scheduler::Time deadline);
-  // Until every member has been heard, at most for --settle since begin().
+  // Waits until the instances have seen a request from every member. Counted from begin(), it waits at most for the
+  // longer of --settle and member_heartbeat_time, plus two heartbeats of the instances.
   Async<> await_heard();
   Async<> reserve_ids();
 
@@ -62,7 +65,7 @@ class Handover {
   Scheduler::Time began_at_;
   MovingGroups groups_;
   MemberHistory history_;
-  std::optional<std::set<std::uint64_t>> revoking_;  // when `settle` began
+  std::optional<std::set<std::uint64_t>> revoking_;  // revoking_groups() at the start of phase `settle`
   std::vector<kafka::Leader> coordinators_;          // at the target, before the ids were reserved
   std::map<std::string, PreparedGroup> closed_;      // by id
   Semaphore joining_;                                // each placeholder takes a connection while it joins

@@ -8,7 +8,8 @@
 namespace proxy::switching {
 namespace {
 
-// It has nothing to lose, and would not respond to an empty assignment.
+// Whether this is a member of the consumer or streams protocol that has no partitions in a stable group. It has nothing
+// to lose, and would not acknowledge an empty assignment, so the switch must not wait for it.
 bool is_idle(const MovingGroup& group, const kafka::GroupMember& member) {
   return !member.is_classic && !member.has_assignment && group.old.is_stable;
 }
@@ -29,7 +30,8 @@ bool is_exactly_once_streams(const MovingGroup& group, const std::set<std::strin
   return group.protocol.name == "stream" && first != transactional_ids.end() && first->starts_with(prefix);
 }
 
-// Kafka would convert a group whose placeholder has the protocol type `consumer` as soon as a new member joins.
+// The placeholder of a consumer or streams group gets a protocol type of its own. With the type `consumer`, the
+// coordinator would convert the group as soon as a member joins, and assign it partitions that others still own.
 void update(MovingGroup& group, ActiveGroup seen) {
   const bool was_classic = group.is_classic();
   group.group = seen.group;
@@ -126,7 +128,8 @@ std::vector<std::string> unused_ids(const PreparedGroup& group, const kafka::Gro
 }
 
 GroupTally tally_of(const MovingGroups& groups) {
-  constexpr std::size_t names_max = 100, name_size_max = 255;  // they are part of the journal's state
+  // The names of the unclean groups are limited, because the tally is part of the journal's state, which is one record.
+  constexpr std::size_t names_max = 100, name_size_max = 255;
   GroupTally tally;
   for (const auto& [id, group] : groups) {
     if (group.old.members.empty() && group.late.empty()) continue;

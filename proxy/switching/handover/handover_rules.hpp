@@ -21,7 +21,8 @@ struct MemberHistory : MemberNews {
 
   // It may be dead, or have missed a rebalance. A member that has joined since has done neither.
   bool is_silent(std::uint64_t member) const { return first.contains(member) && !heard.contains(member); }
-  // A member of the newer protocols keeps its id if it joins again.
+  // A member of the consumer or streams protocol keeps its id if it leaves and joins again. So its reported leave does
+  // not count while the coordinator shows it with a positive epoch.
   bool has_left(const kafka::GroupMember& member) const {
     return left.contains(member_hash(member.id)) && (member.is_classic || member.epoch <= 0);
   }

@@ -9,7 +9,7 @@
 // What the mirror has put at the standby, and the active cluster no longer has.
 namespace proxy::switching {
 
-// Of hidden_topics().
+// The texts of the finding for obsolete copies at the active cluster, which the instances hide from clients.
 inline constexpr const char* obsolete_message =
     "was deleted before the clients moved, so they do not see its copy, which has the deleted records";
 inline constexpr const char* obsolete_remedy = "Delete it at the active cluster, and create it again if it is needed";

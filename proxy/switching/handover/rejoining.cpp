@@ -76,7 +76,8 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
     }
   }
 
-  // The successor of a static member has its instance id, but not what it had read.
+  // A static member that has restarted joins with the same instance id, but has lost its uncommitted positions. So
+  // the member counts as late unless an instance has seen a request with its former member id.
   const auto is_unheard = [this](const CarriedMember& member) {
     return member.is_static() && !heard_at_.contains(member.former_id) && !left_.contains(member.former_id);
   };

@@ -8,14 +8,16 @@
 
 namespace proxy::switching {
 
-// What the proxy is to do with its clients. The lease comes with the gate, so it never outruns that.
+// What the proxy is to do with its clients. It may forward only until `lease_end`. That time and the gate are applied
+// together, so that a renewed lease never lets the proxy forward under an outdated gate.
 struct Orders {
   std::size_t site = 0;  // the active one: 0 for the destination, 1 for the peer
   ClientView view = {};
   Gate gate = Gate::open;
   PausedProducers paused = {};
   GroupOrders groups = {};
-  // Connections end when this changes: with the cluster, and if a fence may have come and gone during a lapse.
+  // The proxy closes its client connections when this number changes: when the clients move, when other topics have to
+  // be hidden, or when a fence may have been set and lifted while the instance had no lease.
   std::uint64_t tenure = 0;
   Scheduler::Duration lease_end = {};  // in uptime
   std::string copy_target = {};        // the cluster that the mirror may write to during the lease; empty: none
@@ -41,7 +43,8 @@ class Host {
   virtual void apply(const Orders& orders) = 0;
   // Whether all connections obey the last orders. Under Gate::holding, no request that changes anything is in flight.
   virtual bool has_obeyed() const = 0;
-  // The site's broker list is fresh.
+  // Checks that clients can be forwarded to each broker of the site. The caller must have refreshed the site's
+  // metadata, which provides the list of brokers.
   virtual Async<std::vector<RouteFault>> check_route(std::size_t site, SiteRole role) = 0;
   // Tries the logins of the users of `identify` there. `repeats`: also those that have succeeded lately.
   virtual Async<LoginReport> check_logins(std::size_t site, bool repeats) = 0;

@@ -155,7 +155,9 @@ void Instance::follow() {
   const bool is_overdue = gate_of(*state) == Gate::quiet && scheduler_.now() > phase_began_at_ + 15s;
   const auto view = view_of(*state, *serving);
   const auto standby = journals_.standby() != nullptr ? journals_.standby()->cluster_id() : "";
-  // A response that has waited through the lapse may be a fence's refusal. And a connection keeps its view.
+  // A connection keeps the ClientView that it began with, so it has to be closed when the hidden topics change. It is
+  // also closed if the lease has expired and topics may have been fenced meanwhile: a response that has waited since
+  // then may carry the fence's error, which a producer would not retry.
   const bool ends_tenure =
       has_moved || view.obsolete_topics != orders_->view.obsolete_topics ||
       (orders_->lease_end <= scheduler_.uptime() && state->rank != ordered_ && state->attempt.may_be_fenced);

@@ -21,7 +21,8 @@ class Instance {
   Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name);
 
   InstanceStatus status();
-  // Its process has a newer file, whose instance does the caretaker's work.
+  // Called when a reload of the configuration has started another Instance in this process. This one then serves only
+  // its existing connections, and no longer runs the Caretaker's work.
   void retire();
   // Gives up the lease for good.
   void withdraw();
@@ -45,11 +46,11 @@ class Instance {
   Scheduler& scheduler_;
   Member member_;
   std::optional<Orders> orders_;
-  Rank ordered_;               // the state of `orders_`
+  Rank ordered_;               // identifies the journal state from which `orders_` was derived
   Phase phase_ = Phase::idle;  // of that state
   Scheduler::Time idle_at_, phase_began_at_, news_taken_at_;
   NewsWindow news_;
-  std::optional<Blob> carried_blob_;  // from which `carried_` was parsed
+  std::optional<Blob> carried_blob_;  // identifies the journal records from which `carried_` was parsed
   std::shared_ptr<const GroupOrders::Carried> carried_;
   std::string damage_, standby_problem_;
   bool has_withdrawn_ = false;

@@ -87,7 +87,8 @@ Async<> SelfReport::check_standby(bool is_asked) {
     const auto faults = co_await parts_.host.check_route(journals_.index_of(*standby), SiteRole::standby);
     for (const auto& fault : faults)
       if (problems.size() < problems_max) problems.push_back(fault.text);
-    // Within a switch, clients may be waiting for the response to an inquiry.
+    // Logins that have succeeded before are tried again only between switches. That takes up to 5 s and delays the
+    // response to the inquiry, for which clients may be waiting during a switch.
     const auto& state = journals_.state();
     logins = co_await parts_.host.check_logins(journals_.index_of(*standby),
                                                is_asked && state && state->is_between_switches());
@@ -170,7 +171,8 @@ Async<> SelfReport::answer_inquiries() {
 Async<> SelfReport::answer(Journal& active) {
   if (active.inquiry().empty()) co_return;  // the journal is new
   auto writers = co_await writers_.find_writers();
-  // A former cluster may be lost, and nobody asks about it.
+  // The response does not wait for the standby's check if the standby is the cluster that the clients have left. That
+  // cluster may be down after a failover, so the check could hang, and no command needs its result.
   const auto are_checked = [&] {
     const auto* standby = journals_.standby();
     const auto& former = journals_.state()->former;

@@ -42,7 +42,9 @@ Async<> WriterWatch::watch() {
       next = scheduler_.now() + 1min;
     } catch (const std::runtime_error& error) {
       log::debug(std::string("cannot describe the producers: ") + error.what());
-      samples_.clear();  // the instances' reports do not reach back far
+      // The instances report only the producers of the last minutes. Compared with an older sample, a producer that has
+      // stopped since would seem to bypass the proxy.
+      samples_.clear();
     }
   }
 }

@@ -1,4 +1,5 @@
-// The binary form of the translation tables.
+// The binary form in which the journal stores mapping::Translation::Tables: the topic ids, producer ids, sequences and
+// cutover offsets that a switch translates for its clients.
 #include <algorithm>
 
 #include "codec/cursor.hpp"

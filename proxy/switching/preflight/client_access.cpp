@@ -36,7 +36,8 @@ std::optional<Access> decision_of(const std::optional<Authorizer>& authorizer, c
   return decision;
 }
 
-// A former source has such a DENY for each of its writers, until it is promoted again.
+// Whether a DENY may be one with which mirrorpid suspends a writer's access after `reverse` has made the topic a copy.
+// The next promotion deletes those, so they will not stop the clients after the switch.
 bool may_be_suspension(const Acl& acl) {
   return acl.resource == Acl::Resource::topic && acl.pattern == Acl::Pattern::literal && acl.name != "*" &&
          acl.operation == Acl::Operation::write;
@@ -73,7 +74,8 @@ std::string describe_need(const NeededAccess& need) {
                      need.name);
 }
 
-// The mirror moves ACLs only as far as they are about its topics.
+// Whether the ACL lets applications create topics, or use topics that do not exist yet. The mirror copies topic ACLs
+// only as literal ACLs on its copies, so the operator has to create such an ACL at the target.
 bool is_about_new_topics(const Acl& acl) {
   const bool creates = implies(acl.operation, Acl::Operation::create);
   if (acl.resource == Acl::Resource::cluster) return acl.operation == Acl::Operation::create;

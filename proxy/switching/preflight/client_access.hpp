@@ -15,7 +15,9 @@ namespace proxy::switching {
 // As whom a command can ask the target.
 struct Principals {
   std::map<std::string, kafka::Client*> logins = {};  // by user: those of --client-config
-  bool has_other_certificates = false;                // brokers can tell a client without a login from mirrorpid itself
+  // Whether a listener has a `destination_certificate`. Otherwise a client without a SASL login has mirrorpid's own
+  // principal at the brokers, and needs no check of its own.
+  bool has_other_certificates = false;
   IdentifiedUsers identified = {};
 };
 
@@ -36,8 +38,10 @@ struct Authorizer {
 struct AccessFacts {
   std::optional<Authorizer> source = {}, target = {};  // none: the cluster has none, or is lost
   bool moves_acls = false;
-  std::set<NeededAccess> needs = {};         // without those of mirrorpid's own principal, which other checks cover
-  std::map<NeededAccess, bool> tested = {};  // with the user's own login
+  std::set<NeededAccess> needs = {};  // without those of mirrorpid's own principal, which other checks cover
+  // The results of asking the target with the user's own login; false: refused. For a user of `identify`, a need also
+  // passes if the source refuses it too, or if the test has failed and is reported in UserFacts::untested.
+  std::map<NeededAccess, bool> tested = {};
   UserFacts users = {};
 };
 

@@ -40,7 +40,8 @@ void judge_instances(const std::vector<Member>& instances, const config::Mirror&
 void judge_clients(const ClientFacts& clients, const config::Mirror& config, const std::string& target,
                    const SwitchOptions& options, cutover::Report& report) {
   judge_instances(clients.instances, config, report);
-  Finding::Subjects names;  // a process has several members while it reloads
+  // Instances are counted by name, because during a reload one process sends the heartbeats of several instances.
+  Finding::Subjects names;
   for (const auto& instance : clients.instances) {
     names.insert(instance.name);
     if (instance.standby != target &&

@@ -14,7 +14,8 @@ bool ends_before(const cutover::TopicReport& topic, const std::vector<std::int64
   return false;
 }
 
-// In `replicating`, the leaders have caught up.
+// Whether the copy lacks more than the latest records. The state `replicating` belongs to the first copy, but does not
+// count: the leaders of the copy's partitions have caught up, and only their followers are behind.
 bool is_incomplete(const TopicRecord& record, const cutover::TopicReport& topic) {
   const bool is_first_copy =
       record.phase() == TopicRecord::Phase::first_copy && record.state != TopicRecord::State::replicating;
@@ -34,7 +35,8 @@ Async<FailoverNote> inspect_copies(Journal& standby, State state, const cutover:
   for (const auto& topic : select_recorded(site.mirror, records.all(), site.client.metadata())) {
     const auto record = cutover::current_record(records, topic);
     if (!record) continue;
-    // A failover back has left it, and the mirror does not replace a promoted topic.
+    // This topic was promoted when the clients were last at this cluster, before a failover took them back. The mirror
+    // does not write to a promoted topic, so it lacks all records since then.
     if (record->is_promoted() && !continues) note.stale.insert(topic.name);
     const auto ends = report.topics.find(topic.name);
     if (record->is_copied() &&

@@ -13,7 +13,9 @@ namespace proxy::switching {
 
 // The users of listeners with `identify`, as a command finds their files.
 struct IdentifiedUsers {
-  std::string summary = {};  // as Member::users. Empty: no listener identifies its clients
+  // The number of users and a checksum of their names, to be compared with each instance's LoginReport::users. Empty if
+  // no listener has `identify`.
+  std::string summary = {};
   std::set<std::string> names = {};
   // A client that logs in as the user. Null if the user has no usable file for that cluster.
   std::function<kafka::Client*(const Site& site, const std::string& user)> client_of = {};
@@ -25,7 +27,9 @@ struct UserFacts {
     std::string source, target;
   };
 
-  bool moves_names = false;                           // `switch.acls` or `switch.quotas`
+  // Whether `switch.acls` or `switch.quotas` is set. Both copy by principal name, so each user then needs the same
+  // principal at both clusters.
+  bool moves_names = false;
   std::map<std::string, Principals> principals = {};  // by user
   std::string summary = {};
   std::map<std::string, std::set<std::string>> lost = {};  // by user: what the source allows, and the target does not

@@ -99,7 +99,9 @@ struct UserLogin {
   kafka::Client* former;  // at the source, if that has an authorizer
 };
 
-// One user's broken file must not end the survey of a failover. Of a user that is not tested, nothing else is said.
+// Tests the needs of one user of `identify` with that user's login. An error is only noted, because one user's broken
+// credentials file must not end the survey for a failover. The needs that were not tested then count as allowed, so
+// that the user is reported once, as untested.
 Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
   std::vector<NeededAccess> needs;
   for (auto at = facts.needs.lower_bound({name, {}, {}, {}}); at != facts.needs.end() && at->user == name; ++at)
@@ -109,7 +111,8 @@ Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
     auto testing = cutover::for_each(
         needs, [&](const NeededAccess& need) { return test_need(*login.client, need, facts.tested); });
     co_await testing;
-    // Who is refused now loses nothing.
+    // The needs that the target refuses are tested at the source too. If that also refuses one, the user loses nothing
+    // by the switch, so it counts as allowed.
     std::erase_if(needs, [&](const NeededAccess& need) {
       const auto tested = facts.tested.find(need);
       return login.former == nullptr || tested == facts.tested.end() || tested->second;
@@ -125,7 +128,9 @@ Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
   }
 }
 
-// By the name that the uses have afterwards. ACLs move under their principals' names, so then that is the principal's.
+// Returns the logins for the users of `identify`, keyed by the name that each has in `uses` after this call. With
+// `switch.acls`, a user is renamed there from its file's name to its principal's, so that its needs can be matched with
+// the ACLs that the switch will copy.
 std::map<std::string, UserLogin> find_user_logins(const Site* source, const Site& target, const IdentifiedUsers& users,
                                                   const AccessFacts& facts, std::set<ClientUse>& uses) {
   std::map<std::string, std::string> by_file;
@@ -145,8 +150,9 @@ std::map<std::string, UserLogin> find_user_logins(const Site* source, const Site
   return logins;
 }
 
-// A source without an authorizer allows everything, so only the uses tell what is needed. A standby with `switch.acls`
-// withholds Write until the switch.
+// The operations whose permissions compare_users() can compare between the clusters. There are none unless both have an
+// authorizer: a source without one allows everything, which says nothing about what users need. With `switch.acls`,
+// Write is left out, because the standby gets those ACLs only during the switch.
 std::set<kafka::Permission> comparable_operations(const AccessFacts& facts) {
   if (!facts.source || !facts.target) return {};
   if (facts.moves_acls) return {kafka::Permission::read};
