@@ -12,7 +12,7 @@ namespace proxy {
 class LoginPace {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::chrono::milliseconds spacing{11}, burst{110};
+  static constexpr std::chrono::milliseconds spacing{11}, burst{88};
   static constexpr std::chrono::seconds memory{60};  // of a refusal
 
   void note_refusal(std::int32_t node, Clock::time_point now) {

@@ -81,12 +81,14 @@ TEST_CASE("after a broker has limited the logins, fewer than 100 a second begin 
   LoginPace pace;
   const LoginPace::Clock::time_point start{std::chrono::hours(1)};
   pace.note_refusal(1, start);
-  int admitted = 0;
-  for (int ms = 0; ms < 10'000; ++ms) {
-    admitted += pace.admit(1, start + std::chrono::milliseconds(ms)) ? 1 : 0;
-    REQUIRE(pace.admit(2, start));
+  for (const auto second : {std::chrono::seconds(0), std::chrono::seconds(5)}) {  // the pause permits a burst
+    int admitted = 0;
+    for (int ms = 0; ms < 1000; ++ms) {
+      while (pace.admit(1, start + second + std::chrono::milliseconds(ms))) ++admitted;
+      REQUIRE(pace.admit(2, start));
+    }
+    CHECK((admitted > 85 && admitted < 100));
   }
-  CHECK((admitted > 850 && admitted < 1000));
 }
 
 }  // namespace proxy
