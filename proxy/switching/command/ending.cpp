@@ -125,7 +125,8 @@ Async<> Ending::check_topics() {
 
 Async<> Ending::report_outcome(std::string failure) {
   const auto state = *journals_.state();
-  const auto* rest = is_concluded_ ? "" : " The instances finish the rest: see `mirrorpid switch status`.";
+  const std::string unfinished = is_concluded_ ? "" : "The instances finish the rest: see `mirrorpid switch status`.";
+  const auto rest = unfinished.empty() ? "" : " " + unfinished;
   if (!is_mine(state)) throw FatalError(failure.empty() ? "another command has changed the journal" : failure);
   if (state.active == target_.cluster_id()) {
     if (!failure.empty()) report_.warn(found::step_failed, {}, failure);
@@ -142,7 +143,7 @@ Async<> Ending::report_outcome(std::string failure) {
   }
   report_.writes_blocked_ms.reset();
   if (state.attempt.cancelled.empty()) {
-    report_.advice = rest + 1;
+    report_.advice = unfinished;
     throw FatalError(
         (state.phase == Phase::commit ? "the switch is committed, but not finished: " : "the switch is not decided: ") +
         failure);

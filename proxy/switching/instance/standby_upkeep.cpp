@@ -25,7 +25,7 @@ Async<> StandbyUpkeep::run_if_due(Task task, Scheduler::Duration interval, Sched
     co_return;
   const auto failure = co_await failure_of(*active, 1min, (this->*task)(state));
   if (std::exchange(schedule.failure, failure).empty() && !failure.empty())
-    log::warn("cannot rid the standby of what the active cluster no longer has: " + failure);
+    log::warn("cannot maintain the standby: " + failure);
   schedule.due = scheduler_.now() + interval;
 }
 
