@@ -167,7 +167,7 @@ void print_text(const std::vector<State::ListedSalt>& salted, const Listing& lis
     line.pop_back();
     std::printf("%s\n", line.c_str());
   }
-  std::fprintf(stderr, "%zu salted producers\n", salted.size());
+  std::fprintf(stderr, "%zu salted producer%s\n", salted.size(), salted.size() == 1 ? "" : "s");
 }
 
 void print_json(const std::vector<State::ListedSalt>& salted, const Listing& listing, const SourceNames& names,
