@@ -1,0 +1,58 @@
+"""Builds docker/Dockerfile with buildah, and says how podman runs the image. Both need root."""
+
+import functools
+import os
+import shutil
+import socket
+import subprocess
+import unittest
+
+from tests.end_to_end.versions import IS_LONG
+from tests.support import debian, mirrorpid, ports
+from tests.support.process import Process, temporary_directory, wait_until
+
+NAME = "localhost/mirrorpid:test"
+PODMAN = ["podman", "--runtime", "runc"]
+# Podman's default limits are higher than some machines allow.
+LIMITS = ["--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000"]
+_BASE = "localhost/debian:trixie-slim"
+
+
+def run(*command, **options):
+    done = subprocess.run(
+        command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=7200, check=False, **options
+    )
+    if done.returncode != 0:
+        raise AssertionError(f"{command}: exit code {done.returncode}\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+
+
+def _is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+@functools.cache
+def build():
+    """From the last commit, through a git URL. The base comes from the package mirror, so no registry is needed."""
+    if not IS_LONG:
+        raise unittest.SkipTest("needs MIRRORPID_LONG=1")
+    if os.geteuid() != 0 or not all(map(shutil.which, ("podman", "buildah", "mmdebstrap"))):
+        raise unittest.SkipTest("needs podman, as root")
+    if not (mirrorpid.REPOSITORY / ".git").exists():
+        raise unittest.SkipTest("this source tree is not a git checkout")
+    directory = temporary_directory("mirrorpid-image-")
+    if subprocess.run(["podman", "image", "exists", _BASE], check=False).returncode != 0:
+        archive = directory / "base.tar"
+        run("mmdebstrap", "--variant=minbase", "trixie", archive, f"deb {debian.package_mirror()} trixie main")
+        run("podman", "import", archive, _BASE)
+    run("git", "clone", "--bare", mirrorpid.REPOSITORY, directory / "mirrorpid.git")
+    port = ports.free_ports()
+    serving = ["--listen=127.0.0.1", f"--port={port}", "--export-all", f"--base-path={directory}"]
+    daemon = Process(["git", "daemon", *serving], directory / "daemon.log")
+    try:
+        wait_until(lambda: _is_listening(port), 60, "git daemon")
+        options = ["--isolation", "chroot", "--layers", "--format", "docker", "--pull-never", "--from", _BASE]
+        url = f"git://127.0.0.1:{port}/mirrorpid.git"
+        run("buildah", "bud", *options, "--tag", NAME, "--file", "docker/Dockerfile", url, cwd=directory)
+    finally:
+        daemon.terminate()
