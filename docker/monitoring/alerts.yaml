@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "Batches of {{ $labels.source }} are refused: {{ $labels.reason }}."
           description: >-
-            They are not in the destination. The log names topic, partition and producer; docs/producer-ids.md says what
+            They are not in the destination. The log names topic, partition and producer; docs/proxy.md says what
             each reason means.
       - alert: MirrorpidFaults
         expr: >-

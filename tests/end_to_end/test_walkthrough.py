@@ -1,91 +1,34 @@
-"""Runs docs/migrate.md between two clusters with TLS, SCRAM and ACLs. Only addresses and paths are changed.
+"""Runs docs/migrate.md between two clusters with TLS, SCRAM and ACLs, and from an open cluster to such a one.
 
-The page's output must be what the commands print, except for times and end offsets, and for what "..." leaves out.
+Only addresses and paths are changed. The output must be the page's, except for times and end offsets.
 """
 
 import contextlib
 import json
-import os
 import re
-import shlex
-import signal
-import subprocess
 import unittest
 from collections.abc import Iterator
 from typing import Any
 
-from tests.end_to_end import admin, jvm, kafka, kafka_jars, secured
+from tests.end_to_end import admin, kafka, secured
+from tests.end_to_end.pages import TIMEOUT, VERSION, Page, Shell, code_blocks, tool
 from tests.end_to_end.source_topics import produce, records
 from tests.end_to_end.switch.applications import committed_records
-from tests.support import mirrorpid, ports
+from tests.support import ports
 from tests.support.authority import Authority
 from tests.support.process import Process, wait_until
 
-PAGE = mirrorpid.REPOSITORY / "docs/migrate.md"
-VERSION = "4.4.0"
-TIMEOUT = 300  # seconds
 HISTORY = 1000  # records in `orders` at the start
 FIRST_COMMIT = 700  # of the group `billing`
 SESSION_MS = 10_000  # the way back waits for the end of the consumer's session
 NODE_PORTS = 10
-COMMON_SECTIONS = ("Grant access", "Try the destination", "Mirror and verify")
-# A command with its indented continuation lines, and its output.
-CONSOLE = re.compile(r"^\$ (.*\n(?: {4}--.*\n)*)((?:(?!\$ ).*\n)*)", re.MULTILINE)
-VARYING = re.compile(r"(?<=ends at offset )\d+|[\d.]+(?= s[.,]( on brokers|$))", re.MULTILINE)
-# The reader repeats these until they succeed.
-POLLED = ("mirrorpid status", "mirrorpid switch status")
-
-
-def code_blocks(text: str, language: str) -> list[str]:
-    return re.findall(rf"^```{language}\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
-
-
-def wording(sample: str) -> str:
-    """A regular expression for the output that a sample stands for."""
-
-    def line_pattern(line: str) -> str:
-        if line == "...":
-            return r"(?:.*\n)*"
-        return re.escape(VARYING.sub("...", line)).replace(r"\.\.\.", ".*") + r"\n"
-
-    return "".join(map(line_pattern, sample.splitlines()))
-
-
-def tool(name: str) -> list[str]:
-    return [*map(str, jvm.command(VERSION, "-Xmx256m")), kafka_jars.tool_class(VERSION, name)]
-
-
-class Shell:
-    """One bash, so that variables and background jobs last from one command to the next."""
-
-    def __init__(self, authority: Authority) -> None:
-        self._directory = authority.directory
-        self._bash = subprocess.Popen(
-            ["bash"], cwd=self._directory, stdin=subprocess.PIPE, text=True, start_new_session=True
-        )
-
-    def close(self) -> None:
-        os.killpg(self._bash.pid, signal.SIGKILL)
-        self._bash.communicate()
-
-    def run(self, command: str) -> tuple[int, str, str]:
-        """The exit code, standard output and standard error."""
-        code, output, errors = (self._directory / name for name in ("code", "output", "errors"))
-        for path in (code, output, errors):
-            path.unlink(missing_ok=True)
-        assert self._bash.stdin
-        self._bash.stdin.write(f"{{ {command}\n}} < /dev/null > output 2> errors; echo $? > code\n")
-        self._bash.stdin.flush()
-        exit_code = wait_until(lambda: code.exists() and code.read_text(), TIMEOUT, command)
-        return int(exit_code), output.read_text(), errors.read_text()
 
 
 class Shop:
     """The application: a Java producer that writes numbers to `orders`, and a consumer in the group `billing`."""
 
-    def __init__(self, authority: Authority, bootstrap: str, name: str) -> None:
+    def __init__(self, authority: Authority, bootstrap: str, name: str, login: str) -> None:
         common = ["--bootstrap-server", bootstrap, "--topic", "orders", "--command-config"]
-        login = (authority.directory / "shop.properties").read_text()
         settings = authority.directory / "application.properties"
         settings.write_text(
             f"{login}retries={2**31 - 1}\nenable.idempotence=true\n"
@@ -141,14 +84,12 @@ class Shop:
         self._consumer.terminate()
 
 
-class Walkthrough(unittest.TestCase):
-    def setUp(self) -> None:
-        self.authority = Authority()
+class Guide(unittest.TestCase):
+    def start(self, authority: Authority, a: kafka.Cluster) -> None:
+        self.authority, self.a = authority, a
         self.authority.issue("broker")
         self.authority.issue("proxy")
-        self.a, self.b = (secured.SecuredCluster(VERSION, self.authority, 0, extra=secured.AUTHORIZER) for _ in "ab")
-        shop = "SCRAM-SHA-512=[name=shop,password=shop-secret]"
-        self.a.format_arguments = [*self.a.format_arguments, "--add-scram", shop]
+        self.b = secured.SecuredCluster(VERSION, self.authority, 0, extra=secured.AUTHORIZER)
         kafka.start_all([self.a, self.b])
         self.addCleanup(self.a.close)
         self.addCleanup(self.b.close)
@@ -156,7 +97,6 @@ class Walkthrough(unittest.TestCase):
         self.fill_source()
         self.prepare_page()
         self.prepare_shell()
-        self.follow(*COMMON_SECTIONS)
 
     def fill_source(self) -> None:
         self.a.create_topic("orders")
@@ -164,8 +104,6 @@ class Walkthrough(unittest.TestCase):
         self.a.create_topic("_schemas", configs={"cleanup.policy": "compact"})
         produce(self.a, "_schemas", records(3))
         admin.commit(self.a, "billing", "orders", {0: FIRST_COMMIT})
-        secured.allow(self.a, {secured.TOPIC: (secured.READ, secured.WRITE)}, "User:shop", "orders")
-        secured.allow(self.a, {secured.GROUP: (secured.READ,)}, "User:shop", "billing")
 
     def prepare_page(self) -> None:
         port = ports.free_ports(1 + NODE_PORTS)
@@ -174,40 +112,33 @@ class Walkthrough(unittest.TestCase):
         replacements = {
             "kafka-$cluster:9093": "${plaintext[$cluster]}",
             "kafka-b:9093 --command-config": "${plaintext[b]} --command-config",
-            "kafka-a:9093": self.address(self.a),
+            "kafka-a:9092": self.a.bootstrap[0],
             "kafka-b:9093": self.address(self.b),
             "0.0.0.0:19092": self.proxy,
+            "10.0.0.0/8": "127.0.0.0/8",
             "kafka.example": "127.0.0.1",
             "first_port: 19100": f"first_port: {port + 1}",
             "/etc/kafka": str(self.authority.directory),
         }
-        page = PAGE.read_text()
-        for old, new in replacements.items():
-            self.assertIn(old, page)
-            page = page.replace(old, new)
-        parts = re.split(r"^##+ (.*)\n", page, flags=re.MULTILINE)
-        self.sections = dict(zip(parts[1::2], parts[2::2], strict=True))
-
-        (login,), (configuration,) = code_blocks(page, "properties"), code_blocks(page, "yaml")
-        files = {
-            "a.properties": login,
-            "b.properties": login,
-            "shop.properties": login.replace('"mirror"', '"shop"').replace('"secret"', '"shop-secret"'),
-            "admin-a.properties": "",
-            "admin-b.properties": "",
-            "mirrorpid.yaml": configuration,
-        }
-        for name, text in files.items():
-            (self.authority.directory / name).write_text(text)
+        if isinstance(self.a, secured.SecuredCluster):
+            replacements["kafka-a:9093"] = self.address(self.a)
+        self.page = Page("docs/migrate.md", replacements)
 
     def prepare_shell(self) -> None:
-        self.shell = self.enterContext(contextlib.closing(Shell(self.authority)))
-        (self.authority.directory / "mirrorpid").symlink_to(mirrorpid.program().resolve())
-        self.expect(f"""
-            PATH=$PWD:$PATH
+        self.shell = self.enterContext(contextlib.closing(Shell(self.authority.directory)))
+        (login,), (passing, identifying) = (code_blocks(self.page.text, kind) for kind in ("properties", "yaml"))
+        self.login = login.replace('"mirror"', '"shop"').replace('"secret"', '"shop-secret"')
+        self.shell.write({
+            "a.properties": login,
+            "b.properties": login,
+            "shop.properties": self.login,
+            "admin-a.properties": "",
+            "admin-b.properties": "",
+            "mirrorpid.yaml": passing,
+            "logins.yaml": identifying,
+        })
+        self.shell.expect(f"""
             declare -A plaintext=([a]={self.a.bootstrap[0]} [b]={self.b.bootstrap[0]})
-            kafka-acls.sh() {{ {shlex.join(tool("AclCommand"))} "$@"; }}
-            kafka-configs.sh() {{ {shlex.join(tool("ConfigCommand"))} "$@"; }}
             keytool -importcert -noprompt -file ca.pem -storepass changeit -storetype JKS -keystore truststore.jks
         """)
 
@@ -215,33 +146,13 @@ class Walkthrough(unittest.TestCase):
     def address(cluster: secured.SecuredCluster) -> str:
         return str(cluster.login_bootstrap("secure")[0])
 
-    def expect(self, command: str, sample: str = "...") -> None:
-        results = []
-
-        def is_done() -> bool:
-            results.append(self.shell.run(command))
-            return results[-1][0] == 0 or not command.startswith(POLLED)
-
-        try:
-            wait_until(is_done, TIMEOUT, command)
-        except TimeoutError as error:
-            raise TimeoutError(f"{error}\nthe last result: {results[-1:]}") from None
-        exit_code, output, errors = results[-1]
-        transcript = f"$ {command}{output}--- standard error\n{errors}"
-        self.assertEqual(exit_code, 0, transcript)
-        self.assertTrue(re.fullmatch(wording(sample), output), f"the page has:\n{sample}\n{transcript}")
-
     def follow(self, *titles: str) -> None:
-        for title in titles:
-            for script in code_blocks(self.sections[title], "bash"):
-                self.expect(f"(set -e\n{script})")
-            for session in code_blocks(self.sections[title], "console"):
-                for command, sample in CONSOLE.findall(session):
-                    self.expect(command, sample)
+        self.shell.follow(self.page, *titles)
 
     @contextlib.contextmanager
-    def shop_at(self, bootstrap: str) -> Iterator[Shop]:
-        with contextlib.closing(Shop(self.authority, bootstrap, f"shop-{len(self.shops)}")) as shop:
+    def shop_at(self, bootstrap: str, login: str | None = None) -> Iterator[Shop]:
+        login = self.login if login is None else login
+        with contextlib.closing(Shop(self.authority, bootstrap, f"shop-{len(self.shops)}", login)) as shop:
             self.shops.append(shop)
             shop.wait_for_progress()
             yield shop
@@ -267,6 +178,29 @@ class Walkthrough(unittest.TestCase):
         self.assertEqual([(record.key, record.value) for record in schemas], records(3))
         self.assertEqual(admin.configs(cluster, "_schemas")["cleanup.policy"], "compact")
 
+
+class OtherCredentials(Guide):
+    def test_clients_without_a_login_are_switched_to_scram(self) -> None:
+        self.start(Authority(), kafka.Cluster(VERSION))
+        self.follow("Prepare the user", "Log in through the proxy")
+        with self.shop_at(self.proxy, login="") as shop:
+            self.follow("Switch to the login")
+            shop.wait_for_progress()
+        with self.shop_at(self.address(self.b), (self.authority.directory / "logins/b/shop.properties").read_text()):
+            pass
+        self.assert_complete(self.b)
+
+
+class Walkthrough(Guide):
+    def setUp(self) -> None:
+        authority = Authority()
+        a = secured.SecuredCluster(VERSION, authority, 0, extra=secured.AUTHORIZER)
+        a.format_arguments = [*a.format_arguments, "--add-scram", "SCRAM-SHA-512=[name=shop,password=shop-secret]"]
+        self.start(authority, a)
+        secured.allow(a, {secured.TOPIC: (secured.READ, secured.WRITE)}, "User:shop", "orders")
+        secured.allow(a, {secured.GROUP: (secured.READ,)}, "User:shop", "billing")
+        self.follow("Grant access", "Try the destination", "Mirror and verify")
+
     def test_promote_moves_the_cluster_and_moves_it_back(self) -> None:
         with self.shop_at(self.address(self.a)):
             self.follow("Rehearse the promotion")
@@ -290,7 +224,7 @@ class Walkthrough(unittest.TestCase):
             self.follow("Switch back")
             shop.wait_for_progress()
             # The last section begins at B.
-            self.expect("mirrorpid status --config mirrorpid.yaml\n")
+            self.shell.expect("mirrorpid status --config mirrorpid.yaml\n")
             self.follow("Switch")
             shop.wait_for_progress()
         self.assert_complete(self.b)

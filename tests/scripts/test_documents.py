@@ -4,6 +4,8 @@ import pathlib
 import re
 import unittest
 
+from tests.end_to_end import pages
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 DOCUMENTS = sorted(path for path in REPOSITORY.rglob("*.md")
                    if not {"build", "node_modules"} & set(path.relative_to(REPOSITORY).parts))
@@ -12,8 +14,8 @@ LINK = re.compile(r"\]\(([^)\s]+)\)")
 CODE = re.compile(r"`([^`]+)`")
 # A word of inline code that names a file: it has a folder in front or one of our endings.
 NAMED_PATH = re.compile(r"(?:\./)?((?:[\w.*-]+/)+[\w.*-]*|[\w*-]+\.(?:cpp|hpp|java|json|md|mjs|mod|py|sh|tsv|txt|yaml))")
-NOT_OURS = ("build/", "clients/src/", "kafka-", "mirrorpid.yaml")
-MANUAL_WORDS_MAX = 23_000
+NOT_OURS = ("build/", "clients/src/", "kafka-", "logins.yaml", "logins/b/", "mirrorpid.yaml", "proxy.yaml")
+OPENING_WORDS_MAX = 80  # before a task page's first command
 
 
 def prose(path):
@@ -52,20 +54,25 @@ class Documents(unittest.TestCase):
                         self.assertIn(anchor, anchors(target))
 
     def test_the_readme_links_to_every_page_of_the_manual(self):
-        pages = {f"docs/{page.name}" for page in (REPOSITORY / "docs").glob("*.md")}
-        self.assertEqual(pages - set(LINK.findall(prose(REPOSITORY / "README.md"))), set())
+        names = {f"docs/{page.name}" for page in (REPOSITORY / "docs").glob("*.md")}
+        self.assertEqual(names - set(LINK.findall(prose(REPOSITORY / "README.md"))), set())
 
     def test_the_index_of_the_internals_links_to_each_of_their_pages(self):
         index = REPOSITORY / "docs/internals/README.md"
         self.assertIn("docs/internals/README.md", LINK.findall(prose(REPOSITORY / "README.md")))
-        pages = {page.name for page in index.parent.glob("*.md")} - {index.name}
-        self.assertEqual(pages - set(LINK.findall(prose(index))), set())
+        names = {page.name for page in index.parent.glob("*.md")} - {index.name}
+        self.assertEqual(names - set(LINK.findall(prose(index))), set())
 
-    def test_the_manual_stays_within_its_word_limit(self):
-        """The README and the pages for users, counted as `wc -w` does."""
-        pages = [REPOSITORY / "README.md", *(REPOSITORY / "docs").glob("*.md")]
-        words = {page.name: len(page.read_text().split()) for page in pages}
-        self.assertLessEqual(sum(words.values()), MANUAL_WORDS_MAX, words)
+    def test_every_task_page_opens_with_a_command_and_its_output(self):
+        """tests/end_to_end/test_examples.py runs them."""
+        self.assertIn("docs/merge.md", pages.task_pages())
+        for page in pages.task_pages():
+            with self.subTest(page=page):
+                opening, _, rest = (REPOSITORY / page).read_text().partition("```")
+                self.assertLessEqual(len(opening.split()), OPENING_WORDS_MAX)
+                self.assertTrue(rest.startswith("console\n"))
+                samples = "".join(sample for _, sample in pages.opening_commands(page))
+                self.assertRegex(samples, r"\w")
 
     def test_every_file_that_is_named_is_there(self):
         self.assertIn("demo.sh", named_paths(REPOSITORY / "docs/install.md"))

@@ -4,7 +4,7 @@ import os
 import re
 import unittest
 
-from tests.end_to_end import kafka_jars
+from tests.end_to_end import kafka_jars, pages
 from tests.support import mirrorpid
 from tests.support.process import Process, temporary_directory
 
@@ -27,7 +27,8 @@ class KafkaDemo(unittest.TestCase):
         self.assertEqual(commands[3:9], ["mirror", "verify", "promote", "reverse", "mirror", "verify"])
         self.assertEqual(commands[9:], ["serve", "switch", "switch"])
         self.assertRegex(output, r"B has the numbers 0 to \d+, each once and in order")
-        self.assertIn("24 records were acknowledged, and 12 are in the log: 12 are lost", output)
+        ((_, sample),) = pages.opening_commands("docs/merge-guide.md")
+        self.assertRegex(output, pages.wording(sample))
         self.assertIn("24 records were sent, and 24 are in the log", output)
         self.assertEqual(re.findall(r"(?m)^order-(\d+)$", output), list("0123456789"))
         self.assertEqual(list(scratch.glob("mirrorpid-kafka-*")), [])

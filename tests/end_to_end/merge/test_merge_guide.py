@@ -1,0 +1,151 @@
+"""Runs docs/merge-guide.md on clusters with TLS, SCRAM and ACLs, and then the backup of docs/state-topic.md.
+
+Only addresses and paths are changed. tests/end_to_end/mirror/test_cutover_demo.py checks the guide's first section.
+"""
+
+import contextlib
+import json
+import re
+import shlex
+import shutil
+import time
+import unittest
+import uuid
+
+from tests.end_to_end import kafka, secured
+from tests.end_to_end.merge import image
+from tests.end_to_end.pages import SALT, VERSION, Page, Shell, code_blocks
+from tests.end_to_end.source_topics import produce, records
+from tests.end_to_end.topic_reader import read_batches
+from tests.support import ports
+from tests.support.authority import Authority
+
+SOURCE_IDS = {"eu": "4L6g3nShT-eMCtK--X86sw", "us": "5L6g3nShT-eMCtK--X86sw"}
+STATE_TOPIC = "__mirror_state"
+HUB_PRODUCER = r"(?<=producerId: )\d+"  # the state topic's writers have taken some IDs before
+NODE_PORTS = 10
+
+
+class Arithmetic(unittest.TestCase):
+    def test_the_bits_and_the_salt_of_the_guide_give_its_ids(self):
+        text = Page("docs/merge-guide.md", {}).text
+        drawn = re.findall(r"(?m)^(1) +([01]{32}) +([01]{31}) += +(0x\w+)$", text)
+        self.assertEqual(len(drawn), 2)
+        for *fields, mapped in drawn:
+            self.assertEqual(int("".join(fields), 2), int(mapped, 16))
+        addition = re.search(r"(0x\w+) \+ (0x\w+) += +(0x\w+)", text)
+        natural, low_bits, salted = (int(word, 16) for word in addition.groups())
+        self.assertEqual(int(re.search(r"salt (-?\d+),", text)[1]) % 2**32, low_bits)
+        self.assertEqual((natural + low_bits) % 2**32, salted)
+        self.assertEqual([int(region, 2) for _, region, _, _ in drawn], [natural, salted])
+
+
+class Guide(unittest.TestCase):
+    def setUp(self):
+        authority = Authority()
+        authority.issue("broker")
+        authority.issue("proxy")
+        self.clusters = {
+            name: secured.SecuredCluster(VERSION, authority, 0, cluster_id=cluster_id, extra=secured.AUTHORIZER)
+            for name, cluster_id in (SOURCE_IDS | {"hub": None}).items()
+        }
+        self.hub, self.archive = self.clusters["hub"], kafka.Cluster(VERSION)
+        kafka.start_all([*self.clusters.values(), self.archive])
+        for cluster in (*self.clusters.values(), self.archive):
+            self.addCleanup(cluster.close)
+        for name in SOURCE_IDS:
+            self.clusters[name].create_topic("orders")
+            self.write_as_producer_5(name, 0)
+        self.shell = self.enterContext(contextlib.closing(Shell(authority.directory, f"{SALT}|{HUB_PRODUCER}")))
+        self.prepare_page()
+
+    def write_as_producer_5(self, name, sequence):
+        producer = {"producer_id": 5, "producer_epoch": 0, "base_sequence": sequence}
+        produce(self.clusters[name], "orders", records(1000, name), timestamp=int(time.time() * 1000), **producer)
+
+    def prepare_page(self):
+        port = ports.free_ports(2 + NODE_PORTS)
+        self.container = f"mirrorpid-test-{uuid.uuid4().hex}"
+        # The administrator is the super user of the plaintext listener.
+        replacements = {"$cluster:9093": "${plaintext[$cluster]}"}
+        for name, cluster in self.clusters.items():
+            replacements[f"{name}:9093 --command-config admin"] = f"{cluster.bootstrap[0]} --command-config admin"
+            replacements[f"{name}:9093"] = cluster.login_bootstrap("secure")[0]
+        replacements |= {
+            "archive:9092": self.archive.bootstrap[0],
+            "/var/lib/hub": f"{self.hub.directory}/data-1",
+            "/var/lib/archive": f"{self.archive.directory}/data-1",
+            "127.0.0.1:9464": f"127.0.0.1:{port}",
+            "0.0.0.0:19092": f"127.0.0.1:{port + 1}",
+            "proxy.example:19092": f"127.0.0.1:{port + 1}",
+            "proxy.example, first_port: 19100": f"127.0.0.1, first_port: {port + 2}",
+            "/etc/mirrorpid mirrorpid)": f"/etc/mirrorpid {shlex.join(image.LIMITS)} {image.NAME})",
+            "--name merge": f"--name {self.container}",
+            "stop merge && docker rm merge": f"stop {self.container} && docker rm {self.container}",
+        }
+        self.page = Page("docs/merge-guide.md", replacements)
+        (login,), (merges, proxy) = (code_blocks(self.page.text, kind) for kind in ("properties", "yaml"))
+        self.shell.write({"mirrorpid.yaml": merges, "proxy.yaml": proxy})
+        for name in self.clusters:
+            self.shell.write({f"{name}.properties": login, f"admin-{name}.properties": ""})
+        addresses = " ".join(f"[{name}]={cluster.bootstrap[0]}" for name, cluster in self.clusters.items())
+        self.shell.expect(f"declare -A plaintext=({addresses})")
+
+    def follow(self, *titles):
+        self.shell.follow(self.page, *titles)
+
+    def salted_id(self):
+        state = json.loads(self.shell.expect("mirrorpid state list --config mirrorpid.yaml --format json"))
+        (salt,) = state["assignments"]
+        return int(salt["mapped"])
+
+    def stored_ids(self, cluster):
+        return [batch.producer_id for batch in read_batches(cluster, "all-orders")[0]]
+
+    def merge_in_a_container(self):
+        image.build()
+        self.addCleanup(image.run, *image.PODMAN, "rm", "--force", "--ignore", self.container)
+        self.shell.expect(f'docker() {{ {shlex.join(image.PODMAN)} "$@"; }}; chmod go+rx .')
+        self.follow("Merge in a container")
+
+    def state_records(self):
+        return {
+            partition: [(record.key, record.value) for batch in batches for record in batch.read_records()]
+            for partition, batches in read_batches(self.hub, STATE_TOPIC).items()
+        }
+
+    def back_up_and_restore(self):
+        if not shutil.which("kcat"):
+            self.skipTest("kcat is not installed")
+        one_broker = {"factor 3": "factor 1", "replicas=2": "replicas=1"}
+        page = Page("docs/state-topic.md", {"hub:9092": self.hub.bootstrap[0]} | one_broker)
+        produce(self.hub, STATE_TOPIC, [(b"\0\x7f\n\xff a deleted key of an unknown type", None)])
+        stored, salted = self.state_records(), self.salted_id()
+        self.shell.follow(page, "Backup")
+        self.hub.delete_topic(STATE_TOPIC)
+        self.shell.follow(page, "Restore")
+        self.assertEqual(self.state_records(), stored)
+
+        # In an empty state topic, the source that comes first would get the natural ID.
+        self.write_as_producer_5("us", 1000)
+        source = f"--from {self.clusters['us'].login_bootstrap('secure')[0]} --source-config us.properties"
+        self.shell.expect(f'mirrorpid merge {source} "${{to_hub[@]}}" --once')
+        self.assertEqual(self.stored_ids(self.hub)[-1], salted)
+
+    def test_every_command_prints_what_the_guide_says(self):
+        self.follow("An ID, bit by bit", "Grant access", "Merge with one line", "Merge from a file")
+        self.follow("Check the result", "Two regions that collide")
+        self.assertEqual(self.stored_ids(self.hub)[1], self.salted_id())
+        with self.subTest("in a container"):
+            self.merge_in_a_container()
+        self.shell.expect("kill $(jobs -p); wait")  # if the container was skipped
+        self.follow("A chain")
+        self.assertEqual(self.stored_ids(self.archive), self.stored_ids(self.hub))
+        self.follow("Another tool, through a listener")
+        self.assertIn(self.stored_ids(self.hub)[-2], range(1000))
+        with self.subTest("backup"):
+            self.back_up_and_restore()
+
+
+if __name__ == "__main__":
+    unittest.main()
