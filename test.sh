@@ -146,8 +146,9 @@ rest() {
     unit_tests unit-tests-sanitized dev
   else
     # The release build has run the exhaustive tests, which take minutes with sanitizers.
-    SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev \
-      -E 'is cut short|any byte changed|every truncation|crash, lag|in any phase|a client exceeds|whichever request'
+    local exhaustive='is cut short|any byte changed|every truncation|crash, lag|in any phase|a client exceeds'
+    exhaustive+='|whichever request|at any moment|in a million|does not poll is named|follows --settle'
+    SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev -E "$exhaustive"
   fi
   python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
   python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
