@@ -174,7 +174,7 @@ preflight::MirrorReport connect_mirror(const config::Mirror& mirror, const confi
   }
 }
 
-preflight::CopyReport connect_merge(const config::Config& config, const config::Merge& merge) {
+preflight::MergeReport connect_merge(const config::Config& config, const config::Merge& merge) {
   const auto& cluster = readable_destination_of(config, merge);
   try {
     EventLoop loop;
@@ -184,9 +184,19 @@ preflight::CopyReport connect_merge(const config::Config& config, const config::
                                   {.target = target, .listener_of = &source.metadata().cluster_id});
     return run_preflight(loop, merge, source, destination);
   } catch (const std::runtime_error& error) {
-    preflight::CopyReport report;
+    preflight::MergeReport report;
     report.add(types::unchecked, Severity::failure, {}, error.what());
     return report;
+  }
+}
+
+void connect_merges(const config::Config& config, Connected& connected) {
+  std::vector<preflight::MergeReach> checked;
+  for (const auto& merge : config.merges) {
+    auto report = connect_merge(config, merge);
+    for (const auto& earlier : checked) preflight::check_distinct_sources(earlier, report);
+    connected.add_copy(report, merge);
+    checked.push_back(std::move(report.reach));
   }
 }
 
@@ -233,7 +243,7 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
     connected.add(connect_proxy(config, connected.nodes));
   for (const auto& mirror : config.mirrors)
     connected.add_copy(connect_mirror(mirror, config.destination, connected.trial, connected.nodes), mirror);
-  for (const auto& merge : config.merges) connected.add_copy(connect_merge(config, merge), merge);
+  connect_merges(config, connected);
   if (config.switching && config.switching->peer) {
     auto swapped = config;
     std::swap(swapped.destination, *swapped.switching->peer);

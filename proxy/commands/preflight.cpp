@@ -3,7 +3,6 @@
 #include "proxy/clusters/cluster.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/output.hpp"
-#include "proxy/merge/inspect/check.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy {
@@ -50,8 +49,8 @@ preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mir
   return report;
 }
 
-preflight::CopyReport run_preflight(EventLoop& loop, const config::Merge& merge, kafka::Client& source,
-                                    kafka::Client& destination) {
+preflight::MergeReport run_preflight(EventLoop& loop, const config::Merge& merge, kafka::Client& source,
+                                     kafka::Client& destination) {
   auto report = loop.run(preflight::check_merge(merge, source, destination));
   check_group_connection(merge, report);
   return report;

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/merge/inspect/check.hpp"
 #include "proxy/mirror/preflight/estimate.hpp"
 #include "proxy/mirror/preflight/preflight.hpp"
 #include "proxy/net/event_loop.hpp"
@@ -9,8 +10,8 @@ namespace proxy {
 // Runs the mirror's or merge's checks, and also connects through librdkafka, as its consumer group does.
 preflight::MirrorReport run_preflight(EventLoop& loop, const config::Mirror& mirror, kafka::Client& source,
                                       kafka::Client& destination);
-preflight::CopyReport run_preflight(EventLoop& loop, const config::Merge& merge, kafka::Client& source,
-                                    kafka::Client& destination);
+preflight::MergeReport run_preflight(EventLoop& loop, const config::Merge& merge, kafka::Client& source,
+                                     kafka::Client& destination);
 
 // Estimates the selected topics, and reports those that need markers and cannot get them. Returns nothing if the
 // report has a failure, or if the estimate fails, which is reported as `on_error`.

@@ -31,6 +31,9 @@ inline constexpr std::array of_partitions{&position_missing, &source_moved,     
                                           &source_truncated, &destination_truncated, &run_damaged,  &runs_unchecked,
                                           &position_reset,   &records_deleted,       &small_batches};
 
+// Only of `check`.
+inline constexpr FindingType same_cluster_id{"same_cluster_id"};
+
 // Only of `status`.
 inline constexpr FindingType unmatched{"unmatched"};
 inline constexpr FindingType not_running{"not_running"};

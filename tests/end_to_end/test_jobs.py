@@ -141,6 +141,16 @@ class Merges(unittest.TestCase):
             if name := re.search(r" mirror=(\S+)", line):
                 self.assertTrue(line.endswith(f" merge={name[1]}"), line)
 
+    def test_check_refuses_two_clusters_with_one_id_for_one_topic(self):
+        twin = self.enterContext(kafka.Cluster(VERSION, cluster_id=EU.cluster_id))
+        for cluster in (EU, twin):
+            cluster.create_topic("twins")
+        merges = [merge_service.entry(name, cluster, "twins") for name, cluster in (("eu", EU), ("twin", twin))]
+        file = twin.directory / "twins.yaml"
+        file.write_text(json.dumps({"version": 1, "destination": HUB.settings(), "merges": merges}))
+        problems = run("check", "--config", file, "--connect", exit_code=3)["problems"]
+        self.assertEqual([(one["merge"], one["code"]) for one in problems], [("twin", "same_cluster_id")])
+
     def test_two_commands_at_once_store_one_salt_and_a_position_continues_in_every_form(self):
         """At a destination of its own, so that both commands also create the state topic."""
         hub = self.enterContext(kafka.Cluster(VERSION))

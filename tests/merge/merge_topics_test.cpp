@@ -14,6 +14,21 @@ TEST_CASE("a topic that a merge has created never keeps less than its source") {
   CHECK(pair.findings().empty());
 }
 
+TEST_CASE("two clusters with one ID may not be merged into one topic") {
+  using proxy::preflight::MergeReach;
+  const auto findings_beside = [](const MergeReach& earlier) {
+    proxy::preflight::MergeReport report;
+    report.reach = {"us", "default-id", {"us:9092"}, {{"orders", "all"}}};
+    proxy::preflight::check_distinct_sources(earlier, report);
+    return report.findings.all().size();
+  };
+  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, {{"orders", "all"}}}) == 1);
+  CHECK(findings_beside({"eu", "another-id", {"eu:9092"}, {{"orders", "all"}}}) == 0);
+  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, {{"orders", "eu-orders"}}}) == 0);
+  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, {{"visits", "all"}}}) == 0);
+  CHECK(findings_beside({"again", "default-id", {"us:9092"}, {{"orders", "all"}}}) == 0);
+}
+
 TEST_CASE("an operator's topic has a finding for as long as it keeps less than its source") {
   Merging pair;
   pair.create_orders();

@@ -77,10 +77,17 @@ Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
     if (!topic.delay.empty()) report.add(found::unchecked, Severity::failure, {name}, topic.delay);
 }
 
+MergeReach reach_of(const MergeClusters& clusters, const Selection& selection) {
+  MergeReach reach{clusters.config.name, clusters.source.metadata().cluster_id};
+  for (const auto& broker : clusters.source.metadata().brokers) reach.brokers.insert(to_string(broker.second));
+  for (const auto& topic : selection.topics) reach.topics[topic.name] = clusters.destination_of(topic.name);
+  return reach;
+}
+
 }  // namespace
 
-Async<CopyReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination) {
-  CopyReport report;
+Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination) {
+  MergeReport report;
   report.names_admin_file = source.cluster().advises_admin_file() || destination.cluster().advises_admin_file();
   try {
     co_await source.refresh_metadata();
@@ -89,12 +96,28 @@ Async<CopyReport> check_merge(const config::Merge& config, kafka::Client& source
     const auto clusters = co_await inspect::open_clusters(config, source, destination);
     co_await check_brokers(source, source.metadata().brokers, report);
     co_await check_merged_topics(*clusters, report);
+    report.reach = reach_of(*clusters, report.selection);
     co_await check_merge_acls(*clusters, report);
     if (!report.has(Severity::problem) && !report.has(Severity::failure)) co_await check_positions(*clusters, report);
   } catch (const std::runtime_error& error) {
     report.add_error(error, Severity::failure, error.what());
   }
   co_return report;
+}
+
+void check_distinct_sources(const MergeReach& earlier, MergeReport& report) {
+  const auto& own = report.reach;
+  const auto is_shared = [&](const std::string& broker) { return earlier.brokers.contains(broker); };
+  if (own.cluster_id != earlier.cluster_id || std::ranges::any_of(own.brokers, is_shared)) return;
+  for (const auto& [topic, destination] : own.topics) {
+    const auto other = earlier.topics.find(topic);
+    if (other == earlier.topics.end() || other->second != destination) continue;
+    report.add(merge_found::same_cluster_id, Severity::problem, {topic},
+               fmt::format("merge {} writes to {} too, from other brokers with the same cluster ID {}. The two would "
+                           "share their positions, and skip or repeat records",
+                           earlier.name, destination, own.cluster_id),
+               "Give them different `into` topics");
+  }
 }
 
 }  // namespace proxy::preflight
