@@ -77,10 +77,11 @@ Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
   if (found.err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
     if (made_) return not_yet("the topic was created and is not known to all brokers yet");
     if (use == Use::read)
-      return {Attempt::Kind::refused,
-              fmt::format("the destination has no topic '{}': no mirrorpid has been started with it, or `state.topic` "
-                          "is another one there",
-                          config_.topic)};
+      return {
+          Attempt::Kind::refused,
+          fmt::format("the destination has no topic '{}': no mirrorpid has been started with it, or `state.topic` "
+                      "is another one there. If it was deleted, restore its backup before you start a merge or proxy",
+                      config_.topic)};
     return create(metadata->broker_cnt, is_stopping);
   }
   if (found.err != RD_KAFKA_RESP_ERR_NO_ERROR && found.err != RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE)
