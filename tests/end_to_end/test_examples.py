@@ -4,6 +4,7 @@ The two guides and the drills have tests of their own for the rest.
 """
 
 import contextlib
+import functools
 import time
 import unittest
 
@@ -19,14 +20,25 @@ CHECKED_HERE = set()
 
 
 def checks(*names):
+    """Marks a test that has to run the commands of these pages."""
     CHECKED_HERE.update(f"docs/{name}" for name in names)
-    return lambda test: test
+
+    def decorate(test):
+        @functools.wraps(test)
+        def run(self):
+            test(self)
+            self.assertLessEqual(set(names), self.opened)
+
+        return run
+
+    return decorate
 
 
 class Examples(unittest.TestCase):
     """`kafka-a` is `eu`, and `kafka-b` is `hub`. Port 9092 is the plaintext listener, and 9093 the secured one."""
 
     def start(self, *names, extra=secured.AUTHORIZER):
+        self.opened = set()
         authority = Authority()
         authority.issue("broker")
         authority.issue("proxy")
@@ -68,6 +80,7 @@ class Examples(unittest.TestCase):
     def run_opening(self, name):
         for command, sample in pages.opening_commands(f"docs/{name}", self.replacements):
             self.shell.expect(command, sample)
+        self.opened.add(name)
 
     def run_mirrorpid(self, words):
         for old, new in self.replacements.items():
@@ -82,6 +95,7 @@ class Examples(unittest.TestCase):
     def test_merging(self):
         self.start("eu", "us")
         self.shell.expect(*pages.opening_commands("docs/install.md")[-1])  # tests/installation builds a clone
+        self.opened.add("install.md")
         self.run_opening("drills.md")
         self.run_opening("commands.md")
         self.shell.write({f"{name}.properties": self.login for name in self.clusters})
@@ -90,7 +104,8 @@ class Examples(unittest.TestCase):
 
         self.shell.expect(*pages.opening_commands("README.md", self.replacements)[0])
         self.hub.delete_topic("all-orders")  # each page begins without it
-        self.shell.follow(self.page("docs/merge.md"), "", "Checking a merge")
+        self.run_opening("merge.md")
+        self.shell.follow(self.page("docs/merge.md"), "Checking a merge")
         self.hub.delete_topic("all-orders")
         operations = (secured.CREATE, secured.READ, secured.WRITE, secured.DESCRIBE_CONFIGS)
         secured.allow(self.hub, {secured.TOPIC: operations})
@@ -110,14 +125,18 @@ class Examples(unittest.TestCase):
 
     @checks("platforms.md", "mirror.md", "failover.md")
     def test_mirroring_and_an_emergency(self):
-        self.start("eu", extra={})
+        self.start("eu", "us", extra={})
         self.run_opening("platforms.md")
-        self.shell.follow(self.page("docs/mirror.md"), "", "Readiness", "Verifying a copy")
+        self.run_opening("mirror.md")
+        self.shell.follow(self.page("docs/mirror.md"), "Readiness", "Verifying a copy")
+        self.clusters["us"].create_topic("visits")
+        self.run_mirrorpid("mirror --from us:9092 --to hub:9092 visits --once")
 
         self.source.kill(1)
         status, failover = pages.commands(self.page("docs/failover.md").sections["In an emergency"])
         self.shell.expect(*status, exit_code=3)
-        self.shell.expect(*failover)
+        self.assertNotIn("visits", self.shell.expect(*failover))  # its source is healthy
+        self.opened.add("failover.md")
         self.assertEqual(admin.committed(self.hub, "billing", "orders"), {0: 700})
 
     @checks("acl-sync.md")

@@ -187,7 +187,7 @@ class OtherCredentials(Guide):
             self.follow("Switch to the login")
             shop.wait_for_progress()
         with self.shop_at(self.address(self.b), (self.authority.directory / "logins/b/shop.properties").read_text()):
-            pass
+            self.follow("Leave with the login")
         self.assert_complete(self.b)
 
 

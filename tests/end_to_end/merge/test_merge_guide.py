@@ -37,6 +37,8 @@ class Arithmetic(unittest.TestCase):
         natural, low_bits, salted = (int(word, 16) for word in addition.groups())
         self.assertEqual(int(re.search(r"salt (-?\d+),", text)[1]) % 2**32, low_bits)
         self.assertEqual((natural + low_bits) % 2**32, salted)
+        listed = f"region {salted} ({salted:#x}), id {int(drawn[1][3], 16) - 2**64} {drawn[1][3]}"
+        self.assertIn(listed, text)
         self.assertEqual([int(region, 2) for _, region, _, _ in drawn], [natural, salted])
 
 
@@ -118,12 +120,17 @@ class Guide(unittest.TestCase):
         if not shutil.which("kcat"):
             self.skipTest("kcat is not installed")
         one_broker = {"factor 3": "factor 1", "replicas=2": "replicas=1"}
-        page = Page("docs/state-topic.md", {"hub:9092": self.hub.bootstrap[0]} | one_broker)
+        page = Page("docs/state-topic.md", {"hub:9093": self.hub.bootstrap[0]} | one_broker)
+        self.shell.write({"kcat.properties": ""})
+        backup, restore = code_blocks(page.text, "bash")
         produce(self.hub, STATE_TOPIC, [(b"\0\x7f\n\xff a deleted key of an unknown type", None)])
         stored, salted = self.state_records(), self.salted_id()
-        self.shell.follow(page, "Backup")
+        self.shell.expect(backup)
+        self.shell.expect(restore, exit_code=1)  # the topic exists, and nothing may be appended to it
+        self.assertEqual(self.state_records(), stored)
         self.hub.delete_topic(STATE_TOPIC)
-        self.shell.follow(page, "Restore")
+        self.shell.expect(backup, exit_code=1)  # and the earlier backup stays the newest
+        self.shell.expect(restore, "...\nrestored backup-...")
         self.assertEqual(self.state_records(), stored)
 
         # In an empty state topic, the source that comes first would get the natural ID.
