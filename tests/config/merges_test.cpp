@@ -51,12 +51,12 @@ TEST_CASE("a file of MirrorMaker 2 is recognised") {
       "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaMirrorMaker2\nspec:\n  version: 4.0.0\n",
       "kind: Secret\n---\nkind: KafkaMirrorMaker2\n", R"({"kind": "KafkaMirrorMaker2"})"));
   REQUIRE(loaded.problems.size() == 1);
-  CHECK_THAT(loaded.problems.at(0).message, Catch::Contains("docs/mirror-maker.md"));
+  CHECK_THAT(loaded.problems.at(0).message, mentions("docs/mirror-maker.md"));
 }
 
 TEST_CASE("a file that only mentions MirrorMaker 2 gets its own problems") {
   const auto loaded = load("# was: eu->us.enabled = true, kind: KafkaMirrorMaker2\nmerges: []\n");
-  CHECK_THAT(loaded.problems.at(0).message, !Catch::Contains("MirrorMaker"));
+  CHECK_THAT(loaded.problems.at(0).message, !mentions("MirrorMaker"));
 }
 
 TEST_CASE("what a merge cannot do is refused") {

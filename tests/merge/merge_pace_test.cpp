@@ -16,7 +16,8 @@ TEST_CASE("runs grow with the distance, until the broker's work limits them") {
   };
   CHECK(settle(1ms, 100us).limit().length == 2000);
   CHECK(settle(1ms, 100us).fetch_size() == 0);
-  CHECK(settle(300ms, 200us).limit().length == Approx(9000).margin(2));
+  const auto length = settle(300ms, 200us).limit().length;
+  CHECK((length >= 8998 && length <= 9002));
   CHECK(settle(300ms, 200us).fetch_size() >= 900'000);
   CHECK(settle(300ms, 1s).limit().length <= 2);
   auto throttled = settle(300ms, 10us);
