@@ -114,9 +114,11 @@ first_part() {
   done
   build build-release release
   unit_tests unit-tests release
-  step standby-simulation check 3600 build/release/tests/mirror/standby_simulation ${all:+1 5000}
-  step merge-simulation check 3600 build/release/tests/merge/merge_simulation ${all:+1 5000}
-  step switch-simulation check 3600 build/release/tests/switching/switch_simulation ${all:+1 400}
+  local limit=3600
+  [ -z "$all" ] || limit=21600  # the switch's 5,000 seeds take about three hours
+  step standby-simulation check $limit build/release/tests/mirror/standby_simulation ${all:+1 20000}
+  step merge-simulation check $limit build/release/tests/merge/merge_simulation ${all:+1 20000}
+  step switch-simulation check $limit build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
   python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
   [ "$size" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
