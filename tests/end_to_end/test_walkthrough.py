@@ -122,6 +122,8 @@ class Guide(unittest.TestCase):
         }
         if isinstance(self.a, secured.SecuredCluster):
             replacements["kafka-a:9093"] = self.address(self.a)
+        for old in replacements:
+            self.assertIn(old, Page("docs/migrate.md", {}).text)
         self.page = Page("docs/migrate.md", replacements)
 
     def prepare_shell(self) -> None:
