@@ -121,6 +121,31 @@ TEST_CASE("clients never write with a lower min.insync.replicas, and a fence tha
   CHECK_FALSE(world.latest().is_former_fenced);
 }
 
+TEST_CASE("the clients move only when each broker has their ACLs, even if the command's connections break") {
+  const bool retries = GENERATE(false, true);  // a failed Metadata request ends the attempt
+  const auto seed = GENERATE(range<std::uint64_t>(1, 7));
+  CAPTURE(retries, seed);
+  Deployment world(seed, standby::secured, {.has_authorizer = true, .propagation = 2s}, {.partitions = 3});
+  // With this ACL the release deletes none, so a retry can find nothing left to do.
+  world.a.add_acl(standby::allow(proxied_user, kafka::Permission::describe, topic_name));
+  world.run_for(10s);
+  const auto command = world.begin(SwitchVerb::move, 1);
+  REQUIRE(world.reach(SwitchPhase::hold));
+  // By the end of that second, some brokers have the ACLs.
+  std::optional<memory::Time> broken_until;
+  command->faults->decide = [&](const config::HostPort&, std::string_view api) {
+    if (api == "CreateAcls" && !broken_until) broken_until = world.clock.now() + 1s;
+    const bool breaks =
+        broken_until && world.clock.now() < *broken_until && (api == "DescribeAcls" || (api == "Metadata" && retries));
+    return breaks ? memory::Fault::lose_response : memory::Fault::none;
+  };
+  REQUIRE(world.reach(SwitchPhase::open));
+  REQUIRE(broken_until);
+  for (std::int32_t index = 0; index < 3; ++index) CHECK(world.b.accepts_writes(proxied_user, {topic_name, index}));
+  REQUIRE(world.finish(*command).exit_code == 0);
+  expect_clients_at(world, 1);
+}
+
 TEST_CASE("a source that is lost before its fence is a problem of a switch that has moved the clients") {
   Deployment world;
   const auto command = world.begin(SwitchVerb::move, 1);

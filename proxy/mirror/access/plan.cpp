@@ -56,9 +56,7 @@ std::optional<double> value_of(const kafka::Quotas& quotas, const kafka::QuotaKe
 
 bool AclPlan::is_applied(const Acls& destination) const {
   const auto exists = [&](const Acl& acl) { return destination.contains(acl); };
-  return std::ranges::all_of(admit, exists) && std::ranges::all_of(deny, exists) &&
-         std::ranges::all_of(allow, exists) && std::ranges::none_of(revoke, exists) &&
-         std::ranges::none_of(lift, exists);
+  return std::ranges::all_of(present, exists) && std::ranges::none_of(absent, exists);
 }
 
 AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::string>& topics, AccessStage stage,
@@ -70,14 +68,17 @@ AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::st
   const auto foreign = ledger.foreign(destination, now);
 
   AclPlan plan;
+  plan.stage = stage;
   for (const auto& [acl, reason] : possible.withheld)
     if (!is_covered(acl, foreign)) plan.withheld.push_back(describe(acl) + " is withheld: " + reason);
   for (const auto& acl : possible.meaningless)
     plan.meaningless.push_back(describe(acl) + " is skipped: the destination does not know the operation");
   for (const auto& acl : wanted) {
+    if (is_covered(acl, foreign)) continue;
+    plan.present.insert(acl);
     const auto claim = ledger.claims.find(acl);
     const bool is_revoked = claim != ledger.claims.end() && claim->second.is_revoked;
-    if ((destination.contains(acl) && !is_revoked) || is_covered(acl, foreign)) continue;
+    if (destination.contains(acl) && !is_revoked) continue;
     (!acl.allows() ? plan.deny : mirrors.contains(acl.principal) ? plan.admit : plan.allow).insert(acl);
     ledger.claims[acl] = {now};
   }
@@ -87,6 +88,7 @@ AclPlan plan_acls(Ledger ledger, const Acls& destination, const std::set<std::st
   for (auto& [acl, claim] : ledger.claims) {
     const bool is_of_others = acl.resource == Acl::Resource::topic ? !topics.contains(acl.name) : needed.contains(acl);
     if (is_of_others || wanted.contains(acl)) continue;
+    plan.absent.insert(acl);
     const bool was_revoked = std::exchange(claim.is_revoked, true);
     // A recent ACL is deleted once even if it is not listed, because the broker that was asked may lag.
     if (destination.contains(acl) || (!was_revoked && claim.holds(now)))

@@ -13,9 +13,11 @@ enum class AccessStage {
 
 // The steps are in the order of application, in which no state allows more than the one before or the one after.
 struct AclPlan {
+  AccessStage stage = AccessStage::copy;
   Acls admit;  // ALLOWs that keep the mirror's own access
   Acls deny, allow, revoke;
   Acls lift;                                       // DENYs to delete
+  Acls present, absent;                            // after the steps, including what needs no step
   Ledger before, after;                            // to store before and after the steps
   std::vector<std::string> withheld, meaningless;  // printable; see Enforceable
 

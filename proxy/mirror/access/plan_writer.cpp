@@ -1,13 +1,10 @@
 #include "proxy/mirror/access/plan_writer.hpp"
 
-#include <fmt/format.h>
-
 #include "proxy/copy/topics/fence_marks.hpp"
+#include "proxy/mirror/access/propagation.hpp"
 
 namespace proxy {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr std::ptrdiff_t changes_max = 1000;  // a KRaft controller refuses more than 10,000 in a request
 
@@ -22,26 +19,9 @@ Async<bool> is_applied_at(kafka::Client& client, std::int32_t node, const QuotaP
 }
 
 template <typename Plan>
-Async<> await_broker(kafka::Client& client, std::int32_t node, const Plan& plan) {
-  for (auto pause = 20ms; pause < 4s; pause *= 2) {
-    try {
-      const bool is_applied = co_await is_applied_at(client, node, plan);
-      if (is_applied) co_return;
-    } catch (const kafka::Error& error) {
-      if (error.code() != kafka::Code::no_response) throw;
-      co_return;  // a broker that is down catches up before it serves clients again
-    }
-    co_await client.scheduler().sleep(pause);
-  }
-  throw kafka::Error(kafka::Code::no_response,
-                     fmt::format("broker {} of the destination does not list the changes yet", node));
-}
-
-template <typename Plan>
 Async<> await_each_broker(kafka::Client& client, const Plan& plan) {
-  std::vector<Async<>> pending;
-  for (const auto& broker : client.metadata().brokers) pending.push_back(await_broker(client, broker.first, plan));
-  for (auto& broker : pending) co_await broker;
+  return await_propagation(client, "the destination's changes",
+                           [&client, &plan](std::int32_t node) { return is_applied_at(client, node, plan); });
 }
 
 }  // namespace
@@ -99,7 +79,9 @@ Async<AclPlan> PlanWriter::apply(std::function<AclPlan(const AclSupport&)> make_
     if (!is_accepted) continue;
     co_await remove(plan.revoke);
     co_await remove(plan.lift);
-    if (plan.size() > 0) co_await await_each_broker(destination_, plan);
+    // Applications write right after a release. If an earlier attempt has made its changes, the plan has no steps,
+    // although only the broker that listed the ACLs is known to have them.
+    if (plan.size() > 0 || plan.stage != AccessStage::copy) co_await await_each_broker(destination_, plan);
     co_await store(plan.after);
     co_return plan;
   }

@@ -1,31 +1,17 @@
 #include "proxy/mirror/cutover/fence_acls.hpp"
 
-#include <fmt/format.h>
-
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/topics/fence_marks.hpp"
+#include "proxy/mirror/access/propagation.hpp"
 
 namespace proxy::cutover {
 namespace {
 
-using namespace std::chrono_literals;
-
-// A broker that is down catches up before it serves clients again.
-Async<> await_acls(kafka::Client& client, std::int32_t node, const FenceTargets& targets, bool denies) {
-  for (auto pause = 20ms; pause < 4s; pause *= 2) {
-    std::optional<kafka::Acls> acls;
-    try {
-      acls = co_await client.describe_acls(node);
-    } catch (const kafka::Error& error) {
-      if (error.code() != kafka::Code::no_response) throw;
-    }
-    const auto is_applied = [&](const FenceTarget& one) {
-      return acls->contains(fence_acls(one.name).back()) == denies;
-    };
-    if (!acls || std::ranges::all_of(targets, is_applied)) co_return;
-    co_await client.scheduler().sleep(pause);
-  }
-  throw RetriableError(fmt::format("broker {} does not list the change of the fence's ACLs", node));
+Async<bool> is_applied_at(kafka::Client& client, std::int32_t node, const FenceTargets& targets, bool denies) {
+  const auto acls = co_await client.describe_acls(node);
+  co_return !acls || std::ranges::all_of(targets, [&](const FenceTarget& one) {
+    return acls->contains(fence_acls(one.name).back()) == denies;
+  });
 }
 
 // The requests are small, because the controller scans all ACLs for each one that it deletes.
@@ -64,9 +50,8 @@ Async<> change_acls(kafka::Client& client, FenceOwnership& ownership, FenceTarge
       co_await client.delete_acls(acls, guard);
     }
   }
-  const auto brokers = client.metadata().brokers;
-  auto confirming =
-      for_each(brokers, [&](const auto& broker) { return await_acls(client, broker.first, targets, denies); });
+  auto confirming = await_propagation(client, "the change of the fence's ACLs",
+                                      [&](std::int32_t node) { return is_applied_at(client, node, targets, denies); });
   co_await confirming;
 }
 
