@@ -63,18 +63,21 @@ Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::op
 
 }  // namespace
 
+Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial) {
+  const auto key = key_at(route, former);
+  const Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial};
+  co_return co_await route.clusters.positions.put(key, departure);
+}
+
 // An instance at the former source must stop before its last position counts. It looks for a departure every few
 // seconds.
 Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former) {
-  auto& clusters = route.clusters;
-  const PositionKey key{route.to.topic, former.cluster_id, {former.name, route.from.partition}};
-  const Departure departure{clusters.source.metadata().cluster_id, former.id, choice.serial};
-  const bool is_announced = co_await clusters.positions.put(key, departure);
+  const bool is_announced = co_await announce_departure(route, former, choice.serial);
   const auto& details = position.commit.details;
   if (!is_announced || (details && details->is_clean) ||
       (former.cutover && position.commit.position >= *former.cutover))
     co_return position;
-  co_await clusters.scheduler.sleep(12s);
+  co_await route.clusters.scheduler.sleep(12s);
   choice = co_await find_position(route);
   if (!choice.position || !choice.position->source) throw RetriableError("the position has changed meanwhile");
   co_return *choice.position;

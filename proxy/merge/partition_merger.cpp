@@ -9,6 +9,7 @@
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/merge/groups.hpp"
 #include "proxy/merge/recognition.hpp"
+#include "proxy/merge/refusals.hpp"
 #include "proxy/merge/takeover.hpp"
 
 namespace proxy {
@@ -18,28 +19,6 @@ using namespace std::chrono_literals;
 using kafka::Code;
 using kafka::Freshness;
 using kafka::OffsetSpec;
-
-bool is_too_large(const kafka::Error& error) {
-  return error.code() == Code::message_too_large || error.code() == Code::record_list_too_large;
-}
-
-bool is_about_records(const kafka::Error& error) {
-  return error.code() == Code::invalid_record || error.code() == Code::invalid_timestamp ||
-         error.code() == Code::corrupt_message;
-}
-
-// What the operator can do about a batch that the destination refuses.
-const char* remedy_for(const kafka::Error& refusal) {
-  if (is_too_large(refusal)) return ". Raise max.message.bytes or segment.bytes of the topic there";
-  switch (refusal.code()) {
-    case Code::invalid_timestamp:
-      return ". Raise message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic there";
-    case Code::invalid_record:
-      return ". A compacted topic refuses records without a key; for other causes see the proxy's log";
-    case Code::corrupt_message: return ". Check the source's log with kafka-dump-log.sh";
-    default: return "";
-  }
-}
 
 Finding joining_would_help(const MergeClusters& clusters) {
   return {&merge_found::small_batches,
@@ -422,6 +401,10 @@ Async<> PartitionMerger::await_commits() {
     require_permission_to_write();
     if (!is_announced_ && writer_.may_send()) {
       co_await store_position();
+      // A merge from another cluster stores its departure and then reads this position. So one of the two sees the
+      // other.
+      co_await clusters_.positions.refresh();
+      require_permission_to_write();
       is_announced_ = co_await is_open_at_group(route_, current_details());
     }
     if (is_announced_ && writer_.may_send()) co_return;
@@ -510,8 +493,7 @@ Async<> PartitionMerger::look_after() {
     if (!batches_) continue;
     try {
       co_await clusters_.positions.refresh();
-      if (const auto group = position_copy_.notice_other_group())
-        note_doubt(fmt::format("another merge copies the partition in the group {}: stop one of the two", *group));
+      if (const auto rival = position_copy_.notice_rival()) note_doubt(*rival);
       if (clusters_.context().lease()) co_await store_position();
       co_await look_for_late_batches();
     } catch (const std::runtime_error& error) {

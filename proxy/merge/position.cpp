@@ -41,6 +41,10 @@ void complete(MergeCommit& commit, const std::vector<MergeCommit>& stored) {
 
 }  // namespace
 
+PositionKey key_at(const MergeRoute& route, const FormerTopic& source) {
+  return {route.to.topic, source.cluster_id, {source.name, route.from.partition}};
+}
+
 PositionChoice choose_position(const PositionFacts& facts) {
   std::vector<Position> known;
   auto commits = facts.former_groups;
@@ -65,7 +69,10 @@ PositionChoice choose_position(const PositionFacts& facts) {
     return choice;
   }
   if (known.empty() && facts.departure) return {.departure = facts.departure};
-  if (known.empty()) return {.is_recreated = facts.own || !facts.stored.empty()};
+  if (known.empty())
+    return {.is_recreated = facts.own || !facts.stored.empty(),
+            .serial = facts.former_source ? facts.former_serial + 1 : 0,
+            .former_source = facts.former_source};
 
   // A commit without marks is from release 0.3 or 0.4, which can move the position back without raising the serial. The
   // copy at the destination would then win with its higher offset and skip records, so it is ignored.
@@ -96,11 +103,12 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
       former_topic(clusters.destination_moves.record_of(route.to.topic, facts.destination_id), route.to.partition);
   if (const auto former = facts.former_destination)
     facts.former_groups = co_await read_former_commits(route, former->cluster_id, former->name);
-  std::vector keys{route.key()};
-  if (const auto& former = facts.former_source)
-    keys.push_back({route.to.topic, former->cluster_id, {former->name, route.from.partition}});
-  for (const auto& key : keys)
-    if (const auto stored = clusters.positions.find(key)) facts.stored.push_back(parse_commit(stored->commit));
+  if (const auto stored = clusters.positions.find(route.key())) facts.stored.push_back(parse_commit(stored->commit));
+  if (const auto stored =
+          facts.former_source ? clusters.positions.find(key_at(route, *facts.former_source)) : std::nullopt) {
+    facts.stored.push_back(parse_commit(stored->commit));
+    facts.former_serial = Position{facts.stored.back()}.serial();
+  }
   facts.departure = departure_of(route, -1);
   co_return choose_position(facts);
 }

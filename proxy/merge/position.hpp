@@ -14,6 +14,9 @@ struct FormerTopic {
   bool is_drained = false;              // a promotion has fenced it, so it has nothing beyond the cutover
 };
 
+// Of the partition's position while it was merged from that former source.
+PositionKey key_at(const MergeRoute& route, const FormerTopic& source);
+
 struct Position {
   enum class Place { group, destination };
 
@@ -33,14 +36,16 @@ struct PositionFacts {
   std::vector<MergeCommit> former_groups = {};
   std::vector<MergeCommit> stored = {};     // at the destination
   std::optional<Departure> departure = {};  // from this source topic
+  std::int64_t former_serial = 0;           // of the former source's stored position, even if that is for other topics
 };
 
 struct PositionChoice {
   std::optional<Position> position = {};
-  bool is_recreated = false;                // there is none, because a topic is not the one that it was taken for
-  std::int64_t serial = 0;                  // the CommitDetails::serial for the new owner's commits
-  std::optional<Position> replaced = {};    // by an operator's commit
-  std::optional<Departure> departure = {};  // the partition must not continue here
+  bool is_recreated = false;                      // there is none, because a topic is not the one that it was taken for
+  std::int64_t serial = 0;                        // the CommitDetails::serial for the new owner's commits
+  std::optional<Position> replaced = {};          // by an operator's commit
+  std::optional<Departure> departure = {};        // the partition must not continue here
+  std::optional<FormerTopic> former_source = {};  // if there is no position: a merge may be about to begin there too
 };
 
 // An operator's commit wins. Otherwise the highest serial does, then a position for the present topics over one from

@@ -1,8 +1,17 @@
 #include "proxy/merge/position_copy.hpp"
 
+#include <fmt/format.h>
+
 #include "config/patterns.hpp"
 
 namespace proxy {
+namespace {
+
+bool is_for_other_source_topic(const MergeRoute& route, const StoredPosition& stored) {
+  return stored.destination_id == route.settings.destination_id && !parse_commit(stored.commit).is_for(route.settings);
+}
+
+}  // namespace
 
 Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings) {
   auto& clusters = route_.clusters;
@@ -16,14 +25,23 @@ Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFind
   stored_ = std::move(text);
 }
 
-std::optional<std::string> PositionCopy::notice_other_group() {
+std::optional<std::string> PositionCopy::notice_rival() {
   const auto& clusters = route_.clusters;
   const auto stored = clusters.positions.find(route_.key());
-  if (!stored || stored->group == clusters.group || stored_.empty() || !clusters.positions.refusal().empty())
-    return std::nullopt;
+  if (!stored || stored_.empty() || !clusters.positions.refusal().empty()) return std::nullopt;
+  if (is_for_other_source_topic(route_, *stored)) {
+    stored_.clear();
+    // After the source topic was recreated, one late write of the former owner looks the same.
+    if (++other_topic_sightings_ != 2) return std::nullopt;
+    return fmt::format(
+        "another source cluster has the id {} too, and is merged into the same topic, which can also skip records: "
+        "merge the two into different topics",
+        clusters.source.metadata().cluster_id);
+  }
+  if (stored->group == clusters.group) return std::nullopt;
   stored_.clear();
   if (std::exchange(other_group_, stored->group) == stored->group) return std::nullopt;
-  return stored->group;
+  return fmt::format("another merge copies the partition in the group {}: stop one of the two", stored->group);
 }
 
 }  // namespace proxy

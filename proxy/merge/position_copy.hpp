@@ -10,14 +10,16 @@ class PositionCopy {
 
   // Skips the write if nothing has changed, unless the destination refuses access to the positions topic.
   Async<> store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings);
-  // The group of another merge that has replaced the copy, as last read, unless that was reported before. Merges that
-  // begin together do not see each other's positions at their takeover.
-  std::optional<std::string> notice_other_group();
+  // Describes another merge that has replaced the copy, as last read, unless that was reported before. Merges that
+  // begin together do not see each other's positions at their takeover, and two clusters with one id pass for one
+  // source.
+  std::optional<std::string> notice_rival();
 
  private:
   const MergeRoute& route_;
   std::string stored_;       // as the destination has it, or has refused it
   std::string other_group_;  // that was last seen to store it too
+  std::uint64_t other_topic_sightings_ = 0;
 };
 
 }  // namespace proxy

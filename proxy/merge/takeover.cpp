@@ -104,6 +104,11 @@ Async<> require_first_start(const MergeRoute& route, LogPair logs, config::Start
 Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t first_listed) {
   co_await require_no_other_merge(route);
   auto choice = co_await find_position(route);
+  if (choice.former_source) {
+    // A merge from there that has begun before the departure has stored a position, which the second look finds.
+    co_await announce_departure(route, *choice.former_source, choice.serial);
+    choice = co_await find_position(route);
+  }
   if (choice.departure) throw source_has_moved(route, *choice.departure);
   auto position = choice.position;
   if (position && position->source) position = co_await await_departure(route, choice, *position, *position->source);

@@ -72,7 +72,8 @@ class Instance {
     try {
       co_await connect();
       start_engine();
-      group_ = &world_.groups[{clients_.source.metadata().cluster_id, group_name_}];
+      // A cluster's id changes when it is rebuilt, and two clusters can have the same one.
+      group_ = &world_.groups[{route_.from->options().name + clients_.source.metadata().cluster_id, group_name_}];
       membership_ = take_part();
       if (!is_once_) co_return;
       outcome = co_await engine_->copy_once();

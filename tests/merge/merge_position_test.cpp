@@ -123,6 +123,23 @@ TEST_CASE("a merge goes on after its source is promoted, and after the way back"
   CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
 }
 
+TEST_CASE("a merge from the former source stops if the new one has begun without a position") {
+  Moving pair;
+  const bool was_merged = GENERATE(true, false);
+  if (was_merged) REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.a));
+  if (was_merged) pair.b.delete_topic("orders");
+  pair.b.create_topic("orders", 1, 1);
+  const auto old_route = pair.forth;
+  pair.aim(pair.c, pair.b);
+  pair.start_merge();
+  pair.run_for(GENERATE(0ms, 10ms, 20ms, 50ms, 10'000ms));
+  const auto forgotten = start_mirror(pair, old_route);
+  pair.run_for(1min);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
+  CHECK(codes_of(forgotten->status().findings).contains("source_moved"));
+}
+
 TEST_CASE("a merge goes on after the merged topic is promoted") {
   Moving pair;
   pair.start_merge();
@@ -222,6 +239,21 @@ TEST_CASE("merges that begin together in two groups are in doubt") {
   pair.run_for(1min);
   REQUIRE(pair.b.log_end(orders) == 20);
   CHECK(pair.merge_status().topics.at(0).doubts() > 0);
+}
+
+TEST_CASE("merges of two clusters with one id into one topic are in doubt") {
+  Merging pair;
+  auto& clone = pair.add({.name = "clone", .id = pair.a.id()});
+  pair.create_orders();
+  clone.create_topic("orders", 1, 1);
+  pair.write_batches(clone, orders, 3);
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  const auto other = start_mirror(pair, merge_route(pair, clone, pair.b));
+  pair.run_for(1min);
+  CHECK(pair.has_logged("another source cluster has the id"));
+  CHECK(pair.mirror->status().total.doubts == 1);
+  CHECK(other->status().total.doubts == 1);
 }
 
 TEST_CASE("what an unclean election has lost is copied again, although another producer has refilled the log") {

@@ -303,19 +303,22 @@ class MergeRun {
   }
 
   // Runs `merge --once`. A partition can have merged records but no position after a promotion or failover combined
-  // with a second event, or after a request in flight has reached a recreated topic of Kafka 3.9. Only then may the
-  // merge stop. The test then commits an offset, as the error advises, and retries.
+  // with a second event, or after a request in flight has reached a recreated topic of Kafka 3.9. One that had not
+  // begun when the destination moved cannot tell its twin's records from its own. Only then may the merge stop. The
+  // test then commits an offset, as the error advises, and retries.
   bool copy_rest(const Source& source) {
     const auto earlier_lines = std::ssize(world_.log());
     if (world_.copy_once(in_some_form(source.route)) == 0) return true;
     const bool has_moved = has(Event::destination_moves) || has(Event::source_moves);
-    if (!(has_moved && events_.size() > 1) && !has(Event::destination_recreated)) return false;
+    const bool may_lack_position = (has_moved && events_.size() > 1) || has(Event::destination_recreated);
+    if (!may_lack_position && not_begun_.empty()) return false;
     count("followed remedy");
     for_each_partition([&](Cluster& cluster, const TopicPartition& partition) {
       const auto asks = [&](const std::string& line) {
         return line.find(to_string(partition) + ": the partition has no position") != std::string::npos;
       };
-      if (&cluster == source.route.from && std::any_of(world_.log().begin() + earlier_lines, world_.log().end(), asks))
+      if (&cluster == source.route.from && (may_lack_position || not_begun_.contains({&cluster, partition})) &&
+          std::any_of(world_.log().begin() + earlier_lines, world_.log().end(), asks))
         cluster.commit(group(), partition, 0);
     });
     return world_.copy_once(in_some_form(source.route)) == 0;
@@ -375,7 +378,11 @@ class MergeRun {
   }
 
   void move_destination() {
-    destination_ = &move(*destination_);
+    auto& moved = move(*destination_);
+    for_each_partition([&](const Cluster& cluster, const TopicPartition& partition) {
+      if (cluster.committed(group(), partition) < 0) not_begun_.emplace(&cluster, partition);
+    });
+    destination_ = &moved;
     for (auto& source : sources_) {
       forgotten_.push_back(std::move(source.instances[0]));
       source.instances = {};
@@ -490,8 +497,9 @@ class MergeRun {
   kafka::Configs configs_{{"min.insync.replicas", "2"}};  // of the merged topic
   std::vector<Source> sources_;
   std::vector<std::unique_ptr<MirrorProcess>> forgotten_;
-  std::map<int, Event> events_;  // by step
-  int damaged_runs_ = 0;         // how many more series of pipelined requests are to lose or swap a batch
+  std::set<std::pair<const Cluster*, TopicPartition>> not_begun_;  // when the destination moved
+  std::map<int, Event> events_;                                    // by step
+  int damaged_runs_ = 0;  // how many more series of pipelined requests are to lose or swap a batch
   std::map<std::pair<std::int32_t, std::string>, int>
       deleted_;                                     // records that a source has deleted, by merged partition and key
   std::map<std::int64_t, std::int32_t> sequences_;  // by producer
