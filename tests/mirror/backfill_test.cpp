@@ -154,6 +154,11 @@ TEST_CASE("a backfill whose only replica is down is stuck, and names the remedy"
   pair.run_for(12min);
   CHECK(pair.mirror->status().stuck_backfills == Codes{"orders"});
   CHECK_THAT(pair.status(pair.forth).text, mentions("--election-type unclean"));
+  pair.mirror->faults->decide = [](const config::HostPort&, std::string_view api) {
+    return api == "Metadata" ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  CHECK_FALSE(pair.run_until([&] { return pair.mirror->status().stuck_backfills.empty(); }, 1min));
+  pair.mirror->faults->decide = nullptr;
   pair.b.start_broker(only);
   pair.check_finished();
   pair.run_for(20s);

@@ -103,6 +103,8 @@ Async<> BackfillWatch::watch(std::string copy, TopicRecord record) {
       }
   } catch (const kafka::Error& error) {
     log::debug(error.what(), {{"topic", copy}});
+    // Without metadata nothing is known of the copy, so it stays stuck if it was.
+    if (topic.partitions() == 0 && error.code() != kafka::Code::unknown_topic_or_partition) co_return;
   }
   if (topic.id != record.destination_topic_id) {
     stuck_.erase(copy);
