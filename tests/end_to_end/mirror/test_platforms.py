@@ -153,7 +153,8 @@ class Platforms(unittest.TestCase):
         self.addCleanup(kfake.kill)
         address = wait_until(lambda: kfake.log().endswith("\n") and kfake.log().strip(), _TIMEOUT, "kfake")
         self.destination = types.SimpleNamespace(bootstrap=[address])
-        self.compare("kfake", _NO_MARKERS, {"plain", "late"})
+        # It accepts a reassignment, and ignores it.
+        self.compare("kfake", _NO_MARKERS | {"backfill": "fails"}, {"plain", "late"})
 
     def test_check_removes_the_topic_after_ctrl_c(self):
         self.imitate(imitations.ConfluentCloud())  # its ignored setting keeps the trial waiting
