@@ -33,8 +33,8 @@ void judge_partitions(const assessment::Facts& facts, const ClusterSurvey& clust
   }
   refuse(report, found::under_replicated, under_replicated, fmt::format("under-replicated at the {}", where),
          "Wait for its replicas");
-  refuse(report, found::epoch_limit, old,
-         fmt::format("the leader epoch at the {} is too high to be translated", where));
+  refuse(report, found::epoch_limit, old, fmt::format("the leader epoch at the {} is too high to be translated", where),
+         "Exclude its topic from the switch, or move its records to a new topic");
 }
 
 void judge_topics(const assessment::Facts& facts, const SwitchSurvey& survey, cutover::Report& report) {
