@@ -179,6 +179,12 @@ def quota(cluster: Cluster, client_id: str, key: str, value: float) -> Iterator[
         alter({"key": key, "remove": True})
 
 
+def take_producer_id(cluster: Cluster) -> int:
+    name = str(uuid.uuid4())
+    request = {"transactional_id": name, "transaction_timeout_ms": 60_000}
+    return int(_call_for_key(cluster, name, "InitProducerId", 1, request, _TRANSACTION_KEY)["producer_id"])
+
+
 @contextlib.contextmanager
 def transaction(cluster: Cluster, topic: str, commits: bool = True) -> Iterator[Message]:
     """Keeps a transaction open on partition 0 inside the block, and then waits for its marker.

@@ -11,7 +11,7 @@ import os
 import pathlib
 import unittest
 
-from tests.end_to_end import client_programs, kafka
+from tests.end_to_end import admin, client_programs, kafka
 from tests.end_to_end.proxy import client_table
 from tests.end_to_end.collisions import IS_LONG, Proxy, check_built
 from tests.end_to_end.topic_reader import read_batches
@@ -77,6 +77,8 @@ class Matrix:
     @classmethod
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(kafka.Cluster(cls.version, nodes=cls.nodes, log_requests=True))
+        # Each new producer of @platformatic/kafka claims to be producer 0, and would fence one that is.
+        assert admin.take_producer_id(cls.cluster) == 0
         copies = min(cls.nodes, 3)
         source = Source("eu", "MkU3OEVBNTcwNTJENDM2Qg")
         cls.proxy = cls.enterClassContext(Proxy([source], cls.cluster, "__mirror_state", replication_factor=copies))

@@ -78,7 +78,9 @@ async function committedOffsets(admin, groupId) {
 const admin = kafka.admin();
 await admin.connect();
 const topic = {topic: task.name, numPartitions: task.partitions, replicationFactor: task.replication};
-await admin.createTopics({topics: [topic], waitForLeaders: true});
+// `waitForLeaders` fails if the broker does not know the topic yet.
+await admin.createTopics({topics: [topic], waitForLeaders: false});
+while (!(await admin.listTopics()).includes(task.name)) await new Promise((resolve) => setTimeout(resolve, 50));
 const plain = await newProducer();
 result.plain = [];
 for (const part of plainRecords()) result.plain.push(await send(plain, part));
