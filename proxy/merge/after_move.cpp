@@ -102,6 +102,11 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
     co_await search(route, logs, evidence, source_end, takeover);
   }
+  // A search from this mark on meets only batches with a merge's IDs.
+  if (const auto end = mirrored_end(route); position.destination && takeover.details.marks.back().offset < end) {
+    add_mark(takeover.details.marks, {takeover.position, end});
+    takeover.details.offset = std::max(takeover.details.offset, end);
+  }
   if (was_clean && !has_lost && takeover.recognized == 0) takeover.doubt.clear();
   // A position lags behind what was sent, so it does not show all that a failover has cut off.
   if (position.source && position.source->cutover && !position.source->is_drained && !was_clean) {

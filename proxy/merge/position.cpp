@@ -113,6 +113,12 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   co_return choose_position(facts);
 }
 
+std::int64_t mirrored_end(const MergeRoute& route) {
+  const auto record = route.clusters.destination_moves.record_of(route.to.topic, route.settings.destination_id);
+  const auto former = former_topic(record, route.to.partition);
+  return former ? former->cutover.value_or(0) : 0;
+}
+
 std::int64_t surviving_position(const Position& position) {
   auto offset = position.commit.position;
   if (position.source) offset = std::min(offset, position.source->cutover.value_or(offset));

@@ -54,6 +54,9 @@ PositionChoice choose_position(const PositionFacts& facts);
 
 Async<PositionChoice> find_position(const MergeRoute& route);
 
+// As last read: the offset below which a mirror has written the destination's partition, with its own producer IDs.
+std::int64_t mirrored_end(const MergeRoute& route);
+
 // How much of a position is left if a side has failed over since.
 std::int64_t surviving_position(const Position& position);
 

@@ -153,6 +153,7 @@ Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks mark
     if (mark.epoch < 0 || mark.epoch >= destination.leader.epoch) co_return index;
     const auto kept = co_await destination.log.epoch_end(destination.leader, mark.epoch);
     if (kept.offset < 0 || (kept.epoch == mark.epoch && kept.offset >= mark.offset)) co_return index;
+    end = std::min(end, kept.offset);  // the rest was written since, which matters for a mark without an epoch
   }
   co_return std::nullopt;
 }

@@ -275,6 +275,28 @@ TEST_CASE("what an unclean election has lost is copied again, although another p
   CHECK(pair.findings() == Codes{"destination_truncated"});
 }
 
+TEST_CASE("an unclean election soon after the destination has moved loses nothing, and duplicates only with a doubt") {
+  Moving pair;
+  pair.write_batches(pair.a, orders, 100);
+  REQUIRE(pair.merge_once() == 0);
+  pair.fill(pair.b, orders, 10);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.b));
+  const auto cutover = pair.c.log_end(orders);
+  pair.aim(pair.a, pair.c);
+  pair.write_batches(pair.a, orders, 20);
+  REQUIRE(pair.merge_once() == 0);
+  const bool loses_mirrored = GENERATE(false, true);
+  pair.c.elect_unclean(orders, loses_mirrored ? cutover - 45 : cutover + 1);
+  pair.fill(pair.c, orders, 150);
+  REQUIRE(pair.merge_once() == 0);
+  const auto counts = pair.verify_merge().at(0).counts;
+  CHECK(counts.missing == 0);
+  const auto keys = merged_keys(pair.c, orders);
+  CHECK(counts.doubled == keys.size() - std::set(keys.begin(), keys.end()).size());
+  CHECK((loses_mirrored || counts.doubled == 0));
+  CHECK((pair.merge_status().topics.at(0).doubts() > 0) == loses_mirrored);
+}
+
 TEST_CASE("a merge refuses a running application's group, and warns before it takes over a stopped one's") {
   Merging pair;
   pair.create_orders();

@@ -421,8 +421,10 @@ class MergeRun {
     damaged_runs_ = 0;
     if (has(Event::quota)) world_.run_for(10min);
     for (auto& source : sources_) source.instances = {};
-    for (const auto& source : sources_)
-      if (!copy_rest(source)) return "the last run fails";
+    // A throttled run can still trickle in after `--once` has ended. The next run looks for that.
+    for (int runs = has(Event::quota) ? 2 : 1; runs > 0; --runs)
+      for (const auto& source : sources_)
+        if (!copy_rest(source)) return "the last run fails";
     const bool has_doubted = has_logged({"records may be stored twice"});
     const bool is_hard = handicap_ != Handicap::none || has(Event::gateway) || has(Event::quota) ||
                          has(Event::source_moves) || has(Event::destination_moves) ||
