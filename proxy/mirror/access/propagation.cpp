@@ -8,26 +8,29 @@ namespace {
 using namespace std::chrono_literals;
 
 // A broker that is down catches up before it serves clients again, so it need not be waited for. A request without a
-// response does not show that it is down: the cluster must have dropped it, or it must stay silent until the deadline.
+// response does not show that it is down: the cluster must have dropped it, or it must respond to none of several.
 Async<bool> await_broker(kafka::Client& client, std::int32_t node,
                          const std::function<Async<bool>(std::int32_t)>& is_applied) {
   auto& scheduler = client.scheduler();
   const auto deadline = scheduler.now() + 5s;
-  for (auto pause = 20ms;; pause = std::min(2 * pause, 1000ms)) {
-    bool is_silent = false;
+  int failures = 0;
+  auto pause = 20ms;
+  for (int requests = 1;; ++requests) {
+    const auto earlier_failures = failures;
     try {
       const bool has_change = co_await is_applied(node);
       if (has_change) co_return true;
     } catch (const kafka::Error& error) {
       if (error.code() != kafka::Code::no_response) throw;
-      is_silent = true;
+      ++failures;
     }
-    if (scheduler.now() >= deadline) co_return is_silent;
-    if (is_silent) {
+    if (failures > earlier_failures) {
       co_await client.refresh_metadata();
       if (!client.metadata().brokers.contains(node)) co_return true;
     }
+    if (requests > 1 && scheduler.now() >= deadline) co_return failures == requests;
     co_await scheduler.sleep(pause);
+    pause = std::min(2 * pause, 1000ms);
   }
 }
 
