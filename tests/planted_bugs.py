@@ -93,7 +93,7 @@ MERGE_BUGS = [
         "stored.content == sent.content &&"),
     Bug("no wait for late batches", "proxy/merge/recognition.cpp", "has_waited && !has_found", "true"),
     Bug("a position only in the group", "proxy/merge/position.cpp", "commit : facts.stored)", "commit : commits)"),
-    Bug("offsets without their epoch", "proxy/merge/takeover.cpp", "if (mark.epoch < 0 || ", "if (true || "),
+    Bug("offsets without their epoch", "proxy/merge/takeover.cpp", "if (mark.epoch >= 0 && ", "if (false && "),
     Bug("a run that is not checked", "proxy/merge/run_writer.cpp", "if (run.size() > 1) stored =",
         "stored.length = run.size(); if (false) stored ="),
 ]

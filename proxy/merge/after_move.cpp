@@ -61,12 +61,38 @@ Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::op
   takeover.doubt = result.doubt;
 }
 
-}  // namespace
-
+// False: the destination refuses to store it.
 Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial) {
   const auto key = key_at(route, former);
-  const Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial};
+  const Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial, former.generation};
   co_return co_await route.clusters.positions.put(key, departure);
+}
+
+// The leader epoch of the batch before `offset`, or -1 if the log ends earlier.
+Async<std::int32_t> epoch_before(LogView view, std::int64_t offset) {
+  std::int32_t found = -1;
+  for (auto epoch = view.leader.epoch; epoch >= 0; epoch = found - 1) {
+    const auto end = co_await view.log.epoch_end(view.leader, epoch);
+    if (end.offset < offset) break;
+    found = end.epoch;
+  }
+  co_return found;
+}
+
+// A search from this mark on meets only batches with a merge's IDs, and its epoch shows a later truncation.
+Async<> mark_cutover(LogView destination, std::int64_t cutover, Takeover& takeover) {
+  const auto epoch = co_await epoch_before(destination, cutover);
+  add_mark(takeover.details.marks, {takeover.position, cutover, epoch});
+  takeover.details.offset = std::max(takeover.details.offset, cutover);
+}
+
+}  // namespace
+
+// A merge from there stores its position before it reads the departures, so one of the two sees the other.
+Async<> leave_former_source(const MergeRoute& route, LeftSource left) {
+  co_await announce_departure(route, left.topic, left.serial);
+  const auto choice = co_await find_position(route);
+  if (choice.position) throw RetriableError("a merge from the former source has begun meanwhile");
 }
 
 // An instance at the former source must stop before its last position counts. It looks for a departure every few
@@ -102,11 +128,9 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
     co_await search(route, logs, evidence, source_end, takeover);
   }
-  // A search from this mark on meets only batches with a merge's IDs.
-  if (const auto end = mirrored_end(route); position.destination && takeover.details.marks.back().offset < end) {
-    add_mark(takeover.details.marks, {takeover.position, end});
-    takeover.details.offset = std::max(takeover.details.offset, end);
-  }
+  if (const auto cutover = position.destination ? mirrored_end(route) : 0;
+      cutover > 0 && takeover.details.marks.back().offset <= cutover)
+    co_await mark_cutover(logs.destination, cutover, takeover);
   if (was_clean && !has_lost && takeover.recognized == 0) takeover.doubt.clear();
   // A position lags behind what was sent, so it does not show all that a failover has cut off.
   if (position.source && position.source->cutover && !position.source->is_drained && !was_clean) {

@@ -4,8 +4,8 @@
 // The part of a takeover for a position that was taken before the source or the destination moved.
 namespace proxy {
 
-// Stops the instances that merge from the former source. False: the destination refuses to store that.
-Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial);
+// Stops merges from the former source for a partition that has no position. Throws RetriableError if one has begun.
+Async<> leave_former_source(const MergeRoute& route, LeftSource left);
 
 // Returns the position once no instance merges from the former source any more.
 Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former);

@@ -403,8 +403,7 @@ Async<> PartitionMerger::await_commits() {
     require_permission_to_write();
     if (!is_announced_ && writer_.may_send()) {
       co_await store_position();
-      // A merge from another cluster stores its departure and then reads this position. So one of the two sees the
-      // other.
+      // For a departure that was stored meanwhile: see leave_former_source().
       co_await clusters_.positions.refresh();
       require_permission_to_write();
       is_announced_ = co_await is_open_at_group(route_, current_details());

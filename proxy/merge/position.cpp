@@ -12,6 +12,7 @@ std::optional<FormerTopic> former_topic(const std::optional<TopicRecord>& record
   FormerTopic former{record->source_cluster_id, record->source_topic, record->source_topic_id, std::nullopt};
   if (record->is_promoted() && record->is_sealed()) former.cutover = offset_of(record->cutover.offsets, partition);
   former.is_drained = record->unfenced.has_value();
+  former.generation = record->generation;
   return former;
 }
 
@@ -37,6 +38,12 @@ void complete(MergeCommit& commit, const std::vector<MergeCommit>& stored) {
       if (mark.position <= commit.position && mark.offset <= details.offset) details.marks.push_back(mark);
     add_mark(details.marks, {commit.position, details.offset});
   }
+}
+
+// Whether the topic has moved here from `former` after the departure. If it has moved back there instead, its record
+// here still tells of the earlier promotion, and has the lower generation.
+bool has_returned(const FormerTopic& former, const Departure& departure, const mapping::TopicId& source_id) {
+  return former.cutover && (departure.topic_id != source_id || former.generation >= departure.generation);
 }
 
 }  // namespace
@@ -68,11 +75,12 @@ PositionChoice choose_position(const PositionFacts& facts) {
     if (!known.empty()) choice.replaced = *std::ranges::max_element(known, {}, rank);
     return choice;
   }
-  if (known.empty() && facts.departure) return {.departure = facts.departure};
-  if (known.empty())
-    return {.is_recreated = facts.own || !facts.stored.empty(),
-            .serial = facts.former_source ? facts.former_serial + 1 : 0,
-            .former_source = facts.former_source};
+  if (known.empty() && facts.last_serial < departed_at) return {.departure = facts.departure};
+  if (known.empty()) {
+    PositionChoice choice{.is_recreated = facts.own || !facts.stored.empty(), .serial = departed_at};
+    if (facts.former_source) choice.left = {*facts.former_source, facts.former_serial + 1};
+    return choice;
+  }
 
   // A commit without marks is from release 0.3 or 0.4, which can move the position back without raising the serial. The
   // copy at the destination would then win with its higher offset and skip records, so it is ignored.
@@ -82,8 +90,9 @@ PositionChoice choose_position(const PositionFacts& facts) {
     });
   const auto& chosen = *std::ranges::max_element(known, {}, rank);
   // A departure says that the partition is merged from another cluster now. It may continue here only at a position
-  // from the former source once this topic is promoted, or at one whose serial has reached the departure's.
-  if (chosen.source ? !chosen.source->cutover && facts.departure : chosen.serial() < departed_at)
+  // from the former source once the topic has returned, or at one whose serial has reached the departure's.
+  if (chosen.source ? facts.departure && !has_returned(*chosen.source, *facts.departure, facts.source_id)
+                    : chosen.serial() < departed_at)
     return {.departure = facts.departure};
   return {chosen, false, chosen.source || chosen.destination ? highest + 1 : highest};
 }
@@ -104,6 +113,8 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   if (const auto former = facts.former_destination)
     facts.former_groups = co_await read_former_commits(route, former->cluster_id, former->name);
   if (const auto stored = clusters.positions.find(route.key())) facts.stored.push_back(parse_commit(stored->commit));
+  if (!facts.stored.empty()) facts.last_serial = Position{facts.stored.front()}.serial();
+  if (facts.own) facts.last_serial = std::max(facts.last_serial, Position{*facts.own}.serial());
   if (const auto stored =
           facts.former_source ? clusters.positions.find(key_at(route, *facts.former_source)) : std::nullopt) {
     facts.stored.push_back(parse_commit(stored->commit));

@@ -12,6 +12,7 @@ struct FormerTopic {
   mapping::TopicId id;
   std::optional<std::int64_t> cutover;  // up to where the partitions are equal. Nothing: it is still a copy
   bool is_drained = false;              // a promotion has fenced it, so it has nothing beyond the cutover
+  std::int64_t generation = 0;          // of the record that names it
 };
 
 // Of the partition's position while it was merged from that former source.
@@ -36,16 +37,23 @@ struct PositionFacts {
   std::vector<MergeCommit> former_groups = {};
   std::vector<MergeCommit> stored = {};     // at the destination
   std::optional<Departure> departure = {};  // from this source topic
-  std::int64_t former_serial = 0;           // of the former source's stored position, even if that is for other topics
+  // Of this source's and the former one's last positions, even if those are for other topics.
+  std::int64_t last_serial = 0, former_serial = 0;
+};
+
+// A former source from which a merge may be about to begin too, and the serial of the departure that stops it.
+struct LeftSource {
+  FormerTopic topic;
+  std::int64_t serial = 0;
 };
 
 struct PositionChoice {
   std::optional<Position> position = {};
-  bool is_recreated = false;                      // there is none, because a topic is not the one that it was taken for
-  std::int64_t serial = 0;                        // the CommitDetails::serial for the new owner's commits
-  std::optional<Position> replaced = {};          // by an operator's commit
-  std::optional<Departure> departure = {};        // the partition must not continue here
-  std::optional<FormerTopic> former_source = {};  // if there is no position: a merge may be about to begin there too
+  bool is_recreated = false;                // there is none, because a topic is not the one that it was taken for
+  std::int64_t serial = 0;                  // the CommitDetails::serial for the new owner's commits
+  std::optional<Position> replaced = {};    // by an operator's commit
+  std::optional<Departure> departure = {};  // the partition must not continue here
+  std::optional<LeftSource> left = {};      // only without a position
 };
 
 // An operator's commit wins. Otherwise the highest serial does, then a position for the present topics over one from

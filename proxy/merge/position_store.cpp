@@ -110,7 +110,9 @@ std::optional<Departure> PositionStore::departure(const PositionKey& key) const 
   const auto found = table_.values.find(text_of(key) + std::string(departure_suffix));
   if (found == table_.values.end()) return std::nullopt;
   return parse_value(found->first, found->second, [](const boost::json::value& json) {
-    return Departure{string_at(json, "cluster_id"), topic_id_at(json, "topic_id"), json.at("serial").as_int64()};
+    const auto* generation = json.as_object().if_contains("generation");
+    return Departure{string_at(json, "cluster_id"), topic_id_at(json, "topic_id"), json.at("serial").as_int64(),
+                     generation != nullptr ? generation->as_int64() : 0};
   });
 }
 
@@ -150,7 +152,8 @@ Async<bool> PositionStore::put(const PositionKey& key, const Departure& departur
   const boost::json::object json{{"version", positions_version},
                                  {"cluster_id", departure.cluster_id},
                                  {"topic_id", departure.topic_id.text()},
-                                 {"serial", departure.serial}};
+                                 {"serial", departure.serial},
+                                 {"generation", departure.generation}};
   return write(text_of(key) + std::string(departure_suffix), boost::json::serialize(json));
 }
 

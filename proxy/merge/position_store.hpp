@@ -31,8 +31,9 @@ struct StoredPosition {
 // The partition is merged from another cluster now.
 struct Departure {
   std::string cluster_id;
-  mapping::TopicId topic_id;  // of the topic that was left
-  std::int64_t serial = 0;    // with which the partition continues at `cluster_id`
+  mapping::TopicId topic_id;    // of the topic that was left
+  std::int64_t serial = 0;      // with which the partition continues at `cluster_id`
+  std::int64_t generation = 0;  // of the topic record at `cluster_id`
 };
 
 std::string serialize(const StoredPosition& position);

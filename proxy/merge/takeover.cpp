@@ -104,11 +104,6 @@ Async<> require_first_start(const MergeRoute& route, LogPair logs, config::Start
 Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t first_listed) {
   co_await require_no_other_merge(route);
   auto choice = co_await find_position(route);
-  if (choice.former_source) {
-    // A merge from there that has begun before the departure has stored a position, which the second look finds.
-    co_await announce_departure(route, *choice.former_source, choice.serial);
-    choice = co_await find_position(route);
-  }
   if (choice.departure) throw source_has_moved(route, *choice.departure);
   auto position = choice.position;
   if (position && position->source) position = co_await await_departure(route, choice, *position, *position->source);
@@ -130,6 +125,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
     if (choice.is_recreated || is_added) start = {};
     co_await require_first_start(route, logs, start);
     takeover.position = co_await start_offset(route, logs.source, start);
+    if (choice.left) co_await leave_former_source(route, *choice.left);
   }
   if (details.marks.empty()) details.marks = {{takeover.position, details.offset}};
 
@@ -149,11 +145,13 @@ Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks mark
   if (end < marks.back().offset) end = co_await log_end_offset(destination);
   for (auto index = marks.size(); index-- > 0;) {
     const auto& mark = marks[index];
-    if (mark.offset > end) continue;
-    if (mark.epoch < 0 || mark.epoch >= destination.leader.epoch) co_return index;
-    const auto kept = co_await destination.log.epoch_end(destination.leader, mark.epoch);
-    if (kept.offset < 0 || (kept.epoch == mark.epoch && kept.offset >= mark.offset)) co_return index;
-    end = std::min(end, kept.offset);  // the rest was written since, which matters for a mark without an epoch
+    if (mark.epoch >= 0 && mark.epoch < destination.leader.epoch) {
+      const auto kept = co_await destination.log.epoch_end(destination.leader, mark.epoch);
+      // The rest of the log was written after this mark, so it has nothing of the older marks either.
+      if (kept.offset >= 0) end = std::min(end, kept.offset);
+      if (kept.offset >= 0 && kept.epoch != mark.epoch) continue;
+    }
+    if (mark.offset <= end) co_return index;
   }
   co_return std::nullopt;
 }

@@ -140,6 +140,26 @@ TEST_CASE("a merge from the former source stops if the new one has begun without
   CHECK(codes_of(forgotten->status().findings).contains("source_moved"));
 }
 
+TEST_CASE("after its source has moved back, a merge runs only from there, also into a recreated topic") {
+  Moving pair;
+  for (const auto& [from, to] : {std::pair(&pair.a, &pair.c), std::pair(&pair.c, &pair.a)}) {
+    auto move = route(*from, *to);
+    move.config.groups.clear();
+    if (to == &pair.a) pair.expect(0, Verb::reverse, move);
+    REQUIRE(pair.copy_once(move) == 0);
+    pair.expect(0, Verb::promote, move);
+    pair.fill(*to, orders, 10);
+    pair.aim(*to, pair.b);
+    REQUIRE(pair.merge_once() == 0);
+  }
+  if (GENERATE(false, true)) pair.b.delete_topic("orders");
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
+  pair.aim(pair.c, pair.b);
+  CHECK(pair.merge_once() == 1);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
+}
+
 TEST_CASE("a merge goes on after the merged topic is promoted") {
   Moving pair;
   pair.start_merge();
@@ -283,11 +303,14 @@ TEST_CASE("an unclean election soon after the destination has moved loses nothin
   pair.expect(0, Verb::promote, pair.copy_to_c(pair.b));
   const auto cutover = pair.c.log_end(orders);
   pair.aim(pair.a, pair.c);
-  pair.write_batches(pair.a, orders, 20);
+  const auto later = GENERATE(0, 20);
+  pair.write_batches(pair.a, orders, later);
   REQUIRE(pair.merge_once() == 0);
   const bool loses_mirrored = GENERATE(false, true);
-  pair.c.elect_unclean(orders, loses_mirrored ? cutover - 45 : cutover + 1);
-  pair.fill(pair.c, orders, 150);
+  pair.c.elect_unclean(orders, loses_mirrored ? cutover - 45 : pair.c.log_end(orders) - later / 2);
+  // The log is refilled to the cutover, or beyond its former end.
+  const auto end = cutover + GENERATE(0, 100);
+  if (pair.c.log_end(orders) < end) pair.fill(pair.c, orders, static_cast<int>(end - pair.c.log_end(orders)));
   REQUIRE(pair.merge_once() == 0);
   const auto counts = pair.verify_merge().at(0).counts;
   CHECK(counts.missing == 0);
