@@ -98,7 +98,14 @@ class Connect:
 
     def wait_for_progress(self):
         wanted = {str(number) for number in range(self._written)}
-        self._deployment.wait(lambda: wanted <= set(self.copied()), f"Connect, whose log is in {self._directory}")
+        try:
+            self._deployment.wait(lambda: wanted <= set(self.copied()), "Connect to copy the lines")
+        except TimeoutError as error:
+            error.add_note(f"missing lines: {len(wanted - set(self.copied()))} of {len(wanted)}")
+            error.add_note(f"tasks: {self._request('?expand=status')}")
+            for worker in self._workers:
+                error.add_note("\n".join(re.findall(r".* (?:WARN|ERROR) .*", worker.log())[-30:]))
+            raise
 
     def finish_and_check(self, test, cluster):
         self._stopped.set()
