@@ -101,6 +101,9 @@ class ClassicMember final : public Consumer {
     const kafka::GroupProtocol protocol{"consumer", assignor_ == Assignor::eager ? "range" : "cooperative-sticky",
                                         memory::Subscription{ledger_.topic, owned()}.serialize()};
     const auto joined = co_await to_coordinator(wire::join_group_request(sender_, protocol));
+    // If the connection breaks and the member stalls before it can retry, the next generation forms without its
+    // knowing. That costs its partitions without any switch too.
+    if (!joined && !polls()) ledger_.excuse();
     if (!joined) co_return;
     if (joined->error() == Code::none || joined->error() == Code::member_id_required)
       sender_.member = {std::string((*joined)["MemberId"].text()),
