@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "codec/frame.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 #include "proxy/merge/recognition.hpp"
 
 namespace proxy {
@@ -79,6 +81,32 @@ Async<std::int32_t> epoch_before(LogView view, std::int64_t offset) {
   co_return found;
 }
 
+// Where the mirrored part of the log ends now. An unclean election since the move may have cut it, and other writers
+// may have refilled it: their batches lack the mirror's producer ID, and begin with a new leader epoch.
+Async<std::int64_t> surviving_cutover(const MergeRoute& route, LogView view, std::int64_t cutover,
+                                      std::int64_t mirrored_from) {
+  const auto memory = co_await route.clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+  const auto log_end = co_await log_end_offset(view);
+  for (cutover = std::min(cutover, log_end); cutover > std::max<std::int64_t>(mirrored_from, 0);) {
+    const kafka::FetchRequest request{cutover - 1, kafka::FetchMode::uncommitted, DestinationScan::usual_fetch_size};
+    kafka::Fetched fetched;
+    try {
+      fetched = co_await view.log.fetch(view.leader, request);
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable()) throw;
+    }
+    const auto batch = codec::take_batch(fetched.records);
+    if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) break;
+    const auto header = codec::load<codec::RecordBatchHeader>(batch);
+    const std::int32_t epoch = header.partition_leader_epoch;
+    if (header.base_offset >= cutover || OwnId::is_one(header.producer_id) || epoch <= 0) break;
+    const auto kept = co_await view.log.epoch_end(view.leader, epoch - 1);
+    if (kept.offset < 0 || kept.offset >= cutover) break;
+    cutover = kept.offset;
+  }
+  co_return cutover;
+}
+
 // A search from this mark on meets only batches with a merge's IDs, and its epoch shows a later truncation.
 Async<> mark_cutover(LogView destination, std::int64_t cutover, Takeover& takeover) {
   const auto epoch = co_await epoch_before(destination, cutover);
@@ -116,9 +144,12 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
   bool has_lost = false, may_have_sent = true;
   if (position.source) may_have_sent = co_await follow_source(logs.source, *position.source, takeover);
   if (takeover.details.marks.empty()) takeover.details.marks = {{takeover.position, takeover.details.offset}};
+  std::int64_t cutover = 0;
   if (position.destination) {
     if (!position.destination->cutover) throw RetriableError("the destination is not promoted yet");
-    has_lost = follow_destination(route, *position.destination->cutover, takeover);
+    cutover = co_await surviving_cutover(route, logs.destination, *position.destination->cutover,
+                                         position.destination->reversed_at);
+    has_lost = follow_destination(route, cutover, takeover);
   }
   // Release 0.4 does not update the position's copy at the destination, so that copy can say `clean` although such an
   // instance has sent more since. Only a clean commit in the group proves that nothing was sent after the position.
@@ -128,8 +159,7 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
     co_await search(route, logs, evidence, source_end, takeover);
   }
-  if (const auto cutover = position.destination ? mirrored_end(route) : 0;
-      cutover > 0 && takeover.details.marks.back().offset <= cutover)
+  if (cutover > 0 && takeover.details.marks.back().offset <= cutover)
     co_await mark_cutover(logs.destination, cutover, takeover);
   if (was_clean && !has_lost && takeover.recognized == 0) takeover.doubt.clear();
   // A position lags behind what was sent, so it does not show all that a failover has cut off.
@@ -148,8 +178,9 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
         {&merge_found::destination_truncated,
          Severity::warning,
          {},
-         fmt::format("the destination has lost merged records in its failover. They are copied again from offset {}",
-                     takeover.position)});
+         fmt::format(
+             "the destination has lost merged records in or after its move. They are copied again from offset {}",
+             takeover.position)});
   if (takeover.recognized > 0)
     takeover.findings.push_back(
         {&merge_found::position_inferred,

@@ -257,8 +257,8 @@ Async<> PartitionMerger::check_destination(LogView destination) {
   if (!can_search) co_return;
   rewound_from_ = rewound_from_.value_or(position);
   progress_.rewound(mark.position);
-  if (mark.offset < mirrored_end(route_))
-    note_doubt("the destination has lost records soon after its move, and the earlier ones have no IDs to search for");
+  if (precedes_move(route_, mark))
+    note_doubt("the destination has lost records soon after a move, and the earlier ones have other producer IDs");
   writer_.set_uncertain(true);
 }
 

@@ -12,6 +12,7 @@ std::optional<FormerTopic> former_topic(const std::optional<TopicRecord>& record
   FormerTopic former{record->source_cluster_id, record->source_topic, record->source_topic_id, std::nullopt};
   if (record->is_promoted() && record->is_sealed()) former.cutover = offset_of(record->cutover.offsets, partition);
   former.is_drained = record->unfenced.has_value();
+  former.reversed_at = offset_of(record->reversed_at.offsets, partition);
   former.generation = record->generation;
   return former;
 }
@@ -124,10 +125,14 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   co_return choose_position(facts);
 }
 
-std::int64_t mirrored_end(const MergeRoute& route) {
-  const auto record = route.clusters.destination_moves.record_of(route.to.topic, route.settings.destination_id);
-  const auto former = former_topic(record, route.to.partition);
-  return former ? former->cutover.value_or(0) : 0;
+bool precedes_move(const MergeRoute& route, const Mark& mark) {
+  const auto& clusters = route.clusters;
+  const auto source =
+      former_topic(clusters.source_moves.record_of(route.from.topic, route.settings.source_id), route.from.partition);
+  const auto destination = former_topic(
+      clusters.destination_moves.record_of(route.to.topic, route.settings.destination_id), route.to.partition);
+  return (source && mark.position < source->cutover.value_or(INT64_MAX)) ||
+         (destination && mark.offset < destination->cutover.value_or(0));
 }
 
 std::int64_t surviving_position(const Position& position) {

@@ -12,6 +12,7 @@ struct FormerTopic {
   mapping::TopicId id;
   std::optional<std::int64_t> cutover;  // up to where the partitions are equal. Nothing: it is still a copy
   bool is_drained = false;              // a promotion has fenced it, so it has nothing beyond the cutover
+  std::int64_t reversed_at = 0;         // the records before this offset are not a mirror's
   std::int64_t generation = 0;          // of the record that names it
 };
 
@@ -62,8 +63,9 @@ PositionChoice choose_position(const PositionFacts& facts);
 
 Async<PositionChoice> find_position(const MergeRoute& route);
 
-// As last read: the offset below which a mirror has written the destination's partition, with its own producer IDs.
-std::int64_t mirrored_end(const MergeRoute& route);
+// As last read: whether records from this mark on can have been merged before either side moved. A mirror replaces
+// producer IDs, so a search by ID does not find those.
+bool precedes_move(const MergeRoute& route, const Mark& mark);
 
 // How much of a position is left if a side has failed over since.
 std::int64_t surviving_position(const Position& position);

@@ -320,6 +320,34 @@ TEST_CASE("an unclean election soon after the destination has moved loses nothin
   CHECK((pair.merge_status().topics.at(0).doubts() > 0) == loses_mirrored);
 }
 
+TEST_CASE("what a moved destination has lost before the merge runs there is copied again") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  const auto move = pair.copy_to_c(pair.b);
+  const auto kept = pair.c.log_end(orders);
+  pair.write_batches(pair.a, orders, 30);
+  REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, move);
+  pair.c.elect_unclean(orders, kept);
+  pair.fill(pair.c, orders, GENERATE(10, 100));
+  pair.aim(pair.a, pair.c);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verify_merge().at(0).counts.differences() == 0);
+  CHECK(pair.has_logged("code=destination_truncated"));
+}
+
+TEST_CASE("an unclean election that sends a merge back to before its source has moved counts a doubt") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.a));
+  pair.aim(pair.c, pair.b);
+  REQUIRE(pair.merge_once() == 0);
+  pair.b.elect_unclean(orders, pair.b.log_end(orders) - 3);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verify_merge().at(0).counts.missing == 0);
+  CHECK(pair.merge_status().topics.at(0).doubts() > 0);
+}
+
 TEST_CASE("a merge refuses a running application's group, and warns before it takes over a stopped one's") {
   Merging pair;
   pair.create_orders();

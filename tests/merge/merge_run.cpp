@@ -304,7 +304,7 @@ class MergeRun {
 
   // Runs `merge --once`. A partition can have merged records but no position after a promotion or failover combined
   // with a second event, or after a request in flight has reached a recreated topic of Kafka 3.9. One that had not
-  // begun when the destination moved cannot tell its twin's records from its own. Only then may the merge stop. The
+  // begun when either side moved cannot tell its twin's records from its own. Only then may the merge stop. The
   // test then commits an offset, as the error advises, and retries.
   bool copy_rest(const Source& source) {
     const auto earlier_lines = std::ssize(world_.log());
@@ -373,6 +373,9 @@ class MergeRun {
   // One instance is forgotten at the old address.
   void move_source(Source& source) {
     auto& cluster = move(*source.route.from);
+    for (const auto& topic : topics_)
+      for (TopicPartition partition{topic, 0}; partition.partition < cluster.partitions(topic); ++partition.partition)
+        if (source.route.from->committed(group(), partition) < 0) not_begun_.emplace(&cluster, partition);
     forgotten_.push_back(std::move(source.instances[0]));
     source = {route_of(cluster, {8 + static_cast<std::uint32_t>(forgotten_.size())}, true)};
   }
@@ -499,7 +502,7 @@ class MergeRun {
   kafka::Configs configs_{{"min.insync.replicas", "2"}};  // of the merged topic
   std::vector<Source> sources_;
   std::vector<std::unique_ptr<MirrorProcess>> forgotten_;
-  std::set<std::pair<const Cluster*, TopicPartition>> not_begun_;  // when the destination moved
+  std::set<std::pair<const Cluster*, TopicPartition>> not_begun_;  // when either side moved
   std::map<int, Event> events_;                                    // by step
   int damaged_runs_ = 0;  // how many more series of pipelined requests are to lose or swap a batch
   std::map<std::pair<std::int32_t, std::string>, int>
