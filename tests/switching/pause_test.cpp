@@ -1,4 +1,5 @@
 // What happens while the clients are held, and what is left for afterwards.
+#include "tests/copy/pair.hpp"
 #include "tests/switching/expectations.hpp"
 
 namespace switch_simulation {

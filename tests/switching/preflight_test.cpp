@@ -1,5 +1,6 @@
 // What the preflight refuses, and that its remedies and overrides lead to a switch.
 #include "proxy/switching/journal/formats.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/memory/wire/group_messages.hpp"
 #include "tests/switching/client.hpp"
 #include "tests/switching/expectations.hpp"

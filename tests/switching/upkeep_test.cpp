@@ -1,5 +1,6 @@
 // What weeks leave behind at a standby, and what an ended deployment does.
 #include "proxy/switching/instance/standby_upkeep.hpp"
+#include "tests/copy/pair.hpp"
 #include "tests/switching/client.hpp"
 #include "tests/switching/expectations.hpp"
 
