@@ -81,11 +81,12 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
   const auto is_unheard = [this](const CarriedMember& member) {
     return member.is_static() && !heard_at_.contains(member.former_id) && !left_.contains(member.former_id);
   };
-  if (std::ranges::none_of(group.members, &CarriedMember::is_static)) co_return outcome;
   // The wait also keeps a static member carried while librdkafka sends the commits that were queued behind its join.
-  co_await scheduler_.sleep(2 * heartbeat_interval);
+  if (std::ranges::any_of(group.members, &CarriedMember::is_static)) co_await scheduler_.sleep(2 * heartbeat_interval);
+  // While the command was cut off, an instance may have given a member up, which has then joined anew.
+  const auto& given_up = journals_.state()->attempt.late_members;
   for (const auto& member : group.members)
-    if (is_unheard(member)) outcome.late.insert(member.former_id);
+    if (is_unheard(member) || given_up.contains(member.former_id)) outcome.late.insert(member.former_id);
   co_return outcome;
 }
 
