@@ -149,7 +149,7 @@ rest() {
   else
     # The release build has run the exhaustive tests, which take minutes with sanitizers.
     local exhaustive='is cut short|any byte changed|every truncation|crash, lag|in any phase|a client exceeds'
-    exhaustive+='|whichever request|at any moment|in a million|does not poll is named|follows --settle'
+    exhaustive+='|whichever request|at any moment|in a million|does not poll is named|follows --settle|has their ACLs'
     SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev -E "$exhaustive"
   fi
   python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
