@@ -70,10 +70,13 @@ void OperatorWalk::recreate_live_topic() {
 
 void OperatorWalk::lower_retention_for_a_while() {
   world_.note("the retention is lowered at " + live_->id());
+  const auto former_end = live_->log_end(side());
   live_->alter_config(side_topic, {{{"retention.ms", short_retention_ms}}});
   world_.run_for(world_.clock.between(1s, 40s));
   live_->alter_config(side_topic, {{{"retention.ms", "604800000"}}});
   world_.run_for(5s);
+  // A mirror uses an existing topic that is empty, so this one is no longer safe as an original.
+  if (live_->log_start(side()) >= former_end) originals_.erase(live_->options().name);
   const auto end = live_->log_end(side());
   std::erase_if(written_, [end](const auto& one) { return !one.second.is_lost_at_live && one.second.offset < end; });
   accept_change(*live_);
