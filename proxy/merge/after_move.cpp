@@ -117,8 +117,8 @@ Async<> mark_cutover(LogView destination, std::int64_t cutover, Takeover& takeov
 }  // namespace
 
 // A merge from there stores its position before it reads the departures, so one of the two sees the other.
-Async<> leave_former_source(const MergeRoute& route, LeftSource left) {
-  co_await announce_departure(route, left.topic, left.serial);
+Async<> stop_former_source(const MergeRoute& route, SourceToStop source) {
+  co_await announce_departure(route, source.topic, source.serial);
   const auto choice = co_await find_position(route);
   if (choice.position) throw RetriableError("a merge from the former source has begun meanwhile");
 }

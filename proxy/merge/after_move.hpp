@@ -5,7 +5,7 @@
 namespace proxy {
 
 // Stops merges from the former source for a partition that has no position. Throws RetriableError if one has begun.
-Async<> leave_former_source(const MergeRoute& route, LeftSource left);
+Async<> stop_former_source(const MergeRoute& route, SourceToStop source);
 
 // Returns the position once no instance merges from the former source any more.
 Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former);

@@ -380,7 +380,7 @@ Async<> PartitionMerger::copy_run(SourceReader& reader, BatchQueue& queue, JoinA
   const auto joinable = clusters_.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
   const auto began_at = scheduler_.now();
   const auto position = progress_.status().position;
-  // Before Kafka 4, a Produce request would reach a recreated topic.
+  // Before Kafka 4.1, a Produce request would reach a recreated topic.
   if (writer_.has_paused()) co_await note_destination_end(logs.destination);
   const auto length = co_await writer_.prepare(candidates, logs.destination.leader);
   co_await send(candidates.first(length), logs.destination);
@@ -403,7 +403,7 @@ Async<> PartitionMerger::await_commits() {
     require_permission_to_write();
     if (!is_announced_ && writer_.may_send()) {
       co_await store_position();
-      // For a departure that was stored meanwhile: see leave_former_source().
+      // For a departure that was stored meanwhile: see stop_former_source().
       co_await clusters_.positions.refresh();
       require_permission_to_write();
       is_announced_ = co_await is_open_at_group(route_, current_details());
@@ -494,7 +494,7 @@ Async<> PartitionMerger::look_after() {
     if (!batches_) continue;
     try {
       co_await clusters_.positions.refresh();
-      if (const auto rival = position_copy_.notice_rival()) note_doubt(*rival);
+      if (const auto conflict = position_copy_.detect_other_merge()) note_doubt(*conflict);
       if (clusters_.context().lease()) co_await store_position();
       co_await look_for_late_batches();
     } catch (const std::runtime_error& error) {

@@ -72,14 +72,15 @@ PositionChoice choose_position(const PositionFacts& facts) {
     return std::tuple(one.serial(), !one.source && !one.destination, one.commit.position);
   };
   if (facts.own && !facts.own->pair) {
-    PositionChoice choice{Position{*facts.own}, false, highest + 1};
+    PositionChoice choice{Position{*facts.own}, {}, highest + 1};
     if (!known.empty()) choice.replaced = *std::ranges::max_element(known, {}, rank);
     return choice;
   }
   if (known.empty() && facts.last_serial < departed_at) return {.departure = facts.departure};
   if (known.empty()) {
-    PositionChoice choice{.is_recreated = facts.own || !facts.stored.empty(), .serial = departed_at};
-    if (facts.former_source) choice.left = {*facts.former_source, facts.former_serial + 1};
+    PositionChoice choice{.outdated = facts.own, .serial = departed_at};
+    if (!facts.own && !facts.stored.empty()) choice.outdated = facts.stored.front();
+    if (facts.former_source) choice.to_stop = {*facts.former_source, facts.former_serial + 1};
     return choice;
   }
 
@@ -95,7 +96,7 @@ PositionChoice choose_position(const PositionFacts& facts) {
   if (chosen.source ? facts.departure && !has_returned(*chosen.source, *facts.departure, facts.source_id)
                     : chosen.serial() < departed_at)
     return {.departure = facts.departure};
-  return {chosen, false, chosen.source || chosen.destination ? highest + 1 : highest};
+  return {chosen, {}, chosen.source || chosen.destination ? highest + 1 : highest};
 }
 
 Async<PositionChoice> find_position(const MergeRoute& route) {

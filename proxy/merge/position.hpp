@@ -43,18 +43,18 @@ struct PositionFacts {
 };
 
 // A former source from which a merge may be about to begin too, and the serial of the departure that stops it.
-struct LeftSource {
+struct SourceToStop {
   FormerTopic topic;
   std::int64_t serial = 0;
 };
 
 struct PositionChoice {
   std::optional<Position> position = {};
-  bool is_recreated = false;                // there is none, because a topic is not the one that it was taken for
-  std::int64_t serial = 0;                  // the CommitDetails::serial for the new owner's commits
-  std::optional<Position> replaced = {};    // by an operator's commit
-  std::optional<Departure> departure = {};  // the partition must not continue here
-  std::optional<LeftSource> left = {};      // only without a position
+  std::optional<MergeCommit> outdated = {};  // there is no position, because this commit is for other topics
+  std::int64_t serial = 0;                   // the CommitDetails::serial for the new owner's commits
+  std::optional<Position> replaced = {};     // by an operator's commit
+  std::optional<Departure> departure = {};   // the partition must not continue here
+  std::optional<SourceToStop> to_stop = {};  // only without a position
 };
 
 // An operator's commit wins. Otherwise the highest serial does, then a position for the present topics over one from

@@ -25,7 +25,7 @@ Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFind
   stored_ = std::move(text);
 }
 
-std::optional<std::string> PositionCopy::notice_rival() {
+std::optional<std::string> PositionCopy::detect_other_merge() {
   const auto& clusters = route_.clusters;
   const auto stored = clusters.positions.find(route_.key());
   if (!stored || stored_.empty() || !clusters.positions.refusal().empty()) return std::nullopt;

@@ -45,6 +45,17 @@ void note_reset(const MergeRoute& route, const std::optional<Position>& replaced
        "`mirrorpid verify` shows what that skips or repeats"});
 }
 
+// Whether a request of the last owner can have made a duplicate that nothing would notice. A recreated topic ends the
+// watch for late requests. And before Kafka 4.1 a Produce request has only its topic's name, so one that was in flight
+// can be among the records of a recreated destination.
+bool may_have_unnoticed_duplicate(const MergeRoute& route, const MergeCommit& outdated, std::int64_t destination_end) {
+  if (!outdated.details) return false;
+  if (!outdated.details->watches.empty()) return true;
+  const auto stored = route.clusters.positions.find(route.key());
+  const bool is_destination_recreated = stored && stored->destination_id != route.settings.destination_id;
+  return is_destination_recreated && destination_end > 0 && !outdated.details->is_clean;
+}
+
 }  // namespace
 
 Finding source_truncation(std::int64_t offsets) {
@@ -107,7 +118,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (choice.departure) throw source_has_moved(route, *choice.departure);
   auto position = choice.position;
   if (position && position->source) position = co_await await_departure(route, choice, *position, *position->source);
-  Takeover takeover{.is_recreated = choice.is_recreated};
+  Takeover takeover{.is_recreated = choice.outdated.has_value()};
   auto& details = takeover.details;
   const auto stored = position ? position->commit.details : std::nullopt;
   if (position) takeover = {position->commit.position, position->commit.leader_epoch, stored.value_or(CommitDetails())};
@@ -122,10 +133,12 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (!position) {
     auto start = route.clusters.config.start;
     const bool is_added = start.kind == config::Start::Kind::latest && route.from.partition >= details.first_partitions;
-    if (choice.is_recreated || is_added) start = {};
+    if (choice.outdated || is_added) start = {};
     co_await require_first_start(route, logs, start);
     takeover.position = co_await start_offset(route, logs.source, start);
-    if (choice.left) co_await leave_former_source(route, *choice.left);
+    if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
+    if (choice.outdated && may_have_unnoticed_duplicate(route, *choice.outdated, details.offset))
+      takeover.doubt = "a topic was recreated while a request may have been in flight";
   }
   if (details.marks.empty()) details.marks = {{takeover.position, details.offset}};
 

@@ -75,6 +75,25 @@ TEST_CASE("records that a lowered quota makes arrive twice are counted") {
   CHECK((counts.doubled > 0) == (pair.mirror->status().total.doubts > 0));
 }
 
+TEST_CASE("a merge counts a doubt if its source is recreated while it watches for a late request") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.mirror->faults->decide = [is_lost = false](const config::HostPort&, std::string_view api) mutable {
+    return api == "Produce" && !std::exchange(is_lost, true) ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  pair.write_batches(pair.a, orders, 1);
+  REQUIRE(pair.has_merged());
+  const bool is_watching = GENERATE(true, false);
+  pair.run_for(is_watching ? 1min : 11min);
+  const auto merged = pair.b.log_end(orders);
+  pair.a.delete_topic("orders");
+  pair.create_orders();
+  REQUIRE(pair.run_until([&] { return pair.b.log_end(orders) > merged; }, 3min));
+  CHECK(pair.has_logged("records may be stored twice") == is_watching);
+}
+
 TEST_CASE("a topic that is recreated under a merge gets each record once, in order") {
   Merging pair({}, memory::as_kafka_3_9({}));
   pair.create_orders();

@@ -67,6 +67,22 @@ TEST_CASE("a merge begins again when either topic is recreated") {
   }
   if (!pair.mirror) pair.start_merge();
   CHECK(pair.run_until([&] { return merged_keys(pair.b, orders) == expected; }, 3min));
+  CHECK_FALSE(pair.has_logged("records may be stored twice"));
+}
+
+TEST_CASE("a killed merge counts a doubt if its recreated destination already has records") {
+  Merging pair({}, memory::as_kafka_3_9({}));
+  pair.create_orders();
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  const bool is_killed = GENERATE(true, false);
+  pair.mirror.reset();
+  if (!is_killed) REQUIRE(pair.merge_once() == 0);
+  pair.b.delete_topic("orders");
+  pair.b.create_topic("orders", 1, 1);
+  pair.fill(pair.b, orders, 1);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_logged("a topic was recreated while a request may have been in flight") == is_killed);
 }
 
 TEST_CASE("a merge reports the records that the source has deleted meanwhile") {
