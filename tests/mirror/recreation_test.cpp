@@ -106,6 +106,18 @@ TEST_CASE("reverse lifts the fence's ACLs of a topic that was recreated, and del
   CHECK(pair.a.read(orders) == pair.b.read(orders));
 }
 
+TEST_CASE("reverse changes nothing if the old source has no authorizer for the ACLs that it is to sync") {
+  Pair pair({}, secured);
+  pair.forth.config.acls = false;
+  move_to_b(pair);
+  pair.b.add_acl(allow(app, Operation::write, "orders"));
+  pair.back.config.acls = true;
+  CHECK_THAT(pair.expect(3, Verb::reverse, pair.back), mentions("the destination has no authorizer"));
+  CHECK(pair.state(pair.a, "orders") != State::reversing);
+  pair.back.config.acls = false;
+  pair.expect(0, Verb::reverse, pair.back);
+}
+
 TEST_CASE("the promotion of a deleted topic does not let reverse run in the wrong direction") {
   Pair pair;
   move_to_b(pair);

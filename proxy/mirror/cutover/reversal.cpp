@@ -1,6 +1,8 @@
 // `reverse`: makes former sources the copies of their promoted topics. Here the source is the promoted cluster.
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/topics/topic_admin.hpp"
+#include "proxy/mirror/access/acl_matching.hpp"
+#include "proxy/mirror/access/owned_topics.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
@@ -197,6 +199,21 @@ class Reversal final : public Operation {
     }
     const auto intact = targets(with(Action::convert));
     co_await fence_.transactions().report_unfinished(intact, report_);
+    if (context_.config.acls && !changes_.empty()) co_await require_authorizer();
+  }
+
+  // Otherwise the sync of ACLs would fail only after the topics have been claimed.
+  Async<> require_authorizer() {
+    const auto at_destination = co_await list_acls(destination_);
+    if (at_destination) co_return;
+    const auto at_source = co_await list_acls(source_);
+    if (!at_source) co_return;
+    const auto has_acls = [&](const auto& change) {
+      return !acls_on(*at_source, {Acl::Resource::topic, Acl::Pattern::literal, change.first}).empty();
+    };
+    if (std::ranges::any_of(changes_, has_acls))
+      report_.refuse(found::acls, {}, "the destination has no authorizer, so the source's ACLs cannot apply there",
+                     "Set authorizer.class.name there, or do not sync ACLs");
   }
 
   void describe(const TopicFacts& topic) {
