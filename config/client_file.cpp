@@ -1,5 +1,6 @@
 #include "config/client_file.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <fstream>

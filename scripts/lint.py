@@ -6,6 +6,7 @@ import concurrent.futures
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -15,6 +16,10 @@ PYTHON_TOOLS = REPOSITORY / "build/lint-venv/bin"
 CHECKERS = ("clang-tidy", "ruff", "mypy", "shellcheck")
 IGNORED_FOLDER = re.compile(r"build(-[^/]*)?|\.(?!ci$)[^/]+|.*/node_modules")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+# Version 22 skips the declarations of system headers, and so takes a third of the time. Ubuntu 24.04 does not have it.
+CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
+# Only the version of clang that wrote a precompiled header can read it.
+PRECOMPILED_HEADER = re.compile(r" -Xclang -include(-pch)? -Xclang \S*/cmake_pch\.hxx\S*")
 
 
 def checkers_of(name: str) -> tuple[str, ...]:
@@ -65,7 +70,7 @@ def write_units(sources: list[str], build: Path, alone: bool) -> list[Path]:
     pending = {(REPOSITORY / name).resolve() for name in sources}
     entries = []
     groups: list[Path] = []
-    for entry in json.loads((build / "compile_commands.json").read_text()):
+    for entry in json.loads(PRECOMPILED_HEADER.sub("", (build / "compile_commands.json").read_text())):
         if Path(entry["file"]).parent.name != "Unity":
             entries.append(entry)
             continue
@@ -91,13 +96,7 @@ def clang_tidy_commands(names: list[str], build: Path, alone: bool) -> list[list
     checked = (included_by(names) | set(names)) - exempt_files()
     header_filter = "/(" + "|".join(re.escape(name) for name in sorted(checked)) + ")$"
     options = ["--quiet", f"-p={build / 'lint'}", "--config-file=.clang-tidy", f"--header-filter={header_filter}"]
-    commands = []
-    for unit in write_units(sorted(set(names) - covered), build, alone):
-        # With Catch2's macros this check takes a third of the time.
-        is_test = unit.is_relative_to(REPOSITORY / "tests") or f'"{REPOSITORY}/tests/' in unit.read_text()
-        skipped = ["--checks=-readability-identifier-naming"] if is_test and not alone else []
-        commands.append(["clang-tidy-19", *options, *skipped, str(unit)])
-    return commands
+    return [[CLANG_TIDY, *options, str(unit)] for unit in write_units(sorted(set(names) - covered), build, alone)]
 
 
 def commands_of(checker: str, names: list[str], build: Path, alone: bool) -> list[list[str]]:
@@ -129,9 +128,9 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("files", nargs="*", type=Path, help="default: the whole repository")
     parser.add_argument("--only", choices=CHECKERS, action="append", help="run this checker; may be repeated")
-    parser.add_argument("--build", type=Path, default=REPOSITORY / "build/dev", help="a finished build made by clang")
+    parser.add_argument("--build", type=Path, default=REPOSITORY / "build/dev", help="a build configured for clang")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="default: one per core")
-    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone, with all checks")
+    parser.add_argument("--alone", action="store_true", help="run clang-tidy on each file alone")
     options = parser.parse_args()
     for path in options.files:
         if not path.is_file() or not path.resolve().is_relative_to(REPOSITORY):
@@ -143,7 +142,7 @@ def main() -> int:
     for checker in options.only or CHECKERS:
         names = sorted(name for name in selected if checker in checkers_of(name))
         if checker == "clang-tidy" and names and not (options.build / "compile_commands.json").is_file():
-            print(f"{options.build} has no compile commands: run cmake --preset dev && cmake --build --preset dev")
+            print(f"{options.build} has no compile commands: run cmake --preset dev")
             results = [False]
         else:
             with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:

@@ -1,5 +1,7 @@
 #include "proxy/merge/merger.hpp"
 
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "proxy/copy/model/errors.hpp"

@@ -19,7 +19,7 @@ using Values = std::map<std::string, std::string>;
 
 std::string output_of(const std::string& command) {
   std::string output;
-  if (auto* pipe = popen(command.c_str(), "r")) {
+  if (auto* pipe = popen(command.c_str(), "r")) {  // NOLINT(bugprone-command-processor): the tests' own commands
     for (int c = std::fgetc(pipe); c != EOF; c = std::fgetc(pipe)) output += static_cast<char>(c);
     pclose(pipe);
   }

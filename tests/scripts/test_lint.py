@@ -51,6 +51,7 @@ class Checkers(unittest.TestCase):
             ("proxy/new.cpp", "int read() { int* p = nullptr; return *p; }\n", "clang-analyzer-core.NullDereference"),
             ("proxy/alone.hpp", BAD_HEADER, "readability-identifier-naming"),
             ("tests/new_test.cpp", "int* pointer = 0;\n", "modernize-use-nullptr"),
+            ("tests/new_test.cpp", "int BadName();\n", "readability-identifier-naming"),
             ("tests/test_new.py", "import os\n", "F401"),
             ("scripts/new.py", 'count: int = "one"\n', "[assignment]"),
             ("scripts/new.py", UNTYPED, "[no-untyped-def]"),
@@ -78,6 +79,17 @@ class Checkers(unittest.TestCase):
             self.write("proxy/two.cpp", text)
             self.assert_lint(exit_code, finding)
             self.assert_lint(exit_code, finding, "--alone")
+
+    def test_a_file_is_checked_without_the_precompiled_header_of_its_target(self):
+        source, header = self.root / "proxy/new.cpp", self.root / "build/dev/cmake_pch.hxx"
+        self.write(header, "#include <string>\n")
+        precompiled = f"-Xclang -include-pch -Xclang {header}.pch -Xclang -include -Xclang {header}"
+        entry = {"directory": str(self.root), "file": str(source), "command": f"clang++-19 {precompiled} -c {source}"}
+        self.write("build/dev/compile_commands.json", json.dumps([entry]))
+        self.write(source, "#include <string>\nstd::string name();\n")
+        self.assert_lint(0, "clang-tidy: passed (files: 1)")
+        self.write(source, "std::string name();\n")
+        self.assert_lint(1, "undeclared identifier 'std'")
 
     def test_a_new_header_is_checked_behind_an_exempt_one(self):
         self.write("proxy/new.cpp", '#include "proxy/old.hpp"\n')

@@ -1,4 +1,6 @@
 // The findings about one topic.
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "config/patterns.hpp"

@@ -1,5 +1,7 @@
 #include "proxy/mirror/assessment/validation.hpp"
 
+#include <ranges>
+
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/own_id.hpp"
 #include "proxy/copy/topics/topic_admin.hpp"

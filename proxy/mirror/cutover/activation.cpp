@@ -1,5 +1,7 @@
 #include "proxy/mirror/cutover/activation.hpp"
 
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "proxy/copy/model/errors.hpp"

@@ -1,5 +1,7 @@
 #include "proxy/mirror/cutover/fence_probe.hpp"
 
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "codec/records.hpp"

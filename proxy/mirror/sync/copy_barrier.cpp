@@ -1,5 +1,7 @@
 #include "proxy/mirror/sync/copy_barrier.hpp"
 
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"

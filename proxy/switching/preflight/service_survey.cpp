@@ -104,6 +104,7 @@ struct UserLogin {
 // that the user is reported once, as untested.
 Async<> test_user(std::string name, UserLogin login, AccessFacts& facts) {
   std::vector<NeededAccess> needs;
+  // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): zero sorts before every resource and operation
   for (auto at = facts.needs.lower_bound({name, {}, {}, {}}); at != facts.needs.end() && at->user == name; ++at)
     needs.push_back(*at);
   try {
