@@ -2,9 +2,10 @@
 # The tests, with all that they need installed and built:
 #   ./test.sh          one build, the quick linters, unit tests, short simulations, and each job once on real Kafka
 #   ./test.sh --quick  the same without Kafka
-#   ./test.sh --rest   what CI runs after that: sanitizers, clang-tidy and the other tests on real Kafka
+#   ./test.sh --rest   what CI runs after that: sanitizers on the proxy and merge, clang-tidy, more tests on real Kafka
 #   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, planted
-#                      bugs, g++ 14, the thread sanitizer, arm64, and fuzzing (FUZZ_SECONDS a target, 120 by default)
+#                      bugs, g++ 14, sanitizers on all tests, the thread sanitizer, arm64, and fuzzing (FUZZ_SECONDS a
+#                      target, 120 by default)
 # Each step's output is in build/test-logs/SIZE/STEP.log. A step that fails does not stop the next ones. The last lines
 # name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
@@ -105,6 +106,9 @@ long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/m
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,streams,upgrade}.py)
 
+# With sanitizers, the unit tests of the mirror and the switch take more time than CI has. --all runs them.
+sanitized_in_ci=(mirrorpid {codec,mapping,config,proxy,steps,merge}_tests)
+
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {
   step format check 1800 scripts/check_format.sh
@@ -113,21 +117,22 @@ first_part() {
     step "$checker" check 1800 scripts/lint.py --only "$checker"
   done
   build build-release release
-  unit_tests unit-tests release
   local limit=3600
   [ -z "$all" ] || limit=21600  # the switch's 5,000 seeds take about three hours
-  step standby-simulation check $limit build/release/tests/mirror/standby_simulation ${all:+1 20000}
+  # A simulation uses one core, so the longest one of CI runs beside the other steps.
+  in_background step standby-simulation check $limit build/release/tests/mirror/standby_simulation ${all:+1 20000}
+  unit_tests unit-tests release
   step merge-simulation check $limit build/release/tests/merge/merge_simulation ${all:+1 20000}
   step switch-simulation check $limit build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
   python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
   [ "$size" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
+  finish_background
 }
 
 # These steps only compute, so they use the time in which the tests on real Kafka wait.
 checks_without_waits() {
-  build build-dev dev
-  # It uses the dev build's precompiled headers.
+  if [ "$all" ]; then build build-dev dev; else build build-dev dev "${sanitized_in_ci[@]}"; fi
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
 }
 
@@ -148,9 +153,8 @@ rest() {
     unit_tests unit-tests-sanitized dev
   else
     # The release build has run the exhaustive tests, which take minutes with sanitizers.
-    local exhaustive='is cut short|any byte changed|every truncation|crash, lag|in any phase|a client exceeds'
-    exhaustive+='|whichever request|at any moment|in a million|does not poll is named|follows --settle|has their ACLs'
-    SIMULATION_RUNS=200 unit_tests unit-tests-sanitized dev -E "$exhaustive"
+    local exhaustive='is cut short|any byte changed|every truncation|crash, lag|in a million'
+    unit_tests unit-tests-sanitized dev -R '^(codec|mapping|config|proxy|merge):' -E "$exhaustive"
   fi
   python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
   python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
