@@ -63,7 +63,7 @@ class Cases(Case):
         rolling = json.dumps(record | {"state": "rolling"}).encode()
         logs.produce(self.destination, "__mirrorpid_topics", [(self.topic.encode(), rolling)])
         self.wait_warning(self.start(), self.topic, "broker 3 is offline")
-        self.assertEqual(logs.end_offset(self.destination, self.topic), record["seed_ends"][0])
+        self.assertEqual(self.destination.end_offset(self.topic, 0), record["seed_ends"][0])
 
     def kill_at_response(self, api, state, min_end_offset=0):
         """Runs a mirror until the broker has executed such a request in this state of the topic record."""
