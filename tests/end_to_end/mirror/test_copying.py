@@ -296,8 +296,9 @@ class Copying:
             code, out = copying.run("mirror", *way, "--once", topic)
             self.assertEqual(code, 0, out)
         self.assertIn(f"topic a.{here}: left out", out)
-        self.assertEqual([name for name in self.topics(self.source) if "both" in name], [f"b.{there}", here])
-        self.assertEqual([name for name in self.topics(self.destination) if "both" in name], [f"a.{here}", there])
+        own = f"-both-{self.versions[0]}"  # the pair of the opposite direction uses the same clusters
+        self.assertEqual([name for name in self.topics(self.source) if own in name], [f"b.{there}", here])
+        self.assertEqual([name for name in self.topics(self.destination) if own in name], [f"a.{here}", there])
 
     @staticmethod
     def topics(cluster):
