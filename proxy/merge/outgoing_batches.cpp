@@ -1,5 +1,7 @@
 #include "proxy/merge/outgoing_batches.hpp"
 
+#include <fmt/format.h>
+
 #include "codec/frame.hpp"
 #include "proxy/merge/groups.hpp"
 

@@ -1,5 +1,7 @@
 #include "tests/memory/classic_group.hpp"
 
+#include <algorithm>
+
 #include "tests/memory/subscription.hpp"
 
 namespace memory {

@@ -1,5 +1,7 @@
 #include "tests/memory/cluster.hpp"
 
+#include <algorithm>
+
 #include "tests/memory/state.hpp"
 
 namespace memory {

@@ -1,5 +1,7 @@
 #include "tests/memory/consumer_group.hpp"
 
+#include <algorithm>
+
 namespace memory {
 
 ConsumerGroup::Reply ConsumerGroup::heartbeat(const Heartbeat& request, std::int32_t partitions, Time now) {

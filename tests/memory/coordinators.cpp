@@ -1,5 +1,7 @@
 #include "tests/memory/coordinators.hpp"
 
+#include <algorithm>
+
 #include "tests/memory/state.hpp"
 
 namespace memory {

@@ -4,6 +4,7 @@
 #include "proxy/merge/commit.hpp"
 #include "proxy/merge/labels.hpp"
 #include "proxy/merge/merge_plan.hpp"
+#include "proxy/merge/position_store.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

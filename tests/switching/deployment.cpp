@@ -6,6 +6,7 @@
 
 namespace switch_simulation {
 
+namespace kafka = proxy::kafka;
 using namespace std::chrono_literals;
 
 namespace {

@@ -1,4 +1,6 @@
 #pragma once
+#include <vector>
+
 #include "proxy/clusters/client/security_types.hpp"
 
 // How Kafka's authorizer matches ACLs.

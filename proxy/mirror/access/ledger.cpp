@@ -7,6 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <charconv>
 
+#include "proxy/base/log.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/records/internal_topic.hpp"
 

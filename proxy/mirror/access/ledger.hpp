@@ -1,4 +1,6 @@
 #pragma once
+#include <vector>
+
 #include "mapping/topic_id.hpp"
 #include "proxy/mirror/access/acl_matching.hpp"
 

@@ -1,5 +1,7 @@
 #include "proxy/mirror/access/plan.hpp"
 
+#include <algorithm>
+
 #include <fmt/ranges.h>
 
 #include "proxy/base/log.hpp"

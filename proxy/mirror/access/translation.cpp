@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proxy/base/log.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/model/mirror_selection.hpp"
 

@@ -1,4 +1,6 @@
 #pragma once
+#include <vector>
+
 #include "proxy/mirror/access/ledger.hpp"
 
 namespace proxy {

@@ -1,5 +1,7 @@
 #include "proxy/mirror/cutover/seal.hpp"
 
+#include <fmt/format.h>
+
 #include "codec/frame.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/read.hpp"

@@ -1,7 +1,10 @@
 #include "proxy/mirror/sync/item_tasks.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "proxy/clusters/client/error.hpp"
 #include "proxy/copy/model/errors.hpp"
 
 namespace proxy {

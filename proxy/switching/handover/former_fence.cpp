@@ -1,5 +1,7 @@
 #include "proxy/switching/handover/former_fence.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "proxy/copy/model/errors.hpp"

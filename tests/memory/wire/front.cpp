@@ -1,5 +1,7 @@
 #include "tests/memory/wire/front.hpp"
 
+#include <algorithm>
+
 #include "codec/writer.hpp"
 #include "tests/memory/connection.hpp"
 #include "tests/memory/wire/group_front.hpp"
