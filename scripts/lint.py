@@ -16,7 +16,7 @@ PYTHON_TOOLS = REPOSITORY / "build/lint-venv/bin"
 CHECKERS = ("clang-tidy", "ruff", "mypy", "shellcheck")
 IGNORED_FOLDER = re.compile(r"build(-[^/]*)?|\.(?!ci$)[^/]+|.*/node_modules")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
-# Version 22 skips the declarations of system headers, and so takes a third of the time. Ubuntu 24.04 does not have it.
+# Version 22 skips the declarations of system headers, and so takes a third of the time. Debian 12 and 13 have it.
 CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
 # Only the version of clang that wrote a precompiled header can read it.
 PRECOMPILED_HEADER = re.compile(r" -Xclang -include(-pch)? -Xclang \S*/cmake_pch\.hxx\S*")
