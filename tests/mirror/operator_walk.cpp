@@ -23,11 +23,10 @@ Route OperatorWalk::route_between(Cluster& from, Cluster& to) {
   return path;
 }
 
-void OperatorWalk::run() {
+void OperatorWalk::run(Opening opening) {
   live_->create_topic(side_topic, 1, live_->options().default_replication_factor);
   for (int i = 0; i < 20; ++i) write(*live_);
-  for (auto* copy : clusters_)
-    if (copy != live_) one_in(3) ? abandon_backfill(*copy) : start_any_mirror(*live_, *copy);
+  opening == Opening::any_copies ? start_any_copies() : move_to_late_copy();
   for (int i = 0; i < 15; ++i) {
     world_.run_for(world_.clock.between(0s, one_in(2) ? 3s : 40s));
     check();
@@ -36,6 +35,27 @@ void OperatorWalk::run() {
   world_.run_for(40s);
   check();
   check_backfills_end();
+}
+
+void OperatorWalk::start_any_copies() {
+  for (auto* copy : clusters_)
+    if (copy != live_) one_in(3) ? abandon_backfill(*copy) : start_any_mirror(*live_, *copy);
+}
+
+void OperatorWalk::move_to_late_copy() {
+  auto& former = *live_;
+  auto& late = any_cluster(live_);
+  auto forth = route_between(former, late), back = route_between(late, former);
+  forth.config.start.kind = config::Start::Kind::latest;
+  back.config.follow_log_start = true;
+  world_.note("the operator moves to a late copy at " + late.id());
+  mirrors_.push_back(start_mirror(world_, forth));
+  world_.run_for(20s);
+  write(former);
+  command(Verb::promote, former, late);
+  command(Verb::reverse, late, former);
+  mirrors_.push_back(start_mirror(world_, back));
+  counts_["moves to a late copy"] += live_ == &late ? 1 : 0;
 }
 
 void OperatorWalk::step() {

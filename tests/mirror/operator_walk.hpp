@@ -12,8 +12,11 @@ class OperatorWalk {
 
   OperatorWalk(World& world, std::vector<Cluster*> clusters, std::map<std::string, int>& counts);
 
+  // Random steps seldom get as far as a move to a late copy, while no third cluster has the history.
+  enum class Opening : std::uint8_t { any_copies, move_to_late_copy };
+
   // Throws Violation.
-  void run();
+  void run(Opening opening);
 
  private:
   // A topic that applications write to, or have written to since it was last a copy.
@@ -37,6 +40,8 @@ class OperatorWalk {
   bool one_in(std::uint32_t count) { return world_.clock.random() % count == 0; }
   Cluster& any_cluster(const Cluster* other_than = nullptr);
   Route route_between(Cluster& from, Cluster& to);
+  void start_any_copies();
+  void move_to_late_copy();
   void step();
   void write(Cluster& cluster);
   void start_any_mirror(Cluster& from, Cluster& to);

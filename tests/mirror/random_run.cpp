@@ -41,7 +41,10 @@ class RandomRun {
       oracle_->check_records();
       require(!world_.has_logged("internal error"), "an internal error was logged");
     }
-    if (one_in(2)) OperatorWalk(world_, clusters_, counts_).run();
+    if (one_in(2))
+      OperatorWalk(world_, clusters_, counts_).run(OperatorWalk::Opening::any_copies);
+    else if (one_in(6))
+      OperatorWalk(world_, clusters_, counts_).run(OperatorWalk::Opening::move_to_late_copy);
     oracle_->check_records();
   }
 
