@@ -198,6 +198,7 @@ void Deployment::begin_term(const switching::Orders& orders) {
   for (const auto& application : applications_)
     if (const auto id = application->open_transaction(); id && sites.at(1 - orders.site)->has_open_transaction(*id))
       oracle.report_unless_failed_over("a transaction was open during the switch");
+  for (const auto& entry : environment_.ledgers) entry.second.check_commits(*sites.at(orders.site));
 }
 
 // The journal has what the command reports, and no tally if the command has not seen the groups return.

@@ -38,6 +38,17 @@ void GroupLedger::advance(const memory::Cluster& cluster, std::int32_t partition
   entries_[partition].cluster = &cluster;
 }
 
+void GroupLedger::check_commits(const memory::Cluster& cluster) const {
+  if (!has_owners()) return;
+  for (proxy::kafka::TopicPartition partition{topic, 0}; partition.partition < partitions; ++partition.partition) {
+    const auto start = cluster.log_start(partition);
+    if (cluster.committed(group, partition) < start &&
+        has_records(cluster, partition, start, cluster.log_end(partition)))
+      oracle_.report_unless_failed_over(
+          fmt::format("group {} has no offset within the log of partition {}", group, partition.partition));
+  }
+}
+
 void GroupLedger::disturb(const std::string& what) {
   const auto text = fmt::format("in group {}, {}", group, what);
   world_.note(text);

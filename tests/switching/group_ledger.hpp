@@ -19,6 +19,8 @@ class GroupLedger {
   // An owner begins to read at `position`. `is_reset`: the group has no usable commit.
   void resume(const memory::Cluster& cluster, std::int32_t partition, std::int64_t position, bool is_reset);
   void advance(const memory::Cluster& cluster, std::int32_t partition, std::int64_t position);
+  // When the clients move to `cluster`. A member that has kept its position hides a bad commit until it restarts.
+  void check_commits(const memory::Cluster& cluster) const;
   void disturb(const std::string& what);
   // Until the next judgement.
   void excuse() { is_excused_ = true; }
