@@ -45,6 +45,12 @@ pthread_cond_t* posix(cnd_t* condition) {
 
 extern "C" {
 
+// librdkafka is not instrumented, so the sanitizer does not see the atomic reference counts that order its last use of
+// an object before the object's destruction.
+const char* __tsan_default_suppressions() {
+  return "race:^rd_free$\nrace:^rwlock_destroy$\nrace:^rd_kafka_*_destroy_final$\n";
+}
+
 int thrd_create(thrd_t* thread, thrd_start_t function, void* argument) {
   auto start = std::make_unique<Start>(Start{function, argument});
   const int error = pthread_create(thread, nullptr, run, start.get());
