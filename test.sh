@@ -2,7 +2,8 @@
 # The tests, with all that they need installed and built:
 #   ./test.sh          one build, the quick linters, unit tests, short simulations, and each job once on real Kafka
 #   ./test.sh --quick  the same without Kafka
-#   ./test.sh --rest   what CI runs after that: sanitizers on the proxy and merge, clang-tidy, more tests on real Kafka
+#   ./test.sh --rest   what CI runs after that: clang-tidy, the proxy between scripted peers, more tests on real Kafka,
+#                      and sanitizers on the codec, mapping and configuration
 #   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, planted
 #                      bugs, g++ 14, sanitizers on all tests, the thread sanitizer, arm64, and fuzzing (FUZZ_SECONDS a
 #                      target, 120 by default)
@@ -99,6 +100,7 @@ install_packages() {  # GROUP...
 
 program=build/release/mirrorpid
 first_scripts=(tests/scripts/test_{documents,findings,folders,journeys}.py)
+interface_module=tests/proxy/test_released.py
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
 long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/merge/test_merge_{guide,oldest,upgrade}.py
@@ -106,8 +108,8 @@ long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/m
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,streams,upgrade}.py)
 
-# With sanitizers, the unit tests of the mirror and the switch take more time than CI has. --all runs them.
-sanitized_in_ci=(mirrorpid {codec,mapping,config,proxy,steps,merge}_tests)
+# The other folders' tests link the whole program, and CI has no time to build it twice. --all runs them.
+sanitized_in_ci=(codec mapping config)
 
 # ./demo.sh builds the program in the same folder and with the same flags.
 first_part() {
@@ -125,14 +127,14 @@ first_part() {
   step merge-simulation check $limit build/release/tests/merge/merge_simulation ${all:+1 20000}
   step switch-simulation check $limit build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
-  python_tests interface-tests 1800 $program "$jobs" tests/proxy/test_released.py "${first_scripts[@]}"
+  python_tests interface-tests 1800 $program "$jobs" $interface_module "${first_scripts[@]}"
   [ "$size" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
   finish_background
 }
 
 # These steps only compute, so they use the time in which the tests on real Kafka wait.
 checks_without_waits() {
-  if [ "$all" ]; then build build-dev dev; else build build-dev dev "${sanitized_in_ci[@]}"; fi
+  if [ "$all" ]; then build build-dev dev; else build build-dev dev "${sanitized_in_ci[@]/%/_tests}"; fi
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
 }
 
@@ -146,18 +148,17 @@ rest() {
   fi
   # Three at a time, because a module waits for its brokers for most of its time.
   python_tests end-to-end $limit $program 3 "${excepted[@]/#/--except=}" tests/end_to_end
-  # With sanitizers memory tells nothing.
-  python_tests memory-tests 3600 $program "$jobs" tests/proxy/test_load.py tests/proxy/test_relay.py
+  python_tests proxy-tests 3600 $program "$jobs" --except=$interface_module tests/proxy
+  python_tests script-tests 1800 $program "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
   until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done
   if [ "$all" ]; then
     unit_tests unit-tests-sanitized dev
+    python_tests proxy-tests-sanitized 3600 build/dev/mirrorpid "$jobs" tests/proxy
   else
     # The release build has run the exhaustive tests, which take minutes with sanitizers.
-    local exhaustive='is cut short|any byte changed|every truncation|crash, lag|in a million'
-    unit_tests unit-tests-sanitized dev -R '^(codec|mapping|config|proxy|merge):' -E "$exhaustive"
+    local exhaustive='every truncation|crash, lag'
+    unit_tests unit-tests-sanitized dev -R "^($(IFS='|' && echo "${sanitized_in_ci[*]}")):" -E "$exhaustive"
   fi
-  python_tests script-tests 1800 build/dev/mirrorpid "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
-  python_tests proxy-tests 3600 build/dev/mirrorpid "$jobs" tests/proxy
   finish_background
 }
 
