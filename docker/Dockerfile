@@ -22,7 +22,7 @@ RUN mkdir -p /image/usr/local/bin /image/usr/lib/ssl /image/etc/mirrorpid \
  && chroot /image /usr/local/bin/mirrorpid version
 
 FROM scratch
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="mirrorpid" \
       org.opencontainers.image.description="Offset-preserving replication and a producer ID proxy for Apache Kafka" \
