@@ -1,8 +1,9 @@
-// What 47118d9 (version 0.3) and 6f05305 (version 0.4) stored in real clusters. CHANGELOG.md promises that it stays
-// readable, so never change these bytes.
+// What 47118d9 (version 0.3), 6f05305 (0.4) and 783954a (0.5) stored in real clusters. CHANGELOG.md promises that it
+// stays readable, so never change these bytes.
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -104,6 +105,74 @@ constexpr std::string_view released_backfill_record =
     R"("upstream":[{"cluster_id":"S2KTeZuAl2Z-sN1KUHlbbw","topic":"orders"}],"retained_from":[],"chained":true,)"
     R"("retention_lowered_at":1798546298802,"held_retention_ms":"604800000"})";
 
+// What 0.5 added. tests/merge/merge_released_test.cpp has the formats of its merges.
+constexpr std::string_view released_version_3_record =
+    R"({"version":3,"state":"promoted","source_cluster_id":"SxH5-1tTxE0Rvhq2QkOb3g","source_topic":"case-006",)"
+    R"("source_topic_id":"2W9KkY5oQr6DWrOUbseVTA","destination_topic_id":"st7qrmbWRJGBRuY1jJevjg","adopted":false,)"
+    R"("follow_log_start":null,"initial_offsets":[],"seed_ends":[],)"
+    R"("original_configs":{"message.timestamp.after.max.ms":"3600000"},"source_configs":{"min.insync.replicas":"1",)"
+    R"("retention.bytes":"-1","retention.ms":"604800000"},"mirror":{"group":"mirror-case-006",)"
+    R"("groups":["app-case-006"],"acls":false,"quotas":false,"name":"","source":["127.0.0.1:21815"],)"
+    R"("hold_offsets":true},"generation":0,"released":true,"cutover":{"offsets":[100],"timestamp":1798707936143},)"
+    R"("retained_from":[],"promoted_starts":[0],"unrestored":{}})";
+constexpr std::string_view released_prepared_groups =
+    R"({"version":1,"groups":[{"id":"librdkafka-classic",)"
+    R"("placeholder":"mirrorpid-switch-62a86a53-c5e4-4274-a29a-924cc8724197","generation":1,)"
+    R"("members":[{"former":12171350896525067105,"reserved":"mirrorpid-a08633fb-ffae-4daa-a47b-d3642f44650a",)"
+    R"("instance":"","epoch":-1}],"spare":["mirrorpid-bafc9154-4e0b-447f-84fa-89d682a62a9b",)"
+    R"("mirrorpid-b766704f-9ed3-4dc7-9e2a-9c84de0ee9aa"],"classic":true},{"id":"librdkafka-transform",)"
+    R"("placeholder":"mirrorpid-switch-19b2c01a-bc58-419a-82c5-001159a0b7ea","generation":1,)"
+    R"("members":[{"former":12182867874525732201,"reserved":"mirrorpid-1b342f01-6b42-494c-adc5-f84c93e0c72b",)"
+    R"("instance":"","epoch":-1}],"spare":["mirrorpid-674623eb-562d-484d-8904-b76444c6f9a8",)"
+    R"("mirrorpid-14a0f70f-7b6c-4ac2-947a-2987ca9f88d8"],"classic":true}]})";
+constexpr std::string_view released_checksums = R"({"version":1,"crc32c":[92951157,4166142921]})";
+// With only the first of its `apis`.
+constexpr std::string_view released_client_report =
+    R"({"version":1,"members":[12171350896525067105,12182867874525732201],"producers":[1,2],"complete":true,)"
+    R"("apis":[{"key":0,"lowest":10,"clients":["librdkafka-idempotent","librdkafka-transform"]}],"uses":[["",0,)"
+    R"("librdkafka-in"],["",0,"librdkafka-transform"],["",2,"librdkafka-classic"],["",2,"librdkafka-transform"],["",)"
+    R"(3,"librdkafka-transform"]],"sessions_ms":[[12171350896525067105,15000]],)"
+    R"("poll_timeouts_ms":[[12171350896525067105,300000]],"request_size_max":1788,"connected_producers":[1,2],)"
+    R"("writers":[{"topic":"librdkafka-in","producers":[0,1]},{"topic":"librdkafka-transform","producers":[2]}]})";
+// From a cluster, with values filled in for the keys that only rare events set.
+constexpr std::string_view released_descendant_record =
+    R"({"version":1,"state":"mirroring","source_cluster_id":"SxH5-1tTxE0Rvhq2QkOb3g","source_topic":"case-006",)"
+    R"("source_topic_id":"2W9KkY5oQr6DWrOUbseVTA","destination_topic_id":"st7qrmbWRJGBRuY1jJevjg","adopted":false,)"
+    R"("follow_log_start":null,"initial_offsets":[],"seed_ends":[],)"
+    R"("original_configs":{"message.timestamp.after.max.ms":"3600000"},"source_configs":{"min.insync.replicas":"1",)"
+    R"("retention.bytes":"-1","retention.ms":"604800000"},"mirror":{"group":"mirror-case-006",)"
+    R"("groups":["app-case-006"],"acls":false,"quotas":false,"name":"","source":["127.0.0.1:21815"],)"
+    R"("hold_offsets":true,"starts_latest":true},"generation":0,"retained_from":[],)"
+    R"("ancestors":[{"cluster_id":"S3jFyDDHlFeUSkkAMD7O0A","topic":"orders"}],"end_unconfirmed":true})";
+constexpr std::string_view released_handover_state =
+    R"({"version":1,"term":0,"step":6,"deployment":"4e21d3aecbf208ba","first_cluster":"SxDvVT08iQdeFiWWelfmZA",)"
+    R"("active":"SxDvVT08iQdeFiWWelfmZA","phase":"commit","tables":null,"transaction_version":2,"former":"",)"
+    R"("former_fenced":true,"recent":true,"obsolete":[{"topic":"old","cluster":"S3jFyDDHlFeUSkkAMD7O0A",)"
+    R"("id":"st7qrmbWRJGBRuY1jJevjg","age_ms":5000}],"attempt":{"id":"6867cf0f49bdb3c0",)"
+    R"("from":"SxDvVT08iQdeFiWWelfmZA","to":"S3jFyDDHlFeUSkkAMD7O0A","began_at":1798707803363,"failover":false,)"
+    R"("may_be_fenced":false,"fence":{"term":1,"name":"fence-6867cf0f49bdb3c0-0a672f91","chunks":1,)"
+    R"("crc32c":174534545},"tables":{"term":1,"name":"tables-6867cf0f49bdb3c0-8a8f7bf9","chunks":1,)"
+    R"("crc32c":2324659193},"cancelled":"","paused":[],"earlier_fence":null,"members":{"term":1,)"
+    R"("name":"members-6867cf0f49bdb3c0-4a935d3c","chunks":1,"crc32c":1251171644},"stops_copying":true,)"
+    R"("fenced_topics":["librdkafka-in"],"standby_transactions":{"term":2,)"
+    R"("name":"transactions-038a6de5bb5b68f2-4cb5477b","chunks":1,"crc32c":1286948731},"unmoved":[],)"
+    R"("groups":{"deferred":[],"carried":[],"revoking":[1],"settle_ms":12000,"awaited":[2],"rebalance_due":true},)"
+    R"("handover":{"clean":2,"unclean":0,"names":[]}}})";
+constexpr std::string_view released_handover_heartbeat =
+    R"({"version":1,"id":"038ba2b2dd39aeab","replica":true,"name":"vm/23607","heartbeat":47,"term":0,"step":1,)"
+    R"("standby":"S3jFyDDHlFeUSkkAMD7O0A","problems":["it runs a later release than this command. Upgrade mirrorpid )"
+    R"(here"],"mechanisms":[],"transaction_version_2":false,"activity":"","standby_problems":[],"selection":"",)"
+    R"("topics":"48518bb6","lease_ms":10000,"inquiry":"d7fa39241ec874c0","report":{"term":0,)"
+    R"("name":"clients-038ba2b2dd39aeab-20d8c6dd-783d7eb3","chunks":1,"crc32c":2017296051},"held":[1],)"
+    R"("heard":[12182867874525732201],"left":[2],"revoked":[3],"faults":["no route"],"retired":true,)"
+    R"("users":"0a672f91","login_failures":{"billing":"refused"},"logins_untested":1})";
+// Not from a cluster.
+constexpr std::string_view released_failover_note =
+    R"({"version":1,"term":1,"step":4,"stale":["old"],"incomplete":["orders"]})";
+constexpr std::string_view released_held_report =
+    R"({"version":1,"topic_id":"2bFoGaZYQOCmImdnXzlL5g","timestamp":1798707936143,"source_end":2406,)"
+    R"("reached_timestamp":1798707936143,"reread":10})";
+
 mapping::TopicId released_id(std::string_view text) {
   return mapping::TopicId::parse(text).value_or(mapping::TopicId());
 }
@@ -121,6 +190,14 @@ bool keeps_values(const boost::json::value& written, const boost::json::value& r
     const auto* value = written.get_object().if_contains(entry.key());
     return value != nullptr && keeps_values(*value, entry.value());
   });
+}
+
+template <typename Parse>
+void check_rewritten(std::string_view released, Parse parse) {
+  using switching::serialize;
+  const auto written = serialize(parse(released).value());
+  CAPTURE(released, written);
+  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released)));
 }
 
 }  // namespace
@@ -266,15 +343,38 @@ TEST_CASE("a topic record of 0.4 keeps its values when it is written again") {
   CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released)));
 }
 
-TEST_CASE("a progress report of 0.3 keeps its values when it is written again") {
+TEST_CASE("a topic record of 0.5 keeps its values when it is written again") {
+  CHECK(parse_topic_record(released_version_3_record).value().is_released);
+  check_rewritten(released_version_3_record, parse_topic_record);
+  check_rewritten(released_descendant_record, parse_topic_record);
+}
+
+TEST_CASE("a switch's journal of 0.5 keeps its values when it is written again") {
+  check_rewritten(released_handover_state, switching::parse_switch_state);
+  check_rewritten(released_handover_heartbeat, switching::parse_member);
+  check_rewritten(released_prepared_groups, switching::parse_prepared_groups);
+  check_rewritten(released_client_report, switching::parse_client_report);
+  check_rewritten(released_failover_note, switching::parse_failover_note);
+  CHECK(switching::parse_checksums(released_checksums) == std::set<std::uint32_t>{92951157, 4166142921});
+}
+
+TEST_CASE("the numbers in a client report of 0.5 keep their meanings") {
+  const auto uses = switching::parse_client_report(released_client_report).value().uses;
+  CHECK(uses.contains({"", ClientUse::Kind::write_topic, "librdkafka-in"}));
+  CHECK(uses.contains({"", ClientUse::Kind::read_group, "librdkafka-classic"}));
+  CHECK(uses.contains({"", ClientUse::Kind::write_transactional_id, "librdkafka-transform"}));
+}
+
+TEST_CASE("a progress report of 0.3 or 0.5 keeps its values when it is written again") {
+  const auto released = GENERATE(released_report, released_held_report);
   const auto copy = released_id("2bFoGaZYQOCmImdnXzlL5g");
   kafka::Metadata destination;
   destination.topics["orders"] = {.id = copy, .leaders = {{}}};
-  const auto reports = parse_reports({{"orders:0", std::string(released_report)}}, destination);
+  const auto reports = parse_reports({{"orders:0", std::string(released)}}, destination);
   REQUIRE(reports.size() == 1);
   const auto written = partition_report(copy, reports.begin()->second);
   CAPTURE(written);
-  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released_report)));
+  CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released)));
 }
 
 }  // namespace proxy

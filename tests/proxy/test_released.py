@@ -1,9 +1,9 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what a1aca34, 480e56f, a1d5cd7, 47118d9 and 6f05305 accept and print. The program may offer
-more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is checked by
-tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial` within the
-runs of their own tests there. released_formats_test.cpp has stored records.
+The files in released/ hold what a1aca34, 480e56f, a1d5cd7, 47118d9, 6f05305 and 783954a accept and print. The program
+may offer more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is
+checked by tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial`
+within the runs of their own tests there. released_formats_test.cpp has stored records.
 """
 
 import contextlib
@@ -14,7 +14,9 @@ import socket
 import subprocess
 import unittest
 
+from tests.proxy.identify_case import IdentifyCase, plain_login, put
 from tests.proxy.peers import CLUSTER_ID, TIMEOUT, Client, ScriptedBroker, SessionCase, produce, proxy_for
+from tests.scripts.test_findings import documented_codes
 from tests.support import kafka_batch, ports, state_records
 from tests.support.authority import Authority
 from tests.support.mirrorpid import REPOSITORY, Mirrorpid, Source, program
@@ -111,7 +113,7 @@ class Commands(ReleasedCase):
     def test_help_lists_every_flag(self):
         observed = set()
         proxy_commands = ("serve", "check", "map", "decode", "state list", "demo", "health")
-        mirror_commands = ("mirror", "merge", "verify", "status", "promote", "failover", "reverse")
+        mirror_commands = ("mirror", "merge", "verify", "status", "promote", "failover", "reverse", "release")
         switch_commands = ("switch", "switch status", "switch cancel", "switch end")
         for command in (*proxy_commands, *mirror_commands, *switch_commands):
             options = self.run_program(*command.split(), "--help").stdout
@@ -186,6 +188,28 @@ class Commands(ReleasedCase):
                 result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
                 self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
 
+    def test_the_flags_of_783954a_are_parsed(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        direct = f"--from {source} --to {destination} --source-config absent orders"
+        copies = ["merge --batches join --origin-header origin --into eu.{topic} --pipelining on",
+                  "merge --batches keep --pipelining off", "mirror --hold-offsets on", "mirror --hold-offsets off"]
+        merged = ("--merged", "--into all --partitions 3 --start latest --chained skip")
+        copies += [f"{command} {words}" for command in ("status", "verify") for words in merged]
+        of_files = ("status --merge eu", "verify --merge eu orders", "release --mirror m --yes",
+                    f"switch --to {destination} --failover --accept-data-loss --accept access --yes")
+        lines = [f"{command} {direct}" for command in copies]
+        lines += [f"{command} --config absent" for command in of_files]
+        lines += [f"release --to {destination} --destination-config absent --timeout 1m {words} orders"
+                  for words in ("--dry-run", "--yes")]
+        for line in lines:
+            with self.subTest(line=line):
+                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
+                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
+
+    def test_findings_keep_their_codes(self):
+        """tests/scripts/test_findings.py checks that the manual has exactly the program's codes."""
+        self.assertEqual([], missing("finding codes", documented_codes()))
+
     def test_map_and_decode_keep_their_json(self):
         self.assert_json("map", "map", "--cluster-id", CLUSTER_ID, "5", "-1")
         mapped = self.assert_json("map", "map", "--region", "42", "5", "-1")[0]["mapped"]
@@ -217,6 +241,11 @@ class Commands(ReleasedCase):
         source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
         config = self.write_config(Mirrorpid([], [destination], merge_of(source)))
         self.assert_json("check with merges", "check", "--config", config, "--connect", exit_code=1)
+
+    def test_status_keeps_the_json_of_a_merge_that_cannot_be_inspected(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        config = self.write_config(Mirrorpid([], [destination], merge_of(source)))
+        self.assert_json("status of merges, failed", "status", "--config", config, exit_code=1)
 
     def test_state_list_reads_released_records_and_keeps_its_json(self):
         vectors = json.loads((REPOSITORY / "tests/vectors/state_records.json").read_text())
@@ -293,6 +322,14 @@ class Configuration(ReleasedCase):
             'sasl.jaas.config=software.amazon.msk.auth.iam.IAMLoginModule required awsShouldUseFips="true";\n')
         self.check((RELEASED / "6f05305.yaml").read_text())
         self.check((RELEASED / "6f05305-switch.yaml").read_text())
+
+    def test_every_key_of_783954a_is_accepted(self):
+        files = {"logins": plain_login("key", "secret"), "passwords": "sasl.username=billing\nsasl.password=other\n"}
+        for folder, text in files.items():
+            (self.directory / folder).mkdir()
+            put(self.directory / folder, "billing", text)
+        self.check((RELEASED / "783954a.yaml").read_text())
+        self.check((RELEASED / "783954a-switch.yaml").read_text())
 
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
@@ -381,6 +418,17 @@ class AdminEndpoint(ReleasedCase):
                 observed |= metrics_shape(body) if path == "/metrics" else json_shape(json.loads(body), "$")
             with self.subTest(path=path):
                 self.assertEqual([], missing(path, observed))
+
+
+class Logins(IdentifyCase):
+    def test_users_keep_their_metrics_and_json(self):
+        self.start()
+        self.secrets["key-billing"] = "changed"
+        self.log_in("billing")
+        self.wait_for_metric("broker_login_failing", 1, user="billing")
+        metrics = request(self.admin, "/metrics")[1].replace(self.broker.address, "BROKER")
+        self.assertEqual([], missing("/metrics with identify", metrics_shape(metrics)))
+        assert_keeps(self, "/api/v1/status with identify", json.loads(request(self.admin, "/api/v1/status")[1]))
 
 
 if __name__ == "__main__":

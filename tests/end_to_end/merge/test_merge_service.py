@@ -47,6 +47,7 @@ class Serving(merge_case.MergeCase):
         service = self.serve(entry("eu", SOURCE, "no-listener", listener={"bootstrap_servers": DESTINATION.bootstrap}))
         service.wait_for(lambda: "is not a listener" in service.merges()["eu"]["problem"], "the refusal")
         self.assertEqual(DESTINATION.leaders("no-listener"), {})
+        assert_keeps(self, "/api/v1/status with a merge's listener", service.status())
 
     def test_in_both_directions_no_record_returns_with_a_producer_id_or_without(self):
         topic = "served-both-ways"

@@ -1,10 +1,10 @@
-"""Merges that 0.3 began, groups with an instance of 0.3 or 0.4, and the command with a proxy of 0.3."""
+"""Merges that 0.3 began, groups with an instance of 0.3, 0.4 or 0.5, and the command with a proxy of 0.3."""
 
 import os
 import unittest
 from unittest import mock
 
-from tests.end_to_end import admin, released
+from tests.end_to_end import admin, copying, released
 from tests.end_to_end.merge import merge_case, merging
 from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, values, write
 from tests.end_to_end.merge.merge_service import Service, entry
@@ -49,6 +49,20 @@ class Upgrade(merge_case.MergeCase):
 
     def test_an_instance_of_0_4_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
         self.share_a_group("mixed-0-4", released.program(released.V0_4))
+
+    def test_an_instance_of_0_5_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
+        self.share_a_group("mixed-0-5", released.program(released.V0_5))
+
+    def test_0_5_and_this_release_continue_each_other_s_joined_batches_by_the_positions_at_the_destination(self):
+        topic, old = "joined-0-5", released.program(released.V0_5)
+        SOURCE.create_topic(topic)
+        for run, program in enumerate((old, None, old)):
+            write(SOURCE, topic, numbered(f"run {run}", 5))
+            group = "--group", f"{topic}-{run}"  # has no commits
+            merging.once(SOURCE, self.listener, topic, *group, "--batches", "join", program=program)
+        self.assertEqual(values(DESTINATION, topic), values(SOURCE, topic))
+        exit_code, output = copying.run("verify", SOURCE, DESTINATION, topic, "--merged", *group)
+        self.assertEqual(exit_code, 0, output)
 
     def share_a_group(self, topic, old):
         into = f"{topic}-all"

@@ -41,8 +41,8 @@ class Upgrade(MirrorRunTest):
             for commit in (True, False):
                 produce_transaction(self.source, topic, records(10, label), commit)
 
-    def copy_with_release(self, *topics):
-        with self.mirror(*topics, "--once", program=self.released) as mirror:
+    def copy_with_release(self, *topics, program=None):
+        with self.mirror(*topics, "--once", program=program or self.released) as mirror:
             self.assert_exits(mirror, 0)
 
     @contextlib.contextmanager
@@ -98,8 +98,14 @@ class Upgrade(MirrorRunTest):
             wait_for_log_start(mirror, adopted, 90)
 
     def test_an_old_and_a_new_instance_share_the_group(self):
-        topics = self.create_topics("shared")
-        self.copy_with_release(*topics)
+        self.share_the_group("shared", self.released)
+
+    def test_an_instance_of_0_5_and_a_new_one_share_the_group(self):
+        self.share_the_group("shared-0-5", released.program(released.V0_5))
+
+    def share_the_group(self, prefix, program):
+        topics = self.create_topics(prefix)
+        self.copy_with_release(*topics, program=program)
 
         def copy_more(mirror, label):
             self.append(topics, label)
@@ -109,7 +115,7 @@ class Upgrade(MirrorRunTest):
             assigned = re.compile(r"partitions taken over.* partitions=[1-9]")
             self.wait_for(mirror, lambda: assigned.search(mirror.log()), "a share of the partitions")
 
-        with self.assert_only_appends(topics), self.mirror(*topics, program=self.released) as old:
+        with self.assert_only_appends(topics), self.mirror(*topics, program=program) as old:
             copy_more(old, "old alone")
             with self.mirror(*topics) as new:
                 self.append(topics, "during the rebalance")

@@ -1,4 +1,4 @@
-"""Deployments of 0.3 and 0.4 are upgraded under running clients."""
+"""Deployments of 0.3, 0.4 and 0.5 are upgraded under running clients."""
 
 import unittest
 
@@ -85,6 +85,28 @@ class Upgrade(SwitchCase):
         running.wait_for_progress()
         self.assertEqual(deployment.state()["term"], 3)
         running.finish_and_check(self, b)
+
+    def test_the_commands_of_0_5_and_of_this_release_switch_a_mix_of_their_instances(self):
+        old, new = released.program(released.V0_5), mirrorpid.program()
+        a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
+        deployment = Deployment(a, b)
+        self.addCleanup(deployment.close)
+        deployment.program = old
+        deployment.start()
+        running = self.start_clients(deployment, a, {"librdkafka": (applications.librdkafka(), ROLES)})
+        deployment.program = new
+        deployment.restart(0)
+        running.wait_for_progress()
+        for program, target in ((old, b), (new, a)):
+            deployment.program = program
+            deployment.switch(target, "--replicas", "2", *SETTLE)
+            running.wait_for_progress()
+            deployment.reverse()
+        deployment.program = old
+        deployment.restart(0)
+        running.wait_for_progress()
+        self.assertEqual(deployment.state()["term"], 2)
+        running.finish_and_check(self, a)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import subprocess
 
 from tests.end_to_end import admin, copying
 from tests.end_to_end.merge import merging
+from tests.end_to_end.merge.merge_service import Service, entry
 from tests.end_to_end.mirror.replication_cases import logs
 from tests.end_to_end.mirror.replication_cases.case import TIMEOUT, Case
 from tests.end_to_end.mirror.replication_cases.readiness import REPORTS_TOPIC
@@ -33,6 +34,10 @@ class Cases(Case):
 
     def assert_keeps(self, section, *documents):
         test_released.assert_keeps(self, section, *documents)
+
+    def assert_keeps_metrics(self, section, port):
+        text = test_released.request(port, "/metrics")[1].replace(self.topic, "TOPIC")
+        self.assertEqual([], test_released.missing(section, test_released.metrics_shape(text)))
 
     def create_copy(self):
         self.create_source()
@@ -93,6 +98,42 @@ class Cases(Case):
         self.wait(lambda: self.status()["groups"] and self.status()["failover_ready"], "readiness")
         self.assert_keeps("/api/v1/status mirrors[]", self.status())
 
+    def test_held_group_offsets_keep_their_metric(self):
+        self.create_copy()
+        self.serve(groups=[self.group])
+        series = f'offset_hold_seconds{{mirror="case",topic="{self.topic}"'
+        with admin.transaction(self.source, self.topic) as transaction:
+            logs.produce(self.source, self.topic, logs.numbered(1), **transaction)
+            logs.produce(self.source, self.topic, logs.numbered(1, "behind the transaction"))
+            admin.commit(self.source, self.group, self.topic, {0: 50})
+            self.wait(lambda: series in test_released.request(self._admin_port, "/metrics")[1], "a hold")
+            self.assert_keeps_metrics("/metrics with held offsets", self._admin_port)
+
+    def test_a_running_merge_keeps_the_json_of_its_mapping_and_findings(self):
+        self.create_source()
+        self.destination.create_topic(self.topic, configs={"retention.ms": "3600000"})  # less than the source's
+        merge = entry("eu", self.source, self.topic, group=self.mirror_group)
+        with Service(self.destination, [merge], f"__mirror_state_{self.topic}") as service:
+            service.wait_for_status("eu", records=100)
+            service.wait_for(lambda: service.merges()["eu"]["findings"], "a finding")
+            self.assert_keeps("/api/v1/status with a running merge", service.status())
+            self.assert_keeps_metrics("/metrics with a running merge", service.admin_port)
+
+    def test_status_and_verify_keep_the_json_of_merges(self):
+        def inspect(name):
+            options = "--merged", "--group", self.mirror_group, "--format", "json"
+            return self.json_of(copying.command(name, self.source, self.destination, self.topic, *options), 3)
+
+        self.create_source()
+        arguments = self.source, self.destination.address(), self.topic, "--group", self.mirror_group
+        merging.once(*arguments)
+        admin.commit(self.source, self.mirror_group, self.topic, {0: 0})  # doubles the records
+        log = merging.once(*arguments, "--format", "json")
+        self.assert_keeps("merge, a finding", *(line for line in map(json.loads, log.splitlines()) if "code" in line))
+        self.assert_keeps("verify of merges", inspect("verify"))
+        logs.produce(self.source, self.topic, logs.numbered(5))
+        self.assert_keeps("status of merges", inspect("status"))
+
     def test_merge_continues_at_a_released_commit_of_its_default_group(self):
         self.create_source()
         into = f"all-{self.topic}"
@@ -110,6 +151,13 @@ class Cases(Case):
         lines = [json.loads(line) for line in log.splitlines()]
         self.assert_keeps("merge --once", lines[-1])
         self.assert_keeps("merge, by message", {line["message"]: line for line in lines})
+
+    def test_release_keeps_its_json(self):
+        self.create_copy()
+        logs.produce(self.source, self.topic, logs.numbered(5, "later"))
+        planned, done = self.output("release", "--dry-run"), self.output("release", "--yes")
+        self.assert_keeps("release", planned, done)
+        self.assertEqual((planned["result"], done["result"]), ("planned", "done"))
 
     def test_the_cutover_commands_keep_their_json(self):
         self.create_copy()
