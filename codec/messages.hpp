@@ -37,7 +37,7 @@ inline constexpr Field request_topic[] = {
     {"PartitionData", Type::structs, {}, Role::none, request_partition},
 };
 inline constexpr Field request_fields[] = {
-    {"TransactionalId", Type::string, since(3)},
+    {"TransactionalId", Type::string, since(3), Role::transactional_id},
     {"Acks", Type::int16, {}, Role::acks},
     {"TimeoutMs", Type::int32},
     {"TopicData", Type::structs, {}, Role::none, request_topic},

@@ -14,13 +14,13 @@ class PlainProduce {
   PlainProduce(std::span<std::byte> request, Version version)
       : in_(request), version_(version), is_flexible_(produce::request.is_flexible(version)) {}
 
-  // Calls `on_field(step)` for the acks and each topic, and `on_records(partition, records)`. False: one of them has
-  // returned false, or the request turns out not to be plain.
+  // Calls `on_field(step)` for a transactional id that is not null, the acks and each topic, and `on_records(partition,
+  // records)`. False: one of them has returned false, or the request turns out not to be plain.
   template <typename OnField, typename OnRecords>
   bool read(const OnField& on_field, const OnRecords& on_records) {
     skip_nullable(in_.integer<std::int16_t>());  // the client id
     end_struct();
-    if (version_ >= 3) skip_nullable(length<std::int16_t>());  // the transactional id
+    if (version_ >= 3 && !read_transactional_id(on_field)) return false;
     const auto acks = in_.take(2);
     in_.take(4);
     auto topics = required(length<std::int32_t>());
@@ -60,6 +60,16 @@ class PlainProduce {
   void skip_nullable(std::int64_t size) { in_.take(required(size == -1 ? 0 : size)); }
   void end_struct() {
     if (is_flexible_ && in_.integer<std::uint8_t>() != 0) in_.fail(Cursor::Status::malformed);
+  }
+  template <typename OnField>
+  bool read_transactional_id(const OnField& on_field) {
+    const auto begin = in_.position();
+    const auto nullable = length<std::int16_t>();
+    if (nullable == -1) return true;
+    const auto size = required(nullable);
+    const auto value = in_.take(size);
+    return in_.good() && size <= Walker::value_size_max &&
+           on_field(Walker::Step{Walker::Step::Kind::field, Role::transactional_id, value, in_.since(begin), size});
   }
   Walker::Step read_topic() {
     const bool is_id = version_ >= 13;

@@ -50,6 +50,12 @@ void replace_header(const RecordBatchHeader& before, RecordBatchHeader& after) {
   after.crc = crc;
 }
 
+void clear_transactional_bit(RecordBatchHeader& batch) {
+  const auto before = batch;
+  batch.attributes = static_cast<std::int16_t>(batch.attributes & ~RecordBatchHeader::transactional_bit);
+  replace_header(before, batch);
+}
+
 void make_refusable(RecordBatchHeader& batch) {
   batch.base_offset = 1;
 }

@@ -77,6 +77,9 @@ void rewrite_producer_id(RecordBatchHeader& batch, std::int64_t producer_id);
 // The header `after` in the place of `before`, whose length it has, with the checksum repaired in the same way.
 void replace_header(const RecordBatchHeader& before, RecordBatchHeader& after);
 
+// Clears the transactional bit, and repairs the checksum in the same way.
+void clear_transactional_bit(RecordBatchHeader& batch);
+
 // Makes every broker answer INVALID_RECORD (87) for the batch's partition and nothing else: a client's batch begins at
 // offset 0, and the offset is not covered by the checksum.
 void make_refusable(RecordBatchHeader& batch);

@@ -44,6 +44,7 @@ enum class Type : std::uint8_t {
 // What a field means to the proxy. A field without a role is only ever skipped.
 enum class Role : std::uint8_t {
   none,
+  transactional_id,
   acks,
   topic_name,
   topic_id,

@@ -17,6 +17,7 @@ struct BatchPlace {
   std::string topic_name;  // of no meaning where there is an id; of one that is too long the beginning
   std::optional<mapping::TopicId> topic_id;
   PartitionKey key;
+  std::uint32_t batch_index = 0;  // within the partition's records
 
   // For people: the name, or the id as Kafka prints it.
   std::string topic() const { return topic_id ? topic_id->text() : topic_name; }

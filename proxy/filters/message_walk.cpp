@@ -77,6 +77,7 @@ StreamTurn MessageWalk::take_plain(Bytes request) {
   };
   const auto on_records = [&](std::int32_t partition, Bytes records) {
     place_.key.partition = partition;
+    place_.batch_index = 0;
     for (; !records.empty(); records = records.subspan(pass_left_)) {
       reached = records.data();
       records_left_ = records.size();
@@ -112,6 +113,7 @@ StreamStatus MessageWalk::read_fields(Bytes& rest) {
     case StepKind::records:
       if (step.is_null && !visit(step)) return StreamStatus::fault;
       part_ = Part::records;
+      place_.batch_index = 0;
       (visitors_.roles().contain(codec::Role::records) ? records_left_ : pass_left_) = step.size;
       break;
     case StepKind::tagged:
@@ -181,6 +183,7 @@ StreamStatus MessageWalk::read_records(Bytes& rest) {
       const auto next = direction_ == Direction::request ? walker_.next_records(rest) : codec::Walker::Records();
       if (next.consumed == 0) break;
       place_.key.partition = next.partition;
+      place_.batch_index = 0;
       records_left_ = next.size;
       rest = rest.subspan(next.consumed);
     }
@@ -206,17 +209,30 @@ inline StreamStatus MessageWalk::read_entry(Bytes rest) {
                               entry.length.value(), place_.topic(), place_.key.partition));
     if (is_well_formed && static_cast<std::uint64_t>(entry.size()) <= records_left_) {
       size = static_cast<std::uint64_t>(entry.size());
-      if (entry.magic == 2) {
-        if (rest.size() < sizeof(codec::RecordBatchHeader)) return StreamStatus::more;
-        auto& batch = codec::overlay<codec::RecordBatchHeader>(rest);
-        for (const auto& [rewriter, roles] : visitors_)
-          if (roles.contain(codec::Role::records) && !rewriter->on_batch(batch, place_))
-            return fail(rewriter->problem());
+      if (entry.magic != 2) {
+        for (const auto& visitor : visitors_) visitor.rewriter->on_old_format(place_);
+      } else if (rest.size() < sizeof(codec::RecordBatchHeader)) {
+        return StreamStatus::more;
+      } else if (!visit(codec::overlay<codec::RecordBatchHeader>(rest))) {
+        return StreamStatus::fault;
       }
     }
   }
   pass_left_ = size;
   return StreamStatus::none;
+}
+
+inline bool MessageWalk::visit(codec::RecordBatchHeader& batch) {
+  // A copied batch has its offset at the source, and brokers accept only 0. This must come before the rewriters,
+  // because they refuse a batch by giving it another offset.
+  if (direction_ == Direction::request) batch.base_offset = 0;
+  for (const auto& [rewriter, roles] : visitors_) {
+    if (!roles.contain(codec::Role::records) || rewriter->on_batch(batch, place_)) continue;
+    fail(rewriter->problem());
+    return false;
+  }
+  ++place_.batch_index;
+  return true;
 }
 
 // The place is noted on the broker's side of the rewriters.

@@ -83,6 +83,7 @@ class MessageWalk {
 
   void begin_tagged(const codec::Walker::Step& step);
   bool visit(const codec::Walker::Step& step);
+  bool visit(codec::RecordBatchHeader& batch);
   void note_place(const codec::Walker::Step& step);
   StreamStatus fail(std::string problem);
 

@@ -20,7 +20,8 @@ bool changes_topics(const codec::Api& api) {
 codec::Roles ProducerIdRequests::begin(const CurrentRequest& request) {
   using enum codec::Role;
   request_ = &request;
-  if (is_produce()) return {topic_name, topic_id, partition, records};
+  has_transactional_id_ = false;
+  if (is_produce()) return {transactional_id, topic_name, topic_id, partition, records};
   if (changes_topics(*request.api)) return {topic_name, topic_id};
   const auto* plain = codec::find_api(request.api->key);
   return plain != nullptr && plain->request != nullptr ? codec::Roles{producer_id} : codec::Roles();
@@ -30,6 +31,8 @@ bool ProducerIdRequests::on_field(const codec::Walker::Step& step, const BatchPl
   if (step.role == codec::Role::producer_id) return rewrite_id(step.value);
   if (step.role == codec::Role::records)
     make_empty(step);
+  else if (step.role == codec::Role::transactional_id)
+    has_transactional_id_ = !step.is_null;
   else if (!is_produce())
     protect_state_topic(step.value, step.role == codec::Role::topic_id);
   return true;
@@ -87,8 +90,24 @@ bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPl
   }
   if (is_deferred(decision.outcome) || is_refused(decision.outcome)) codec::make_refusable(batch);
   if (decision.pid != facts.pid) codec::rewrite_producer_id(batch, decision.pid.value);
+  // Brokers refuse a whole request that has a transactional batch but no transactional id. They keep no transaction for
+  // a negative producer ID, so its bit means nothing to them.
+  if (batch.is_transactional() && !has_transactional_id_ && decision.pid.value < 0)
+    codec::clear_transactional_bit(batch);
+  if (const auto defect = defect_of(batch, place.batch_index);
+      defect != BatchDefect::none && !is_refused(decision.outcome))
+    report(defect, place);
   setup_.observer.on_batch({decision, facts.pid, place, is_answered});
   return true;
+}
+
+void ProducerIdRequests::on_old_format(const BatchPlace& place) {
+  report(BatchDefect::old_format, place);
+}
+
+// Before version 3, a request may have old formats and several batches for a partition.
+void ProducerIdRequests::report(BatchDefect defect, const BatchPlace& place) const {
+  if (request_->version >= 3) setup_.observer.on_defect(defect, place);
 }
 
 std::string ProducerIdRequests::problem() const {

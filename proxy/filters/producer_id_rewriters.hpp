@@ -22,16 +22,19 @@ class ProducerIdRequests final : public RequestRewriter {
   codec::Roles begin(const CurrentRequest& request) override;
   bool on_field(const codec::Walker::Step& step, const BatchPlace& place) override;
   bool on_batch(codec::RecordBatchHeader& batch, const BatchPlace& place) override;
+  void on_old_format(const BatchPlace& place) override;
   std::string problem() const override;
 
  private:
   bool is_produce() const { return request_->api->request == &codec::produce::request; }
   bool rewrite_id(std::span<std::byte> value);
+  void report(BatchDefect defect, const BatchPlace& place) const;
   void make_empty(const codec::Walker::Step& null_records) const;
   void protect_state_topic(std::span<std::byte> topic, bool is_id) const;
 
   const StreamSetup& setup_;
   const CurrentRequest* request_ = nullptr;
+  bool has_transactional_id_ = false;  // of the current Produce request
 };
 
 // Marks the destination's own producer ids, makes deferred batches retriable, and learns topic ids for the salts.

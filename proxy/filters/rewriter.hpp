@@ -21,6 +21,8 @@ class Rewriter {
   // go on, and problem() says why.
   virtual bool on_field(const codec::Walker::Step& /*step*/, const BatchPlace& /*place*/) { return true; }
   virtual bool on_batch(codec::RecordBatchHeader& /*batch*/, const BatchPlace& /*place*/) { return true; }
+  // In place of on_batch(), for a message set from before Kafka 0.11.
+  virtual void on_old_format(const BatchPlace& /*place*/) {}
   virtual std::string problem() const { return {}; }
 };
 

@@ -2,6 +2,7 @@
 #include <cstdint>
 
 #include "mapping/pid_mapper.hpp"
+#include "proxy/filters/batch_defects.hpp"
 #include "proxy/filters/batch_place.hpp"
 #include "proxy/filters/in_flight.hpp"
 
@@ -31,6 +32,7 @@ class TrafficObserver {
   virtual void on_request(std::int16_t /*api_key*/) {}
   virtual void on_answer(const PendingResponse&) {}  // it begins
   virtual void on_batch(const BatchEvent&) {}
+  virtual void on_defect(BatchDefect, const BatchPlace&) {}
   virtual void on_null_records() {}
   virtual void on_state_topic_protected() {}
   virtual void on_response(std::uint64_t /*bytes of it and of its request*/) {}

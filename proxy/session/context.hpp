@@ -18,6 +18,7 @@
 #include "mapping/pid_mapper.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/cluster.hpp"
+#include "proxy/filters/batch_defects.hpp"
 #include "proxy/filters/collisions.hpp"
 #include "proxy/filters/switch/client_usage.hpp"
 #include "proxy/filters/switch/client_view.hpp"
@@ -64,7 +65,8 @@ struct SourceContext {
   std::unique_ptr<LoggedOnce> aliases = std::make_unique<LoggedOnce>();         // producer ids past 31 bits
   std::unique_ptr<LoggedOnce> shared_regions = std::make_unique<LoggedOnce>();  // of chained ids
   std::unique_ptr<LoggedOnce> left_out_nodes = std::make_unique<LoggedOnce>();
-  std::unique_ptr<LoggedOnce> proxies_behind = std::make_unique<LoggedOnce>();  // 0: another mirrorpid is there
+  std::unique_ptr<LoggedOnce> proxies_behind = std::make_unique<LoggedOnce>();      // 0: another mirrorpid is there
+  std::unique_ptr<LoggedOnce> append_time_topics = std::make_unique<LoggedOnce>();  // hashes
 };
 
 // Whether it is one of the balancers that say whose connection it is.
@@ -144,6 +146,7 @@ struct ThreadContext {
   // One a kind of line, so that none of them hides another.
   log::Limit client_faults, broker_faults, dial_failures, refusals, deferrals, cut_offs, unmarked_ids, markers, denials,
       logins;
+  std::map<BatchDefect, log::Limit> defects;
 };
 
 }  // namespace proxy

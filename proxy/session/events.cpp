@@ -6,6 +6,8 @@
 namespace proxy {
 namespace {
 
+constexpr std::string_view batch_refused = "batch refused: the broker answers INVALID_RECORD (87)";
+
 // Until there are records, or other members of a group: how long that takes says nothing of the broker.
 bool waits_for_others(std::int16_t api_key) {
   return api_key == codec::api("Fetch") || api_key == codec::api("JoinGroup") || api_key == codec::api("SyncGroup") ||
@@ -139,22 +141,41 @@ void Session::note_shared_id(const BatchEvent& event) {
 void Session::note_kept_back(const BatchEvent& event) {
   const auto outcome = event.decision.outcome;
   counters_.batches_kept_back[static_cast<std::size_t>(outcome)].add();
+  const auto advice = advice_for(outcome);
   const auto tell = [&](log::Limit& limit, log::Level level, std::string_view message) {
     limit.write(level, message,
-                {{"reason", std::string(describe(outcome))},
+                {{"reason", std::string(advice.reason)},
                  {"source", listener_.source.name},
                  {"peer", peer()},
                  {"topic", event.place.topic()},
                  {"partition", std::to_string(event.place.key.partition)},
-                 {"producer_id", std::to_string(event.pid.value)}});
+                 {"producer_id", std::to_string(event.pid.value)},
+                 {"remedy", std::string(advice.remedy)}});
   };
   if (is_refused(outcome))
-    tell(thread_.refusals, log::Level::warn, "batch refused: the broker answers INVALID_RECORD (87)");
+    tell(thread_.refusals, log::Level::warn, batch_refused);
   else if (event.is_answered)
     tell(thread_.deferrals, log::Level::debug, "batch deferred: the client is told to retry until its salt is written");
   else
     tell(thread_.deferrals, log::Level::warn,
          "batch with acks=0 lost: it needs a salt, and its client cannot be told to retry");
+}
+
+void Session::on_defect(BatchDefect defect, const BatchPlace& place) {
+  auto message = batch_refused;
+  if (defect == BatchDefect::append_time) {
+    // Such batches may well be stored, so a topic gets one line.
+    if (!listener_.source.append_time_topics->is_new(static_cast<std::int64_t>(place.key.topic))) return;
+    message = "batches lose their append time, or get INVALID_TIMESTAMP (32) if the destination has LogAppendTime too";
+  }
+  const auto advice = advice_for(defect);
+  thread_.defects[defect].write(log::Level::warn, message,
+                                {{"reason", std::string(advice.reason)},
+                                 {"source", listener_.source.name},
+                                 {"peer", peer()},
+                                 {"topic", place.topic()},
+                                 {"partition", std::to_string(place.key.partition)},
+                                 {"remedy", std::string(advice.remedy)}});
 }
 
 void Session::on_deferred_appended() {

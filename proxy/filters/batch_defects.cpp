@@ -1,0 +1,43 @@
+#include "proxy/filters/batch_defects.hpp"
+
+namespace proxy {
+
+BatchAdvice advice_for(BatchDefect defect) {
+  switch (defect) {
+    case BatchDefect::none: break;
+    case BatchDefect::not_alone:
+      return {"the request has several batches for this partition",
+              "make the tool send one batch per partition and request"};
+    case BatchDefect::empty:
+      return {"the batch has no records, as after compaction",
+              "make the tool leave out empty batches, or copy this topic with `mirrorpid merge`"};
+    case BatchDefect::compacted:
+      return {"the batch has offsets without records, as after compaction",
+              "make the tool rebuild such batches, or copy this topic with `mirrorpid merge`"};
+    case BatchDefect::old_format:
+      return {"the records have a format from before Kafka 0.11",
+              "raise message.format.version at the source, and copy the older records with an ordinary producer"};
+    case BatchDefect::append_time:
+      return {"the source's topic has LogAppendTime",
+              "give the destination's topic message.timestamp.type=CreateTime. To keep the source's append times, copy "
+              "it with `mirrorpid merge`"};
+  }
+  return {};
+}
+
+BatchAdvice advice_for(mapping::Outcome outcome) {
+  const auto reason = describe(outcome);
+  switch (outcome) {
+    using enum mapping::Outcome;
+    case control_batch: return {reason, "make the tool leave out commit and abort markers, and aborted records"};
+    case negative_epoch:
+    case negative_sequence:
+    case no_producer: return {reason, "make the tool keep the source's producer ID, epoch and sequence together"};
+    case is_no_producer_id: return {reason, "remove `state: off`, or restart that producer at the source"};
+    case no_salt_left: return {reason, "restart that producer at the source, so that it gets another ID"};
+    case state_topic: return {reason, "exclude that topic from the tool's topics"};
+    default: return {reason, "the client must use acks=all and retry"};
+  }
+}
+
+}  // namespace proxy
