@@ -43,4 +43,10 @@ function(fix_librdkafka source)
                   "inflight = rd_atomic32_get(&rktp->rktp_msgs_inflight);
                 if (inflight >= (rktp->rktp_eos.wait_drain ? 1 : RD_KAFKA_IDEMP_MAX_INFLIGHT))
                         *next_wakeup = RD_MAX(*next_wakeup, now + 10 * 1000);")
+  # A client only logs that the cluster id has changed, and writes to whichever cluster an address leads to. Each
+  # connection now checks the id first.
+  file(COPY ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/librdkafka_cluster_check.c DESTINATION ${source}/src)
+  replace_in_file(${source}/src/rdkafka_broker.c "void rd_kafka_broker_connect_up(rd_kafka_broker_t *rkb) {"
+                  "#include \"librdkafka_cluster_check.c\"
+static void rd_kafka_broker_connect_checked(rd_kafka_broker_t *rkb) {")
 endfunction()

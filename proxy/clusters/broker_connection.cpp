@@ -16,6 +16,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/authenticate.hpp"
 #include "proxy/clusters/auth/owned.hpp"
+#include "proxy/clusters/wire/metadata_api.hpp"
 #include "proxy/net/connect.hpp"
 
 namespace proxy {
@@ -70,7 +71,9 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> BrokerConnection::ope
                                                                                        ClientOptions options) {
   const auto* login = std::exchange(options.login, nullptr);  // the connection outlives it
   const auto deadline = Clock::now() + options.timeout;
-  auto stream = co_await connect(address, options.tls, options.server_name, options.timeout);
+  const config::HostPort target{options.ip_address.empty() ? address.host : options.ip_address, address.port};
+  const auto server_name = options.server_name.empty() ? address.host : options.server_name;
+  auto stream = co_await connect(target, options.tls, server_name, options.timeout);
   if (!stream) co_return explain_tls_failure(stream.error(), options.tls_settings);
   if (options.user_timeout.count() > 0) (*stream)->set_user_timeout(options.user_timeout);
   auto opened = std::make_unique<BrokerConnection>(**stream, std::move(address), std::move(options));
@@ -195,6 +198,15 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::ask(const 
   const auto sent = co_await send(call, std::move(write_body));
   if (!sent) co_return sent.error();
   co_return co_await receive(*sent);
+}
+
+asio::awaitable<Result<std::optional<std::string>>> BrokerConnection::ask_cluster_id() {
+  static constexpr Call call{"Metadata", {4, 12}, &codec::metadata::response};
+  if (!version_of(call)) co_return std::optional<std::string>();
+  const WriteBody no_topics = std::bind_front(kafka::write_metadata, std::set<std::string>());
+  const auto response = co_await ask(call, no_topics);
+  if (!response) co_return response.error();
+  co_return std::optional(std::string(response->fields["ClusterId"].text()));
 }
 
 asio::awaitable<Result<std::optional<std::string>>> BrokerConnection::ask_listener_source() {

@@ -33,6 +33,7 @@ struct ClientOptions {
   std::size_t progress_min = 0;
   std::chrono::milliseconds user_timeout{0};  // TCP_USER_TIMEOUT; 0: the system's
   TlsSettingNames tls_settings = {};
+  std::string ip_address = {};  // connected to instead of resolving the host; empty: none
 };
 
 // An API as a client here speaks it.
@@ -91,6 +92,8 @@ class BrokerConnection {
   // Both, with nothing else on its way.
   asio::awaitable<Result<Response>> ask(const Call& call, WriteBody write_body);
 
+  // Nothing: the peer has no Metadata API with it, as a controller.
+  asio::awaitable<Result<std::optional<std::string>>> ask_cluster_id();
   // The source cluster whose listener of the proxy this is. Nothing: it is no such listener.
   asio::awaitable<Result<std::optional<std::string>>> ask_listener_source();
 

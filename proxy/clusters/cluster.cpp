@@ -57,8 +57,17 @@ void ClusterMap::note_answer() {
   answered_ = std::chrono::system_clock::now();
 }
 
-std::optional<ClusterMap::Problem> ClusterMap::problem() const {
+std::string ClusterMap::displacement() const {
+  const auto conflicts = pin_->conflicts();
+  const auto is_taken = [&](const auto& node) { return conflicts.contains(to_string(node.second)); };
   const std::lock_guard lock(mutex_);
+  return !conflicts.empty() && (problem_ || std::ranges::all_of(nodes_, is_taken)) ? conflicts.begin()->second : "";
+}
+
+std::optional<ClusterMap::Problem> ClusterMap::problem() const {
+  auto reason = displacement();
+  const std::lock_guard lock(mutex_);
+  if (!reason.empty()) return Problem{std::move(reason), answered_};
   return problem_;
 }
 
@@ -154,11 +163,12 @@ void ClusterWatcher::run() {
     if (!nodes) {
       // A new client begins at the bootstrap servers again; this one knows only nodes that may all be gone.
       client.reset();
-      const auto& error = nodes.error().reason;
+      const auto conflict = map_.pin().problem();
+      const auto& error = conflict.empty() ? nodes.error().reason : conflict;
       if (error != last_error) {
-        const auto servers = explain_unreachable(destination_, connect_timeout);
+        const auto servers = conflict.empty() ? explain_unreachable(destination_, connect_timeout) : conflict;
         log::error(fmt::format("cannot fetch the {}'s nodes; retrying", name),
-                   {{"reason", error}, {"servers", servers}});
+                   {{"reason", nodes.error().reason}, {"servers", servers}});
         map_.note_problem(servers);
       }
       last_error = error;

@@ -12,6 +12,7 @@
 
 #include "config/config.hpp"
 #include "proxy/base/result.hpp"
+#include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 
 namespace proxy {
@@ -22,7 +23,12 @@ class ClusterMap {
  public:
   using Nodes = std::map<std::int32_t, config::HostPort>;
 
-  explicit ClusterMap(std::vector<config::HostPort> bootstrap_servers) : bootstrap_(std::move(bootstrap_servers)) {}
+  explicit ClusterMap(std::vector<config::HostPort> bootstrap_servers)
+      : pin_(ClusterPin::of(bootstrap_servers)), bootstrap_(std::move(bootstrap_servers)) {}
+
+  const ClusterPin& pin() const { return *pin_; }
+  // Why no node can be used, if that is because another cluster responds. Otherwise empty.
+  std::string displacement() const;
 
   // The bootstrap servers, the one that answered last first.
   std::vector<config::HostPort> bootstrap_servers() const;
@@ -50,6 +56,7 @@ class ClusterMap {
   bool is_stopped() const;
 
  private:
+  const std::shared_ptr<const ClusterPin> pin_;
   mutable std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<config::HostPort> bootstrap_;

@@ -5,12 +5,17 @@
 #include <array>
 #include <cassert>
 #include <cstdlib>
+#include <mutex>
 
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/kerberos.hpp"
 #include "proxy/clusters/auth/rdkafka_login.hpp"
 #include "proxy/clusters/auth/settings.hpp"
+#include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/net/resolver.hpp"
+
+// See cmake/librdkafka_cluster_check.c.
+extern "C" int (*rd_kafka_accepts_cluster)(const char* bootstrap_servers, const char* broker, const char* cluster_id);
 
 namespace proxy {
 namespace {
@@ -41,6 +46,10 @@ int resolve(const char* name, const char* service, const addrinfo* hints, addrin
     while (*end != nullptr) end = &(*end)->ai_next;
   }
   return *found != nullptr ? 0 : EAI_NONAME;
+}
+
+int accepts_cluster(const char* bootstrap_servers, const char* broker, const char* cluster_id) {
+  return ClusterPin::of(bootstrap_servers)->accept(broker, cluster_id) ? 1 : 0;
 }
 
 // Implements ClientTls::trusts_intermediates.
@@ -83,6 +92,8 @@ std::vector<std::pair<std::size_t, std::string>> refused_properties(const config
 
 Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   auth::initialize_cyrus_sasl();
+  static std::once_flag once;
+  std::call_once(once, [] { rd_kafka_accepts_cluster = accepts_cluster; });
   const auto security = auth::read_security(cluster);
   if (!security) return security.error();
   Result<> result;
@@ -92,9 +103,8 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   };
   rd_kafka_conf_set_log_cb(conf.get(), log_line);
   rd_kafka_conf_set_resolve_cb(conf.get(), resolve);
-  std::string servers;
-  for (const auto& server : cluster.bootstrap_servers) servers += (servers.empty() ? "" : ",") + to_string(server);
-  set("bootstrap.servers", servers);
+  set("bootstrap.servers", server_list(cluster.bootstrap_servers));
+  conf.pin = ClusterPin::of(cluster.bootstrap_servers);
   set("client.id", std::string(own_client_id));
   set("socket.connection.setup.timeout.ms", "5000");
   set("allow.auto.create.topics", "false");
@@ -113,7 +123,7 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   return conf;
 }
 
-void destroy_client(rd_kafka_t* client) {
+void DestroyClient::operator()(rd_kafka_t* client) const {
   auth::detach_login(client);
   rd_kafka_destroy(client);
 }
@@ -126,7 +136,8 @@ void set(KafkaConf& conf, const char* name, const std::string& value) {
 Result<KafkaClient> make_client(rd_kafka_type_t type, KafkaConf conf) {
   char why[512] = "";
   KafkaClient client(conf.login ? auth::new_client_with_login(type, conf.get(), conf.login, why)
-                                : rd_kafka_new(type, conf.get(), why, sizeof why));
+                                : rd_kafka_new(type, conf.get(), why, sizeof why),
+                     {conf.pin});
   if (!client) return Failure{std::string("librdkafka rejects these properties together: ") + why};
   static_cast<void>(conf.release());                                                // the client's now
   rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(client.get()));  // fails where there are none

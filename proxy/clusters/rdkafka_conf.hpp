@@ -23,14 +23,19 @@ struct KafkaDestroy {
 template <typename Thing, auto destroy>
 using KafkaOwned = std::unique_ptr<Thing, KafkaDestroy<destroy>>;
 
+class ClusterPin;
 struct Login;
 struct KafkaConf : KafkaOwned<rd_kafka_conf_t, rd_kafka_conf_destroy> {
   using unique_ptr::unique_ptr;
   std::shared_ptr<const Login> login;  // set if this program supplies the client's tokens or tickets
+  std::shared_ptr<ClusterPin> pin;
 };
 // Also ends the client's wait for a token or ticket.
-void destroy_client(rd_kafka_t* client);
-using KafkaClient = KafkaOwned<rd_kafka_t, destroy_client>;
+struct DestroyClient {
+  std::shared_ptr<ClusterPin> pin;  // the client's connections look it up, so it must live as long
+  void operator()(rd_kafka_t* client) const;
+};
+using KafkaClient = std::unique_ptr<rd_kafka_t, DestroyClient>;
 using KafkaTopic = KafkaOwned<rd_kafka_topic_t, rd_kafka_topic_destroy>;
 using KafkaQueue = KafkaOwned<rd_kafka_queue_t, rd_kafka_queue_destroy>;
 using KafkaEvent = KafkaOwned<rd_kafka_event_t, rd_kafka_event_destroy>;

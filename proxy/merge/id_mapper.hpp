@@ -27,7 +27,6 @@ class IdMapper {
   virtual MappingStatus status() const = 0;
 };
 
-using MakeMapper =
-    std::function<std::unique_ptr<IdMapper>(const std::string& source_id, const std::string& destination_id)>;
+using MakeMapper = std::function<std::unique_ptr<IdMapper>(const std::string& source_id)>;
 
 }  // namespace proxy

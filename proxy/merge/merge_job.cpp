@@ -15,9 +15,7 @@ kafka::Target MergeJob::target() const {
 
 Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
   co_await connect_clusters(source, destination);
-  mapper_ = destination.cluster().is_listener()
-                ? nullptr
-                : make_mapper_(source.metadata().cluster_id, destination.metadata().cluster_id);
+  mapper_ = destination.cluster().is_listener() ? nullptr : make_mapper_(source.metadata().cluster_id);
   if (!mapper_) co_return;
   try {
     co_await mapper_->load(source.scheduler());

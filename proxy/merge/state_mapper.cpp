@@ -59,13 +59,12 @@ class StateMapper final : public IdMapper {
 
 MakeMapper state_mapper(std::shared_ptr<SharedStore> store, std::optional<std::uint32_t> region,
                         std::vector<mapping::Source> listeners) {
-  return [store = std::move(store), region, listeners = std::move(listeners)](const std::string& source_id,
-                                                                              const std::string& destination_id) {
+  return [store = std::move(store), region, listeners = std::move(listeners)](const std::string& source_id) {
     auto source = natural_source(source_id);
     const auto listener = std::ranges::find(listeners, source.cluster_id, &mapping::Source::cluster_id);
     if (listener != listeners.end()) source.region = listener->region;
     if (region) source.region = {*region};
-    return std::make_unique<StateMapper>(store->open(destination_id), std::move(source));
+    return std::make_unique<StateMapper>(store->open(), std::move(source));
   };
 }
 

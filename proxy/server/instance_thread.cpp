@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <array>
-#include <list>
+#include <deque>
 #include <map>
 #include <system_error>
 
@@ -52,25 +52,11 @@ class InstanceThread::Runner final : private switching::Host {
   void run() { loop_.run(follow()); }
 
  private:
-  // Sockets may use a client for as long as the loop runs, so former ones are kept.
   switching::Site connect(std::size_t site) {
     const auto& config = thread_.server_.config;
     const auto& cluster = *config::clusters_of(config).at(site);
     auto& client = clients_.emplace_back(loop_, cluster, site == 0 ? "destination" : "peer");
-    current_.at(site) = &client;
     return {client, config::switch_mirror(config, cluster), config.switching->delete_copies_after};
-  }
-
-  switching::Site reconnect(std::size_t site) override {
-    constexpr int changes_max = 50;  // a name can alternate between two clusters for ever
-    if (changes_.at(site) == changes_max)
-      throw kafka::Error(kafka::Code::invalid_config,
-                         fmt::format("its cluster id has changed {} times. Give each cluster an address of its own, "
-                                     "and restart this instance",
-                                     changes_max));
-    auto fresh = connect(site);
-    ++changes_.at(site);
-    return fresh;
   }
 
   Async<> follow() {
@@ -128,7 +114,7 @@ class InstanceThread::Runner final : private switching::Host {
 
   Async<std::vector<switching::RouteFault>> check_route(std::size_t site, switching::SiteRole role) override {
     auto& upstream = thread_.upstreams_[site];
-    const auto& brokers = current_.at(site)->metadata().brokers;
+    const auto& brokers = clients_.at(site).metadata().brokers;
     upstream.nodes.update(brokers);
     // The active cluster may have dropped a mechanism that no client uses any more.
     const auto mechanisms =
@@ -142,7 +128,7 @@ class InstanceThread::Runner final : private switching::Host {
     const auto users = thread_.server_.users.current();
     const auto& cluster = thread_.upstreams_[site].config;
     if (users->find(cluster) == nullptr) co_return report;
-    const auto& metadata = current_.at(site)->metadata();
+    const auto& metadata = clients_.at(site).metadata();
     LoginTests::Target target{&cluster, metadata.cluster_id};
     for (const auto& broker : metadata.brokers) target.brokers.push_back(broker.second);
     const auto outcome =
@@ -157,10 +143,8 @@ class InstanceThread::Runner final : private switching::Host {
   InstanceThread& thread_;
   EventLoop loop_;
   LoginTests login_tests_{loop_};
-  std::list<kafka::WireClient> clients_;
-  std::array<kafka::Client*, 2> current_{};  // by site
-  std::array<int, 2> changes_{};             // of the cluster id, by site
-  std::vector<switching::Site> sites_;       // as at the start
+  std::deque<kafka::WireClient> clients_;  // by site
+  std::vector<switching::Site> sites_;
   Worker::Orders orders_{};
   std::string copy_target_;
   switching::Instance* instance_ = nullptr;  // while follow() runs

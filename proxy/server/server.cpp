@@ -184,6 +184,8 @@ Result<> Server::make_upstreams() {
       if (!made) return made.error();
       upstream.tls.push_back(std::move(*made));
     }
+    if (!config_.sources.empty())
+      upstream.addresses = std::make_unique<AddressCheck>(upstream.config, config_.limits.connect_timeout);
     if (!config::identifies_clients(config_)) continue;
     auto access = Access::make(upstream.config);
     if (!access) return access.error();

@@ -17,6 +17,7 @@
 #include "config/config.hpp"
 #include "mapping/pid_mapper.hpp"
 #include "proxy/base/log.hpp"
+#include "proxy/clusters/address_check.hpp"
 #include "proxy/clusters/cluster.hpp"
 #include "proxy/filters/batch_defects.hpp"
 #include "proxy/filters/collisions.hpp"
@@ -87,6 +88,7 @@ struct Upstream {
   ClusterMap nodes;
   std::vector<TlsContext> tls;               // by SourceContext::index; empty ones: plain
   std::unique_ptr<const Access> own_access;  // only with `identify`: for BrokerOffers
+  std::unique_ptr<AddressCheck> addresses;   // only with listeners
   LoginPace pace;
 };
 

@@ -31,7 +31,13 @@ asio::awaitable<Result<std::unique_ptr<Stream>>> reach(const ServerContext& serv
   const auto& tls = upstream.config.tls;
   const std::string server_name = tls ? tls->server_name : "";  // here: g++ 12 destroys it twice within a co_await
   auto stream = co_await connect(address, context, server_name, server.config.limits.connect_timeout, preface);
-  if (stream && leads_back(server, **stream)) co_return own;
+  if (!stream) co_return stream;
+  if (leads_back(server, **stream)) co_return own;
+  ErrorCode error;
+  const auto ip_address = (*stream)->socket().remote_endpoint(error).address().to_string();
+  if (error) co_return failure("cannot connect: {}", error.message());
+  const auto confirmed = co_await upstream.addresses->confirm(address, ip_address);
+  if (!confirmed) co_return confirmed.error();
   co_return stream;
 }
 

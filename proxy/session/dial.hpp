@@ -16,8 +16,9 @@ struct Dialled {
 
 // Connects to what a listener stands for: node N reaches node N or nothing, waiting at most five seconds until its
 // address is known; a source's own listener reaches the first bootstrap server that can be reached.
-// After a switch, a node that only a former cluster had reaches any node.
-// `client`: whose connection it will be, for who reads a PROXY header there. `tls`: null for a plain connection.
+// After a switch, a node that only a former cluster had reaches any node. A broker of another cluster counts as
+// unreachable. `client`: whose connection it will be, for who reads a PROXY header there. `tls`: null for a plain
+// connection.
 asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, const ListenerContext& listener,
                               Ends client, SSL_CTX* tls);
 

@@ -10,13 +10,10 @@ class SharedStore {
   SharedStore(config::Destination destination, config::StateTopic config, std::function<void()> on_failure)
       : destination_(std::move(destination)), config_(std::move(config)), on_failure_(std::move(on_failure)) {}
 
-  // A store that has failed to start does not try again, so it is replaced. So is one that has read another cluster at
-  // the destination's address. Only merges know the destination's cluster id.
-  std::shared_ptr<StateStore> open(const std::optional<std::string>& cluster_id = std::nullopt) {
+  // A store that has failed to start does not try again, so it is replaced.
+  std::shared_ptr<StateStore> open() {
     const std::lock_guard lock(mutex_);
-    const bool is_other_cluster = cluster_id && cluster_id_ && cluster_id != cluster_id_;
-    if (cluster_id) cluster_id_ = cluster_id;
-    if (!store_ || store_->has_failed_to_start() || is_other_cluster)
+    if (!store_ || store_->has_failed_to_start())
       store_ = std::make_shared<StateStore>(destination_, config_, on_failure_);
     return store_;
   }
@@ -32,7 +29,6 @@ class SharedStore {
   const std::function<void()> on_failure_;
   mutable std::mutex mutex_;
   std::shared_ptr<StateStore> store_;
-  std::optional<std::string> cluster_id_;  // of the destination, as last named
 };
 
 }  // namespace proxy

@@ -59,8 +59,6 @@ class Client {
   // Fetches the metadata of all topics that the principal may describe.
   Async<> refresh_metadata();
 
-  Async<bool> have_servers_moved() { return cluster_.have_servers_moved(); }
-
   // The cache. It changes whenever the caller suspends.
   const Metadata& metadata() const { return cluster_.metadata(); }
 

@@ -109,7 +109,6 @@ Async<Nothing> Cluster::send_refresh() {
   const auto topics = std::exchange(stale_topics_, std::set<std::string>());
   auto& scheduler = transport_->scheduler();
   Error last(Code::no_response, "no bootstrap server");
-  bool is_replaced = false;
   const auto servers = metadata_servers();
   for (const auto& address : servers) {
     const auto server = broker(address);
@@ -119,17 +118,15 @@ Async<Nothing> Cluster::send_refresh() {
       if (!metadata_.cluster_id.empty() && response.cluster_id != metadata_.cluster_id && !response.brokers.empty())
         throw wrong_cluster(to_string(address), response.cluster_id, metadata_.cluster_id);
       update(std::move(response), !topics);
-      is_replaced_ = false;
       co_return Nothing();
     } catch (const Error& error) {
       known(address).metadata_turn = scheduler.now() + 30s;
-      if (error.code() == Code::wrong_cluster && std::ranges::count(bootstrap_servers_, address) > 0)
-        is_replaced = true;
       // A server that is down must not hide that another one refused the credentials, or is the wrong one.
-      if (last.code() != Code::authentication_failed && last.code() != Code::wrong_listener) last = error;
+      if (last.code() != Code::authentication_failed && last.code() != Code::wrong_listener &&
+          last.code() != Code::wrong_cluster)
+        last = error;
     }
   }
-  is_replaced_ = is_replaced;
   if (last.code() == Code::wrong_listener) throw Error(last);
   // A listener closes the connection of a client that uses another protocol. Earlier metadata rules that out.
   const auto cause = last.cause();
@@ -138,21 +135,6 @@ Async<Nothing> Cluster::send_refresh() {
       (cause == FailureCause::closed || cause == FailureCause::tls || cause == FailureCause::not_kafka);
   throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}{}", role_, last.what(),
                                        may_be_protocol ? " (check security.protocol and the port)" : ""));
-}
-
-Async<bool> Cluster::have_servers_moved() {
-  const std::set<std::string> no_topics;
-  bool has_found_another = false;
-  for (const auto& address : bootstrap_servers_) {
-    const auto server = transport_->broker(address, metadata_.cluster_id);
-    try {
-      co_await server->metadata(no_topics);
-      co_return false;
-    } catch (const Error& error) {
-      has_found_another = has_found_another || error.code() == Code::wrong_cluster;
-    }
-  }
-  co_return has_found_another;
 }
 
 void Cluster::avoid_as_controller(std::int32_t node) {

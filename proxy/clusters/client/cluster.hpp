@@ -27,13 +27,6 @@ class Cluster {
   const Metadata& metadata() const { return metadata_; }
   // Sends the controller's requests to another broker from now on. A KRaft cluster names any broker as its controller.
   void avoid_as_controller(std::int32_t node);
-  // Whether the bootstrap servers now lead to another cluster, as after it was set up again. The client stays with
-  // the cluster that it first met, so every call fails.
-  bool is_replaced() const { return is_replaced_; }
-
-  // Whether new connections to the bootstrap servers lead only to another cluster, although the known brokers may still
-  // respond.
-  Async<bool> have_servers_moved();
 
   // Throws if the broker is offline.
   std::shared_ptr<Broker> broker(std::int32_t node);
@@ -90,7 +83,6 @@ class Cluster {
   std::string client_file_;
   bool uses_iam_;
   Metadata metadata_;
-  bool is_replaced_ = false;
   std::set<std::int32_t> avoided_controllers_;
   std::map<std::string, Known> brokers_;                              // by address
   std::optional<std::set<std::string>> stale_topics_{std::in_place};  // of the next refresh; none: all

@@ -50,7 +50,8 @@ Error broker_error(Code code, std::string_view message) {
 Error wrong_cluster(const std::string& address, const std::string& actual_id, const std::string& expected_id) {
   return {Code::wrong_cluster,
           fmt::format("{} is a broker of cluster {}, not of {}: check advertised.listeners, and where that address "
-                      "leads from this host",
+                      "leads from this host. If the cluster was rebuilt, restart mirrorpid, or change its "
+                      "`bootstrap_servers` in the file",
                       address, actual_id, expected_id)};
 }
 

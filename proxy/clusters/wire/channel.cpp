@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "mapping/cluster_id.hpp"
-#include "proxy/clusters/wire/metadata_api.hpp"
+#include "proxy/clusters/wire/api.hpp"
 
 namespace proxy::kafka {
 namespace {
@@ -34,6 +34,13 @@ void require_target(const std::string& address, const std::optional<std::string>
                     "listener of that source, or correct its `cluster_id` in the proxy's configuration",
                     address, *source, expected));
   target = Target::listener;
+}
+
+void require_cluster(const std::string& address, const std::string& actual, const std::string& expected,
+                     ClusterPin* pin) {
+  if (const auto accepted = pin != nullptr ? pin->accept(address, actual) : Result<>(); !accepted)
+    throw Error(Code::wrong_cluster, accepted.error().reason);
+  if (!expected.empty() && actual != expected) throw wrong_cluster(address, actual, expected);
 }
 
 }  // namespace
@@ -82,12 +89,10 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
       require_target(name, *source, listener_of, expectation->target);
     }
     // An advertised address can lead to another cluster, whose logs would then pass for this one's.
-    if (!cluster_id.empty()) {
-      const BrokerConnection::WriteBody write = std::bind_front(write_metadata, std::set<std::string>());
-      const auto response = co_await (*opened)->ask(metadata_call, write);
-      check(response);
-      if (const auto actual = string_of(response->fields["ClusterId"]); actual != cluster_id)
-        throw wrong_cluster(name, actual, cluster_id);
+    if (expectation->pin || !cluster_id.empty()) {
+      const auto actual = co_await (*opened)->ask_cluster_id();
+      check(actual);
+      if (const auto& id = *actual) require_cluster(name, *id, cluster_id, expectation->pin.get());
     }
     broker = std::move(*opened);
   }

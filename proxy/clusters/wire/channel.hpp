@@ -4,6 +4,7 @@
 #include "proxy/clusters/broker_connection.hpp"
 #include "proxy/clusters/client/broker.hpp"
 #include "proxy/clusters/client/error.hpp"
+#include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy::kafka {
@@ -12,6 +13,7 @@ namespace proxy::kafka {
 struct Expectation {
   Target target = Target::brokers;
   const std::string* listener_of = nullptr;
+  std::shared_ptr<ClusterPin> pin = nullptr;
 };
 
 struct Endpoint {

@@ -9,8 +9,7 @@ namespace proxy {
 // Begins the default groups of mirrors and merges.
 inline constexpr std::string_view mirror_group_prefix = "mirrorpid-";
 
-// A mirror or a merge, as the Runner sees it. The runner connects, joins the group, and starts an instance. It does all
-// that again, with new clients, if a cluster is replaced.
+// A mirror or a merge, as the Runner sees it. The runner connects, joins the group, and starts an instance.
 class Job {
  public:
   // What an instance works with. The clients outlive it.

@@ -107,7 +107,7 @@ void Membership::leave() {
   const auto future = destroyed->get_future();
   ++still_leaving;
   try {
-    std::thread([=, consumer = consumer_.release()] {
+    std::thread([=, pin = consumer_.get_deleter().pin, consumer = consumer_.release()] {
       while (!has_left && !is_closed(consumer)) std::this_thread::sleep_for(std::chrono::seconds(1));
       rd_kafka_destroy(consumer);
       --still_leaving;

@@ -5,6 +5,7 @@
 
 #include "proxy/base/recent.hpp"
 #include "proxy/clusters/access.hpp"
+#include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/model/selection.hpp"
@@ -24,16 +25,16 @@ class Runner::Run {
         job_(*runner.job_),
         config_(job_.config()),
         lease_(config_.session_timeout),
+        pins_{ClusterPin::of(config_.source.bootstrap_servers), ClusterPin::of(runner.destination_.bootstrap_servers)},
         source_(loop_, config_.source, "source", {config_.memory_max, config_.rate_max}),
         destination_(loop_, runner.destination_, "destination",
                      {.target = job_.target(), .listener_of = &source_.metadata().cluster_id}) {}
 
-  // Returns whether it has ended because a cluster was replaced.
-  bool run() {
+  void run() {
+    const log::Tag tag(config_.kind(), config_.name);
     loop_.run(run_until_stopped());
     is_closed_ = true;
     membership_.reset();  // commits the final positions
-    return is_replaced();
   }
 
   void request_stop() {
@@ -41,12 +42,6 @@ class Runner::Run {
   }
 
  private:
-  // The instance of a switch decides whether another cluster becomes the standby, and then starts a new mirror.
-  bool is_replaced() const {
-    return !runner_.is_once_ && !config_.is_of_switch() &&
-           (source_.cluster().is_replaced() || destination_.cluster().is_replaced());
-  }
-
   void end_work() {
     is_stopping_ = true;
     changed_.notify();
@@ -55,7 +50,7 @@ class Runner::Run {
   Async<> run_until_stopped() {
     auto task = work();
     auto tending = job_.tend_destination(destination_);
-    while (!is_stopping_ && !is_replaced()) {
+    while (!is_stopping_) {
       const auto began_at = loop_.now();
       publish();
       // The status of many partitions takes longer to copy, so it is published less often. The first commit waits for
@@ -66,7 +61,6 @@ class Runner::Run {
     }
     task = {};
     tending = {};
-    if (is_replaced()) co_return end_work();
     bool is_finished = true;
     if (instance_) {
       co_await instance_->close();
@@ -154,6 +148,9 @@ class Runner::Run {
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
     status.bottleneck = bottleneck_.sample(status, source_.cluster().fetch_pressure(), loop_.now(),
                                            cpu.tv_sec * 1s + cpu.tv_nsec * 1ns);
+    // Whichever connection has met another cluster, that explains the failures of the others.
+    for (const auto& pin : pins_)
+      if (auto conflict = pin->problem(); !conflict.empty() && !status.is_retired) status.problem = std::move(conflict);
     if (!problem_.empty() && !retired_) status.problem = problem_;
     const std::lock_guard lock(runner_.mutex_);
     std::swap(runner_.status_, status);
@@ -203,6 +200,7 @@ class Runner::Run {
   Job& job_;
   const config::Copy& config_;
   Lease lease_;
+  const std::array<std::shared_ptr<const ClusterPin>, 2> pins_;
   EventLoop loop_;
   kafka::WireClient source_, destination_;
   std::optional<Membership> membership_;
@@ -247,37 +245,13 @@ Result<> Runner::start() {
   } catch (const kafka::Error& error) {
     return Failure{error.what()};
   }
-  thread_ = std::thread([this] { run(); });
+  thread_ = std::thread([this] { run_->run(); });
   return {};
-}
-
-// Everything that a run knows is about its two clusters, so a new cluster at the same address gets a new run.
-void Runner::run() {
-  const log::Tag tag(configuration().kind(), configuration().name);
-  while (run_->run()) {
-    log::warn("the source or the destination is now a cluster with another id: starting over",
-              {{"mirror", configuration().name}});
-    try {
-      auto next = std::make_unique<Run>(*this);
-      const std::lock_guard lock(mutex_);
-      if (is_stopping_) return;
-      std::swap(run_, next);
-    } catch (const kafka::Error& error) {
-      log::error(error.what(), {{"mirror", configuration().name}});
-      const std::lock_guard lock(mutex_);
-      status_.outcome = MirrorOutcome::failed;
-      return;
-    }
-  }
 }
 
 void Runner::stop() {
   if (!thread_.joinable()) return;
-  {
-    const std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-    run_->request_stop();
-  }
+  run_->request_stop();
   thread_.join();
   run_.reset();
 }

@@ -34,14 +34,11 @@ class Runner {
  private:
   class Run;
 
-  void run();
-
   const std::unique_ptr<Job> job_;
   const config::Cluster destination_;
   const bool is_once_;
 
-  mutable std::mutex mutex_;  // guards the next three
-  bool is_stopping_ = false;
+  mutable std::mutex mutex_;  // guards the status
   MirrorStatus status_;
   std::unique_ptr<Run> run_;
   std::thread thread_;

@@ -48,9 +48,6 @@ class Host {
   virtual Async<std::vector<RouteFault>> check_route(std::size_t site, SiteRole role) = 0;
   // Tries the logins of the users of `identify` there. `repeats`: also those that have succeeded lately.
   virtual Async<LoginReport> check_logins(std::size_t site, bool repeats) = 0;
-  // A client stays with the cluster that it first met, so an address that leads to another needs a new one. The former
-  // must stay valid.
-  virtual Site reconnect(std::size_t site) = 0;
 };
 
 }  // namespace proxy::switching

@@ -24,19 +24,14 @@ Instance::Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usag
       idle_at_(scheduler_.now()),
       presence_(
           journals_, [this] { return describe(); }, [this] { follow(); }),
+      caretaker_(std::in_place, journals_, presence_, member_),
+      report_({journals_, presence_, host_, usage_, member_, has_read_}),
       confirming_(confirm()),
-      watching_(watch_sites()) {
-  start_work();
-}
-
-void Instance::start_work() {
-  caretaker_.emplace(journals_, presence_, member_);
-  report_.emplace(SelfReport::Parts{journals_, presence_, host_, usage_, member_, has_read_});
-}
+      aging_(age_usage()) {}
 
 void Instance::withdraw() {
   has_withdrawn_ = true;
-  watching_ = {};
+  aging_ = {};
   caretaker_.reset();
   follow();
 }
@@ -57,30 +52,10 @@ Member Instance::describe() {
   return member_;
 }
 
-// Only the site that has changed begins anew, so the clients of the other one notice nothing.
-Async<> Instance::watch_sites() {
-  auto pause = 250ms;
-  for (auto aged_at = scheduler_.now();;) {
-    co_await scheduler_.sleep(std::exchange(pause, 250ms));
-    if (scheduler_.now() >= aged_at + ClientUsage::period) {
-      usage_.age();
-      aged_at = scheduler_.now();
-    }
-    for (std::size_t site = 0; site < journals_.size(); ++site) {
-      if (report_->moved_site() != site && !journals_.at(site).site().client.cluster().is_replaced()) continue;
-      log::warn("the address now leads to a cluster with another id", {{"cluster", journals_.at(site).address()}});
-      try {
-        auto fresh = host_.reconnect(site);
-        caretaker_.reset();
-        report_.reset();
-        presence_.replace(site, std::move(fresh));
-        start_work();
-        follow();
-      } catch (const kafka::Error& error) {
-        log::error("cannot connect to it: " + std::string(error.what()));
-        pause = 30s;
-      }
-    }
+Async<> Instance::age_usage() {
+  for (;;) {
+    co_await scheduler_.sleep(ClientUsage::period);
+    usage_.age();
   }
 }
 
@@ -212,7 +187,7 @@ InstanceStatus Instance::status() {
                                    : !standby_problem_.empty() ? standby_problem_
                                                                : presence_.problem(),
                         .is_refused = !damage_.empty()};
-  status.outage = report_->outage();
+  status.outage = report_.outage();
   if (status.problem.empty() && !member_.faults.empty()) status.problem = member_.faults.front();
   if (auto doubt = journals_.doubt(); !doubt.empty()) status.problem = std::move(doubt);
   if (!status.state || !orders_) return status;

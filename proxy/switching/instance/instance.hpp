@@ -36,8 +36,7 @@ class Instance {
   ClientView view_of(const State& state, const Journal& active);
   GroupOrders groups_of(const State& state);
 
-  void start_work();
-  Async<> watch_sites();
+  Async<> age_usage();
   Async<> confirm();
 
   Host& host_;
@@ -57,8 +56,8 @@ class Instance {
   Signal has_read_;
   Presence presence_;
   std::optional<Caretaker> caretaker_;
-  std::optional<SelfReport> report_;
-  Async<> admitting_, confirming_, watching_;
+  SelfReport report_;
+  Async<> admitting_, confirming_, aging_;
 };
 
 }  // namespace proxy::switching

@@ -81,8 +81,6 @@ Async<> SelfReport::check_standby(bool is_asked) {
     auto& client = standby->site().client;
     co_await client.connect(kafka::Use::read);
     co_await client.refresh_metadata();
-    const bool has_moved = co_await client.have_servers_moved();
-    if (has_moved) moved_site_ = journals_.index_of(*standby);
     if (const auto finding = journals_.finding_for(*standby)) throw std::runtime_error(finding->text());
     const auto faults = co_await parts_.host.check_route(journals_.index_of(*standby), SiteRole::standby);
     for (const auto& fault : faults)

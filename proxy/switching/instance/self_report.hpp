@@ -1,6 +1,5 @@
 #pragma once
 #include <map>
-#include <optional>
 #include <string>
 
 #include "proxy/filters/switch/client_usage.hpp"
@@ -27,8 +26,6 @@ class SelfReport {
 
   // Why some clients hang at this instance, or empty.
   const std::string& outage() const { return outage_; }
-  // A site whose address leads elsewhere, although its brokers respond.
-  std::optional<std::size_t> moved_site() const { return moved_site_; }
 
  private:
   Async<> watch_standby();
@@ -46,7 +43,6 @@ class SelfReport {
   std::string standby_checked_for_, active_checked_for_;   // inquiries
   std::map<std::int32_t, Scheduler::Time> failing_since_;  // by node of the active cluster
   std::string outage_;
-  std::optional<std::size_t> moved_site_;
   WriterWatch writers_;
   Async<> watching_standby_, watching_active_, answering_;
 };

@@ -35,7 +35,7 @@ Journals::Journals(const std::vector<Site>& sites) : scheduler_(sites.front().cl
 std::vector<Journal*> Journals::all() {
   std::vector<Journal*> journals;
   journals.reserve(size());
-  for (auto& journal : all_) journals.push_back(&*journal);
+  for (auto& journal : all_) journals.push_back(&journal);
   return journals;
 }
 
@@ -54,14 +54,10 @@ Journal* Journals::other_than(const Journal& journal) {
   return size() < 2 ? nullptr : &at(1 - index_of(journal));
 }
 
-void Journals::replace(std::size_t index, Site site) {
-  all_.at(index).emplace(std::move(site));
-}
-
 std::vector<ClusterSighting> Journals::sightings() const {
   std::vector<ClusterSighting> clusters;
   clusters.reserve(size());
-  for (const auto& journal : all_) clusters.push_back(journal->sighting());
+  for (const auto& journal : all_) clusters.push_back(journal.sighting());
   return clusters;
 }
 
@@ -93,7 +89,7 @@ const std::optional<State>& Journals::state() {
 // If both addresses lead to one cluster, the clients keep the route that they have.
 bool Journals::is_alias(const Journal& journal) const {
   const auto& id = journal.cluster_id();
-  return index_of(journal) != home_ && !id.empty() && id == all_[home_]->cluster_id();
+  return index_of(journal) != home_ && !id.empty() && id == all_[home_].cluster_id();
 }
 
 std::optional<Finding> Journals::finding_for(const Journal& journal) {
@@ -111,7 +107,7 @@ std::optional<Finding> Journals::finding_for(const Journal& journal) {
 
 std::optional<std::string> Journals::find(const Blob& blob) const {
   for (const auto& journal : all_)
-    if (auto content = journal->find(blob)) return content;
+    if (auto content = journal.find(blob)) return content;
   return std::nullopt;
 }
 

@@ -23,8 +23,8 @@ class Journals {
 
   Scheduler& scheduler() const { return scheduler_; }
   std::size_t size() const { return all_.size(); }
-  Journal& at(std::size_t index) { return *all_.at(index); }
-  std::size_t index_of(const Journal& journal) const { return &journal == &*all_.front() ? 0 : 1; }
+  Journal& at(std::size_t index) { return all_.at(index); }
+  std::size_t index_of(const Journal& journal) const { return &journal == &all_.front() ? 0 : 1; }
   std::vector<Journal*> all();
   // Null unless a cluster with this id has responded, and may be part of the deployment.
   Journal* find(const std::string& cluster_id);
@@ -35,8 +35,6 @@ class Journals {
   // By the state. Null if there is none, or it has not responded.
   Journal* active() { return state() ? find(state_->active) : nullptr; }
   Journal* standby() { return active() != nullptr ? other_than(*active()) : nullptr; }
-  // Begins anew with a site whose address has come to lead to another cluster. No call on its journal may be running.
-  void replace(std::size_t index, Site site);
 
   // Settles which journal is the deployment's own, unless that is known. The other cluster should have had time to
   // respond.
@@ -71,7 +69,7 @@ class Journals {
   bool is_alias(const Journal& journal) const;
 
   Scheduler& scheduler_;
-  std::deque<std::optional<Journal>> all_;  // none is empty
+  std::deque<Journal> all_;
   std::optional<State> state_;
   std::size_t home_ = 0;            // where the active cluster was last found
   bool is_provisional_ = false;     // the peer's journal was chosen before the destination had responded

@@ -37,14 +37,6 @@ void Presence::announce() {
   journals_.changed.notify();
 }
 
-void Presence::replace(std::size_t index, Site site) {
-  auto& link = links_.at(index);
-  link.task = {};
-  journals_.replace(index, std::move(site));
-  link.confirmed_at = Scheduler::Duration::min();
-  link.task = follow(link);
-}
-
 Async<> Presence::follow(Link& link) {
   co_await scheduler_.yield();  // the owner's callbacks need it whole
   const auto& journal = journals_.at(link.index);

@@ -16,8 +16,6 @@ class Presence {
 
   // Sends the next heartbeats at once.
   void announce();
-  // Replaces a site, as Journals::replace(), and keeps the lease.
-  void replace(std::size_t index, Site site);
   // Ends the heartbeats and tells the others, for a limited time.
   Async<> leave();
 

@@ -47,7 +47,7 @@ void judge_clients(const ClientFacts& clients, const config::Mirror& config, con
     if (instance.standby != target &&
         (instance.problems.empty() || options.accepted.contains(found::replica_problem.code)))
       report.refuse(found::other_standby, {instance.name}, "its standby is another cluster",
-                    "Give all instances the same file");
+                    "Give all instances the same file. If the standby was rebuilt, restart them");
   }
   if (names.empty())
     report.refuse(found::no_replicas, {}, "no instance is running", "Start `mirrorpid serve` with this file");

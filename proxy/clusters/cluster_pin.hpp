@@ -1,0 +1,49 @@
+#pragma once
+#include <chrono>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "config/host_port.hpp"
+#include "proxy/base/result.hpp"
+
+namespace proxy {
+
+// The cluster id that this process first met behind a list of bootstrap servers. Every new connection is checked
+// against it, because an outdated host name or a wrong advertised address can lead to another cluster. Thread-safe.
+class ClusterPin {
+ public:
+  using Clock = std::chrono::steady_clock;
+  // Clients reconnect at least every 10 s, so an address that was not tried for this long is no longer in use.
+  static constexpr std::chrono::seconds conflict_lifetime{15};
+
+  // All users of the same servers share a pin for as long as one of them holds it. So it outlasts a reload, unless that
+  // changes the servers.
+  static std::shared_ptr<ClusterPin> of(const std::vector<config::HostPort>& bootstrap_servers);
+  static std::shared_ptr<ClusterPin> of(const std::string& server_list);
+
+  // Judges the id that the broker at `address` has reported. The first one is pinned, and a new conflict is logged.
+  Result<> accept(const std::string& address, const std::string& cluster_id, Clock::time_point now = Clock::now());
+
+  // The addresses that led to another cluster when they were last tried, each with its message.
+  std::map<std::string, std::string> conflicts(Clock::time_point now = Clock::now()) const;
+  // One of those messages, or empty.
+  std::string problem() const;
+
+ private:
+  struct Conflict {
+    std::string message;
+    Clock::time_point expires_at;
+  };
+
+  mutable std::mutex mutex_;
+  std::string cluster_id_;
+  std::map<std::string, Conflict> conflicts_;  // by address
+};
+
+// As in bootstrap.servers.
+std::string server_list(const std::vector<config::HostPort>& servers);
+
+}  // namespace proxy
