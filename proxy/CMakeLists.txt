@@ -49,6 +49,7 @@ add_library(proxy
   session/opening.cpp session/session.cpp session/broker_offers.cpp session/identifying.cpp session/logging_in.cpp
   logins/broker_login.cpp logins/login_tests.cpp logins/user_folder.cpp logins/users.cpp
   server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
+  server/forwarding_checks.cpp server/start_checks.cpp
   server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
   demo/mock_cluster.cpp demo/mock_merge.cpp)
 target_link_libraries(proxy PUBLIC filters copy_runner merge switching)

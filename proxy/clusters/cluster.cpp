@@ -1,5 +1,6 @@
 #include "proxy/clusters/cluster.hpp"
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <set>
 
@@ -119,6 +120,21 @@ bool is_advertised(const config::Source& source, std::int32_t node_id) {
 }
 
 }  // namespace
+
+std::vector<std::int32_t> ClusterMap::without_port(const config::Source& source) const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::int32_t> ids;
+  for (const auto& node : nodes_)
+    if (!is_advertised(source, node.first)) ids.push_back(node.first);
+  return ids;
+}
+
+std::string ClusterMap::port_problem(const config::Source& source) const {
+  const auto ids = without_port(source);
+  if (ids.empty() || ids.size() != nodes().size()) return "";
+  return fmt::format("no broker has a port for source {}: its `nodes` must include node {}", source.name,
+                     fmt::join(ids, ", "));
+}
 
 ClusterWatcher::ClusterWatcher(const config::Destination& destination, ClusterMap& map,
                                std::vector<const config::Source*> sources)

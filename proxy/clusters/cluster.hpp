@@ -38,6 +38,10 @@ class ClusterMap {
   // Returns the nodes whose address is new or another one now.
   Nodes update(const Nodes& nodes);
   Nodes nodes() const;
+  // The nodes for which the source has no port.
+  std::vector<std::int32_t> without_port(const config::Source& source) const;
+  // Why its clients cannot work, if that applies to all nodes. Otherwise empty.
+  std::string port_problem(const config::Source& source) const;
 
   // Why the cluster does not tell its nodes, and when it did last, or when that was asked first.
   struct Problem {

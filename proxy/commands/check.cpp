@@ -5,9 +5,6 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "codec/messages.hpp"
-#include "proxy/clusters/rdkafka_conf.hpp"
-#include "proxy/clusters/wire/channel.hpp"
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/configuration.hpp"
@@ -18,7 +15,7 @@
 #include "proxy/commands/switch.hpp"
 #include "proxy/commands/trial.hpp"
 #include "proxy/logins/login_tests.hpp"
-#include "proxy/net/tls.hpp"
+#include "proxy/server/forwarding_checks.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
@@ -60,67 +57,6 @@ struct Connected {
   }
 };
 
-// Waits for a response, because with TLS 1.3 a broker rejects a client certificate only after the handshake.
-Async<> probe_forwarding(EventLoop& loop, config::HostPort address, ClientOptions options) {
-  static constexpr Call any_metadata{"Metadata", {0, 12}, &codec::metadata::response};
-  const std::string any_cluster;
-  kafka::Channel channel({loop, std::move(address), any_cluster}, std::move(options));
-  co_await channel.ready(any_metadata);
-}
-
-// Forwarded connections use destination.tls alone, whereas client properties override it for the other checks.
-void check_forwarding(const config::Destination& destination, const config::Source& source,
-                      const ClusterMap::Nodes& nodes, preflight::Report& report) {
-  Result<TlsContext> context = TlsContext();
-  ClientOptions options{std::string(own_client_id), std::chrono::seconds(10)};
-  std::string settings = "in plaintext, because destination.tls is not set";
-  if (const auto& tls = destination.tls) {
-    context = make_destination_tls(*tls, source.destination_certificate.value_or(tls->certificate));
-    if (!context) return report.add(types::cannot_forward, Severity::failure, {}, context.error().reason);
-    options.tls = context->get();
-    options.tls_settings = {"destination.tls.ca_file",
-                            source.destination_certificate ? "destination_certificate" : "destination.tls.cert_file"};
-    options.server_name = tls->server_name;
-    settings = "with destination.tls";
-    if (source.destination_certificate) settings += " and the destination_certificate of source " + source.name;
-  }
-  EventLoop loop;
-  std::map<std::int32_t, Async<>> probes;
-  for (const auto& [node, address] : nodes) probes[node] = probe_forwarding(loop, address, options);
-  for (auto& [node, probe] : probes) {
-    try {
-      loop.run(std::move(probe));
-    } catch (const kafka::Error& error) {
-      report.add(types::cannot_forward, Severity::problem, {},
-                 fmt::format("cannot forward clients to broker {} {}: {}", node, settings, error.what()));
-    }
-  }
-}
-
-void check_all_forwarding(const config::Config& config, ClusterMap::Nodes nodes, preflight::ProxyReport& report) {
-  for (const auto node : report.unusable_brokers) nodes.erase(node);
-  for (const auto& source : config.sources)
-    std::erase_if(nodes, [&](const auto& node) { return config::is_listener(source, node.second); });
-  bool is_default_checked = false;
-  for (const auto& source : config.sources)
-    if (!source.identify && (source.destination_certificate || !std::exchange(is_default_checked, true)))
-      check_forwarding(config.destination, source, nodes, report);
-}
-
-void check_logins(EventLoop& loop, const config::Config& config, const kafka::Metadata& metadata,
-                  preflight::Report& report) {
-  LoginTests::Target target{&config.destination, metadata.cluster_id};
-  for (const auto& broker : metadata.brokers) target.brokers.push_back(broker.second);
-  LoginTests tests(loop);
-  const auto outcome = loop.run(tests.run(target, read_users(config), false, std::chrono::minutes(2)));
-  for (const auto& [user, failure] : outcome.failures)
-    report.add(types::cannot_forward, Severity::problem, {},
-               fmt::format("cannot log in for user {}: {}", user, failure));
-  if (!outcome.untested.empty())
-    report.add(types::unchecked, Severity::warning, {},
-               "not tried within two minutes: the logins of " + list_of(outcome.untested));
-}
-
 preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::Nodes& nodes) {
   preflight::ProxyReport report;
   std::string unchecked;
@@ -129,7 +65,8 @@ preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::N
     kafka::WireClient destination(loop, config.destination, "destination");
     loop.run(destination.refresh_metadata());
     report = loop.run(preflight::check_proxy(config, destination));
-    if (config::identifies_clients(config)) check_logins(loop, config, destination.metadata(), report);
+    LoginTests tests(loop);
+    loop.run(check_logins(tests, config, destination.metadata(), report));
   } catch (const kafka::Error& error) {
     if (error.code() == kafka::Code::authentication_failed) {
       report.add(types::unreachable, Severity::failure, {}, error.what());
@@ -140,7 +77,8 @@ preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::N
   constexpr std::chrono::seconds timeout{10}, connect_timeout{3};
   if (auto listed = ClusterWatcher::ask_once(config.destination, timeout)) {
     nodes = std::move(*listed);
-    check_all_forwarding(config, nodes, report);
+    EventLoop loop;
+    loop.run(check_forwarding(loop, config, nodes, report));
     if (!unchecked.empty())
       report.add(types::unchecked, Severity::warning, {},
                  "the destination's brokers and ACLs were not checked: " + unchecked);

@@ -15,6 +15,7 @@
 #include "proxy/commands/presentation.hpp"
 #include "proxy/copy/model/copy_speed.hpp"
 #include "proxy/copy/runner/runner.hpp"
+#include "proxy/server/start_checks.hpp"
 
 namespace proxy {
 namespace {
@@ -181,7 +182,7 @@ int run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::
   const log::Tag tag(copy.kind(), copy.name);
   if (!prepare(command, copy)) return exit_usage;
 
-  Runner runner(make_job(), command.destination, command.is_once);
+  Runner runner(make_job(), command.destination, checks_of(copy), command.is_once);
   if (const auto started = runner.start(); !started) {
     complain(started.error().reason);
     return exit_usage;

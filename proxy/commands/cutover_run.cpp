@@ -10,7 +10,8 @@
 namespace proxy {
 
 cutover::RunningMirror start_mirror(const config::Cluster& destination, config::Mirror config, bool is_once) {
-  const auto mirror = std::make_shared<Runner>(std::make_unique<MirrorJob>(std::move(config)), destination, is_once);
+  const auto mirror =
+      std::make_shared<Runner>(std::make_unique<MirrorJob>(std::move(config)), destination, nullptr, is_once);
   if (const auto started = mirror->start(); !started) throw FatalError(started.error().reason);
   return [mirror] { return mirror->status(); };
 }

@@ -45,6 +45,7 @@ int health(const std::string& config_path, std::chrono::milliseconds timeout, Fo
       // A client certificate would be needed to ask further.
       const auto connected = run(io, connect(address, nullptr, "", timeout));
       if (!connected) reason = connected.error().reason;
+      if (connected && config->admin) reason = ask_readiness(own_address(config->admin->listen));
       note = " (connected; clients need a certificate, so nothing was asked)";
     } else {
       const auto tls = source.tls ? make_unverified_tls() : nullptr;

@@ -13,8 +13,7 @@ kafka::Target MergeJob::target() const {
   return config_.listener ? kafka::Target::listener : kafka::Target::brokers;
 }
 
-Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
-  co_await connect_clusters(source, destination);
+Async<> MergeJob::prepare(kafka::Client& source, kafka::Client& destination) {
   mapper_ = destination.cluster().is_listener() ? nullptr : make_mapper_(source.metadata().cluster_id);
   if (!mapper_) co_return;
   try {
@@ -29,7 +28,7 @@ Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
 }
 
 // A listener is checked against the source's cluster id, so the source comes first.
-Async<> MergeJob::connect_clusters(kafka::Client& source, kafka::Client& destination) {
+Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
   try {
     auto topics = source.refresh_metadata();
     co_await source.connect(kafka::Use::read);

@@ -15,6 +15,7 @@ class MergeJob final : public Job {
   const char* activity() const override { return "merging"; }
   kafka::Target target() const override;
   Async<> connect(kafka::Client& source, kafka::Client& destination) override;
+  Async<> prepare(kafka::Client& source, kafka::Client& destination) override;
   std::string group(const std::string& destination_id) const override;
   std::chrono::milliseconds assignment_interval(const kafka::Metadata& source) const override {
     return idle_metadata_interval(source);
@@ -23,11 +24,9 @@ class MergeJob final : public Job {
   std::string handover_problem() const override;
 
  private:
-  Async<> connect_clusters(kafka::Client& source, kafka::Client& destination);
-
   const config::Merge config_;
   const MakeMapper make_mapper_;
-  std::unique_ptr<IdMapper> mapper_;  // from connect() to start()
+  std::unique_ptr<IdMapper> mapper_;  // from prepare() to start()
 };
 
 }  // namespace proxy

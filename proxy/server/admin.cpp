@@ -67,10 +67,10 @@ void answer_to_drain(const Request& request, Response& response, const tcp::endp
 }
 
 std::string reason_not_ready(const Server& server) {
-  const auto* instance = server.switch_instance();
-  if (instance != nullptr && !instance->has_lease()) return "the switch's journal has not given this instance a lease";
-  if (instance != nullptr && !instance->outage().empty()) return log::printable(instance->outage());
-  return "the destination's nodes or the state topic are not loaded yet, or the proxy is stopping";
+  std::string text;
+  for (const auto& [name, otherwise, is_met] : server.conditions())
+    if (!is_met) text += fmt::format("{}{}: {}", text.empty() ? "" : "; ", name, otherwise);
+  return text;
 }
 
 // Each condition on a line of its own, as Kubernetes' own endpoints have it.

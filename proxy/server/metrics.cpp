@@ -125,6 +125,16 @@ void add_certificates(Families& families, const std::vector<CertificateEnd>& cer
   }
 }
 
+void add_missing_ports(Families& families, const Service& service) {
+  auto& family = add_family(families, "nodes_without_port", "Brokers for which the source's `nodes` has no port.",
+                            prometheus::MetricType::Gauge);
+  for (const auto& source : service.config().sources) {
+    auto& metric = family.metric.emplace_back();
+    metric.label = {{"source", source.name}};
+    metric.gauge.value = number(service.server().cluster().without_port(source).size());
+  }
+}
+
 double unix_seconds(std::chrono::system_clock::time_point time) {
   return std::chrono::duration<double>(time.time_since_epoch()).count();
 }
@@ -132,6 +142,7 @@ double unix_seconds(std::chrono::system_clock::time_point time) {
 void add_moment(boost::json::object& status, const Server& server) {
   status["time"] = unix_seconds(std::chrono::system_clock::now());
   status["stopping"] = server.is_stopping();
+  if (auto conflict = server.cluster().pin().problem(); !conflict.empty()) status["wrong_cluster"] = conflict;
   if (const auto problem = server.cluster().problem())
     status["destination_problem"] = {{"reason", problem->reason}, {"since", unix_seconds(problem->since)}};
 }
@@ -192,6 +203,9 @@ std::string metrics_text(const Service& service) {
         number(MemoryBudget::shared().used()));
   gauge("memory_max_bytes", "`limits.memory_max`.", number(MemoryBudget::shared().max()));
   gauge("ready", "1 while /readyz says so.", server.is_ready() ? 1 : 0);
+  gauge("wrong_cluster_addresses", "Addresses of the destination that lead to a cluster with another id.",
+        number(server.cluster().pin().conflicts().size()));
+  add_missing_ports(families, service);
   add_traffic(families, totals);
   add_certificates(families, server.certificates());
   add_process(families);

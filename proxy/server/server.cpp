@@ -468,9 +468,25 @@ bool Server::stop(const Endpoints& shared) {
   return all_through;
 }
 
+// Why no client can reach any node, or empty.
+std::string Server::nodes_problem() const {
+  if (auto problem = cluster().displacement(); !problem.empty()) return problem;
+  if (cluster().nodes().empty()) return "no bootstrap server has told the destination's nodes yet";
+  std::string problem;
+  for (const auto& source : config_.sources) {
+    problem = cluster().port_problem(source);
+    if (problem.empty()) break;
+  }
+  return problem;
+}
+
+bool Server::is_ready() const {
+  return std::ranges::all_of(conditions(), &Condition::is_met);
+}
+
 std::vector<Condition> Server::conditions() const {
-  std::vector<Condition> all{
-      {"destination-nodes", "no bootstrap server has told the destination's nodes yet", !cluster().nodes().empty()}};
+  const auto problem = nodes_problem();
+  std::vector<Condition> all{{"destination-nodes", problem, problem.empty()}};
   if (switch_instance_) {
     all.push_back({"switch-lease", "the journal has not given this instance a lease", switch_instance_->has_lease()});
     const auto outage = switch_instance_->outage();

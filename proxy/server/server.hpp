@@ -88,11 +88,7 @@ class Server {
   const ClusterMap& cluster() const { return upstreams_[switch_instance_ ? switch_instance_->active_site() : 0].nodes; }
   // Nothing without `switch`, or before prepare().
   const InstanceThread* switch_instance() const { return switch_instance_ ? &*switch_instance_ : nullptr; }
-  // Serves, and knows the destination's nodes.
-  bool is_ready() const {
-    return is_serving_ && !is_stopping_ && !cluster().nodes().empty() &&
-           (!switch_instance_ || (switch_instance_->has_lease() && switch_instance_->outage().empty()));
-  }
+  bool is_ready() const;
   std::vector<Condition> conditions() const;                                         // for that, one by one
   const std::vector<CertificateEnd>& certificates() const { return certificates_; }  // as they were at start
   bool is_stopping() const { return is_stopping_; }
@@ -108,6 +104,7 @@ class Server {
     boost::asio::ip::tcp::acceptor acceptor;
   };
 
+  std::string nodes_problem() const;
   Result<> make_upstreams();
   Result<> make_sources();
   Result<> await_orders(const std::function<bool()>& is_cancelled);

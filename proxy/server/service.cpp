@@ -16,6 +16,7 @@
 #include "proxy/merge/merge_job.hpp"
 #include "proxy/merge/state_mapper.hpp"
 #include "proxy/mirror/instance/mirror_job.hpp"
+#include "proxy/server/start_checks.hpp"
 
 namespace proxy {
 namespace {
@@ -130,11 +131,13 @@ Runners Service::runners_of(const Generation& generation, const std::set<std::st
   const auto& config = generation.config;
   Runners runners;
   for (const auto& mirror : config.mirrors)
-    if (names.contains(mirror.name)) runners.emplace_back(std::make_unique<MirrorJob>(mirror), config.destination);
+    if (names.contains(mirror.name))
+      runners.emplace_back(std::make_unique<MirrorJob>(mirror), config.destination, checks_of(mirror));
   for (const auto& merge : config.merges) {
     if (!names.contains(merge.name)) continue;
     auto make_mapper = state_mapper(generation.store, merge.region, mapped_sources(config));
-    runners.emplace_back(std::make_unique<MergeJob>(merge, std::move(make_mapper)), destination_of(config, merge));
+    runners.emplace_back(std::make_unique<MergeJob>(merge, std::move(make_mapper)), destination_of(config, merge),
+                         checks_of(merge));
   }
   return runners;
 }
@@ -148,7 +151,8 @@ Result<> Service::prepare(OpenListeners open) {
 }
 
 Result<> Service::start(const std::function<bool()>& is_cancelled) {
-  auto started = generations_.back().server.start(is_cancelled);
+  auto started = check_proxy_start(config(), is_cancelled);
+  if (started) started = generations_.back().server.start(is_cancelled);
   for (auto& copy : copies_)
     if (started) started = copy.start();
   return started;
@@ -282,8 +286,10 @@ void Service::follow_switch() {
   Runners begun;
   const auto may_write = [standby = status.standby] { return may_mirror_to(standby); };
   if (const auto started =
-          site ? begun.emplace_back(std::make_unique<MirrorJob>(wanted.back(), may_write), *clusters[1 - *site]).start()
-               : Result<>();
+          site
+              ? begun.emplace_back(std::make_unique<MirrorJob>(wanted.back(), may_write), *clusters[1 - *site], nullptr)
+                    .start()
+              : Result<>();
       !started)
     return log::error(started.error().reason, {{"mirror", wanted.back().name}});
   replace_copies(names_of(switch_mirror_), std::move(begun));

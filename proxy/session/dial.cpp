@@ -50,6 +50,9 @@ asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, c
   const bool is_former_node = listener.node_id && route.term() > mapping::Term() && !cluster.find(*listener.node_id);
   if (is_former_node) cluster.request_refresh();
   if (!listener.node_id || is_former_node) {
+    // A client would get an empty list of brokers, and a health check would pass.
+    if (auto problem = cluster.port_problem(listener.source.config); !problem.empty())
+      co_return Dialled{{}, Failure{std::move(problem)}};
     Dialled result{{}, Failure{"there is no bootstrap server"}};
     for (const auto& address : cluster.bootstrap_servers()) {
       auto stream = co_await reach(server, route.upstream, tls, address, preface);

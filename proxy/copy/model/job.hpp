@@ -31,8 +31,11 @@ class Job {
   // Whether the destination's addresses must be those of Kafka brokers, of a listener of the proxy, or may be either.
   virtual kafka::Target target() const { return kafka::Target::brokers; }
 
-  // One attempt to get all that start() needs. After any error but FatalError, the runner may try again.
+  // One attempt to reach both clusters, without changing them. After any error but FatalError, the runner may try
+  // again.
   virtual Async<> connect(kafka::Client& source, kafka::Client& destination) = 0;
+  // The rest of that attempt, which may create topics.
+  virtual Async<> prepare(kafka::Client& /*source*/, kafka::Client& /*destination*/) { co_return; }
   // After a failed attempt: the status of a job that needs its source no more.
   virtual Async<std::optional<MirrorStatus>> retired_status(kafka::Client&) { co_return std::nullopt; }
   // The work that must go on while the source does not respond. It runs from before connect() until it is cancelled.
@@ -44,7 +47,7 @@ class Job {
   virtual std::chrono::milliseconds assignment_interval(const kafka::Metadata& source) const {
     return metadata_interval(source);
   }
-  // Once after each connect() that has succeeded.
+  // Once, after prepare() has succeeded.
   virtual std::unique_ptr<Instance> start(Setting setting) = 0;
 
   // The error if the job is stopped before it has an instance. Empty: nothing is left undone.

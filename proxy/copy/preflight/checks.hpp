@@ -17,4 +17,10 @@ struct CopyReport : Report {
 Async<std::set<std::int32_t>> check_brokers(kafka::Client& client, std::map<std::int32_t, config::HostPort> brokers,
                                             Report& report);
 
+// Reports a source that has too few brokers to create the topic of its group coordinators, and returns false then.
+Async<bool> check_coordinator(kafka::Client& source, std::string group, Report& report);
+
+// Reports the selected topics that store new records in a format from before Kafka 0.11.
+Async<> check_record_formats(kafka::Client& source, CopyReport& report);
+
 }  // namespace proxy::preflight

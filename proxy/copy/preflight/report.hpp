@@ -13,6 +13,8 @@ inline constexpr FindingType unchecked{"unchecked"};
 inline constexpr FindingType unreachable{"unreachable", "{}: ", "; "};
 inline constexpr FindingType cannot_forward{"cannot_forward"};
 inline constexpr FindingType no_port{"no_port", "{}: ", ": "};
+inline constexpr FindingType no_coordinator{"no_coordinator"};
+inline constexpr FindingType old_format{"old_format"};
 inline constexpr FindingType journal_damaged{"journal_damaged"};
 inline constexpr FindingType same_cluster{"same_cluster"};
 inline constexpr FindingType foreign_group{"foreign_group"};

@@ -20,7 +20,8 @@ LogSlice slice_of(kafka::Fetched fetched, std::int64_t from, const char* role) {
       if (slice.to > from) break;
       throw FatalError(
           fmt::format("the {}'s record at offset {} is in a format from before Kafka 0.11, which is not "
-                      "copied: let it expire, or rewrite the topic",
+                      "copied. Raise the topic's message.format.version if it is below 0.11. Then let it expire, or "
+                      "rewrite the topic",
                       role, from));
     }
     const auto header = codec::load<codec::RecordBatchHeader>(batch);

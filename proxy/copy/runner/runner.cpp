@@ -93,6 +93,7 @@ class Runner::Run {
 
   // A service keeps trying, because brokers come back and get upgraded, and operators grant what is missing.
   Async<> connect() {
+    bool is_checked = false;
     for (const auto deadline = loop_.now() + stall_max;;) {
       Scheduler::Duration pause = 1s;
       const auto retry_after = [&](const std::exception& error, bool is_lasting) {
@@ -102,6 +103,10 @@ class Runner::Run {
       };
       try {
         co_await job_.connect(source_, destination_);
+        const auto group = job_.group(destination_.metadata().cluster_id);
+        if (!is_checked) co_await preflight::check_first_start(config_, group, source_, destination_, runner_.checks_);
+        is_checked = true;  // NOLINT(clang-analyzer-deadcode.DeadStores): prepare() can throw
+        co_await job_.prepare(source_, destination_);
         problem_.clear();
         retired_.reset();
         co_return;
@@ -216,8 +221,8 @@ class Runner::Run {
   std::atomic<bool> is_closed_ = false;  // nothing is written any more, and the published positions are final
 };
 
-Runner::Runner(std::unique_ptr<Job> job, config::Cluster destination, bool is_once)
-    : job_(std::move(job)), destination_(std::move(destination)), is_once_(is_once) {
+Runner::Runner(std::unique_ptr<Job> job, config::Cluster destination, preflight::CheckCopy checks, bool is_once)
+    : job_(std::move(job)), destination_(std::move(destination)), checks_(std::move(checks)), is_once_(is_once) {
   status_.name = configuration().name;
 }
 

@@ -6,6 +6,7 @@
 
 #include "proxy/base/result.hpp"
 #include "proxy/copy/model/job.hpp"
+#include "proxy/copy/preflight/first_start.hpp"
 
 namespace proxy {
 
@@ -14,7 +15,7 @@ namespace proxy {
 class Runner {
  public:
   // With `is_once` it ends when it has copied what the source had at the start.
-  Runner(std::unique_ptr<Job> job, config::Cluster destination, bool is_once = false);
+  Runner(std::unique_ptr<Job> job, config::Cluster destination, preflight::CheckCopy checks, bool is_once = false);
   ~Runner();
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
@@ -36,6 +37,7 @@ class Runner {
 
   const std::unique_ptr<Job> job_;
   const config::Cluster destination_;
+  const preflight::CheckCopy checks_;  // of a first start
   const bool is_once_;
 
   mutable std::mutex mutex_;  // guards the status

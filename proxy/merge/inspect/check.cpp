@@ -95,7 +95,9 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
     report.has_source = true;
     const auto clusters = co_await inspect::open_clusters(config, source, destination);
     co_await check_brokers(source, source.metadata().brokers, report);
+    co_await check_coordinator(source, clusters->group, report);
     co_await check_merged_topics(*clusters, report);
+    co_await check_record_formats(source, report);
     report.reach = reach_of(*clusters, report.selection);
     co_await check_merge_acls(*clusters, report);
     if (!report.has(Severity::problem) && !report.has(Severity::failure)) co_await check_positions(*clusters, report);

@@ -54,6 +54,7 @@ class MirrorCheck {
     if (source_.is_usable) {
       if (config_.quotas) checks.push_back(check_source_quotas());
       checks.push_back(check_topics());
+      checks.push_back(check_record_formats(source_.client, report_));
       if (clusters_ && same_cluster().empty()) checks.push_back(assess_copies());
       co_await check_unmatched();
       checks.push_back(check_own_group());
@@ -210,6 +211,7 @@ class MirrorCheck {
   Async<> check_own_group() {
     const auto group = clusters_ ? clusters_->group : config_.group;
     if (group.empty()) co_return;
+    co_await check_coordinator(source_.client, group, report_);
     const bool denied = co_await source_.acls.is_denied(source_.client.probe_group(group, Permission::read));
     if (denied)
       source_.acls.add({problem, "for the mirror's own consumer group", {Permission::read}}, group_resource(group));

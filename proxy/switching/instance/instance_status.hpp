@@ -14,7 +14,7 @@ struct InstanceStatus {
   bool has_lease = false;
   std::string problem = {};                // why it has no lease, or why one cluster cannot be used
   bool is_refused = false;                 // its file cannot be served, and waiting does not help
-  std::string outage = {};                 // why some of its clients hang, although it has a lease
+  std::string outage = {};                 // why it should get no clients, although it has a lease
   std::string activity = {};               // of whoever works on the switch
   std::chrono::nanoseconds busy_for = {};  // since the state was last idle
   std::vector<Member> instances = {};

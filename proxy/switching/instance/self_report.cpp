@@ -17,10 +17,25 @@ namespace {
 constexpr std::size_t problems_max = 5;  // they are part of every heartbeat
 // A broker that has crashed stays in the broker list for up to 18 s.
 constexpr auto route_grace = 20s;
+// Within this time every instance has checked the active cluster, and announced what it found.
+constexpr auto announcement_time = 20s;
 
 bool leads_a_partition(const kafka::Metadata& metadata, std::int32_t node) {
   return std::ranges::any_of(metadata.topics, [node](const auto& entry) {
     return std::ranges::count(entry.second.leaders, node, &kafka::Leader::node) > 0;
+  });
+}
+
+// The server judges missing ports itself, because it knows whether another listener has them.
+bool reaches_no_broker(const kafka::Metadata& metadata, const std::vector<RouteFault>& faults) {
+  return std::ranges::all_of(metadata.brokers, [&](const auto& broker) {
+    return std::ranges::any_of(faults, [&](const auto& one) { return one.node == broker.first && !one.lacks_port; });
+  });
+}
+
+bool has_faultless_instance(const Journal& active, const Member& self) {
+  return std::ranges::any_of(active.members(lease), [&](const Member& other) {
+    return other.is_instance && !other.is_retired && other.id != self.id && other.faults.empty();
   });
 }
 
@@ -136,9 +151,13 @@ Async<> SelfReport::check_active(Journal& active) {
   for (const auto& fault : found) {
     const auto since = earlier.contains(fault.node) ? earlier.at(fault.node) : began_at;
     failing_since_[fault.node] = since;
-    if (!fault.lacks_port && scheduler_.now() < since + route_grace) continue;
+    const auto reported_at = fault.lacks_port ? since : since + route_grace;
+    if (scheduler_.now() < reported_at) continue;
     if (faults.size() < problems_max) faults.push_back(fault.text);
-    if (fault.node == all_nodes || leads_a_partition(client.metadata(), fault.node)) outage_ = fault.text;
+    // A fault that all instances have must not make a balancer drop them all.
+    const bool is_own = scheduler_.now() >= reported_at + announcement_time &&
+                        leads_a_partition(client.metadata(), fault.node) && has_faultless_instance(active, self_);
+    if (fault.node == all_nodes || is_own || reaches_no_broker(client.metadata(), found)) outage_ = fault.text;
   }
   if (faults.empty() != self_.faults.empty())
     log::write(faults.empty() ? log::Level::info : log::Level::error,

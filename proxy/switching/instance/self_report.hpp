@@ -24,7 +24,7 @@ class SelfReport {
 
   explicit SelfReport(Parts parts);
 
-  // Why some clients hang at this instance, or empty.
+  // Why this instance can serve nobody, or another one could do better. Otherwise empty.
   const std::string& outage() const { return outage_; }
 
  private:

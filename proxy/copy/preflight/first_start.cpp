@@ -1,0 +1,75 @@
+#include "proxy/copy/preflight/first_start.hpp"
+
+#include <fmt/ranges.h>
+
+#include "proxy/base/log.hpp"
+#include "proxy/copy/model/errors.hpp"
+
+namespace proxy::preflight {
+namespace {
+
+std::string text_of(const Report& report) {
+  return fmt::format("{}", fmt::join(texts_of(report.findings.all()), ". "));
+}
+
+// False also if the source does not tell, because the checks may explain why.
+Async<bool> has_commits(kafka::Client& source, kafka::Group group) {
+  try {
+    const auto offsets = co_await source.group_offsets(group);
+    co_return !offsets->empty();
+  } catch (const kafka::Error&) {
+    co_return false;
+  }
+}
+
+Async<> log_report(Async<Report> pending) {
+  const auto report = co_await pending;
+  log_findings(report);
+}
+
+}  // namespace
+
+Async<std::string> find_unusable_cluster(kafka::Client& client) {
+  Report report;
+  const auto brokers = client.metadata().brokers;
+  // The second attempt tells a wrong address from a broker that has just stopped or restarted.
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    if (attempt > 0) co_await client.scheduler().sleep(std::chrono::seconds(2));
+    report = {};
+    const auto unusable = co_await check_brokers(client, brokers, report);
+    if (unusable.size() < brokers.size()) co_return "";
+    co_await client.refresh_metadata();
+    if (client.metadata().brokers != brokers) throw kafka::Error(kafka::Code::no_response, text_of(report));
+  }
+  co_return text_of(report);
+}
+
+Async<> check_first_start(const config::Copy& config, std::string group, kafka::Client& source,
+                          kafka::Client& destination, CheckCopy check) {
+  auto committed = has_commits(source, {group});
+  Report report;
+  const bool has_coordinator = co_await check_coordinator(source, group, report);
+  if (!has_coordinator) throw RetriableError(text_of(report));
+  const bool has_run = co_await committed;
+  if (has_run) co_return;
+
+  const std::array clients{&source, &destination};
+  for (auto* client : clients) {
+    const auto obstacle = co_await find_unusable_cluster(*client);
+    if (obstacle.empty()) continue;
+    if (config.is_from_file()) throw BlockedError(obstacle);  // the file's other jobs go on, and this one retries
+    throw FatalError(obstacle);
+  }
+  if (!check) co_return;
+  auto pending = finishes_within(source.scheduler(), std::chrono::seconds(20), log_report(check(source, destination)));
+  const bool is_complete = co_await pending;
+  if (!is_complete) log::info("starting without the remaining checks; `mirrorpid check --connect` runs them all");
+}
+
+// A job warns of what does not stop it once that matters.
+void log_findings(const Report& report) {
+  for (const auto& finding : report.findings.all())
+    log::write(finding.severity == Severity::warning ? log::Level::info : log::Level::warn, "check: " + finding.text());
+}
+
+}  // namespace proxy::preflight

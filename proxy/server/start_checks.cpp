@@ -1,0 +1,113 @@
+#include "proxy/server/start_checks.hpp"
+
+#include "proxy/base/log.hpp"
+#include "proxy/clusters/wire/transport.hpp"
+#include "proxy/merge/inspect/check.hpp"
+#include "proxy/server/forwarding_checks.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+Async<preflight::Report> report_on_mirror(config::Mirror mirror, kafka::Client& source, kafka::Client& destination) {
+  const auto report = co_await preflight::check_mirror(mirror, source, destination);
+  co_return preflight::Report{report.findings};
+}
+
+Async<preflight::Report> report_on_merge(config::Merge merge, kafka::Client& source, kafka::Client& destination) {
+  auto report = co_await preflight::check_merge(merge, source, destination);
+  co_await preflight::check_brokers(destination, destination.metadata().brokers, report);
+  co_return preflight::Report{report.findings};
+}
+
+class ProxyStartCheck {
+ public:
+  explicit ProxyStartCheck(const config::Config& config)
+      : config_(config), destination_(loop_, config.destination, "destination") {}
+
+  Result<> run(const std::function<bool()>& is_cancelled) { return loop_.run(unless(is_cancelled, check())); }
+
+ private:
+  Async<Result<>> unless(const std::function<bool()>& is_cancelled, Async<Result<>> task) {
+    while (!task.is_done()) {
+      if (config_.state && is_cancelled())
+        co_return failure(
+            "the state topic was not loaded by then: do the brokers of `destination.bootstrap_servers` answer?");
+      co_await loop_.sleep(20ms);
+    }
+    co_return task.result();
+  }
+
+  Async<Result<>> check() {
+    if (config_.state) {
+      auto obstacle = co_await await_destination();
+      if (!obstacle.empty()) co_return Failure{std::move(obstacle)};
+    } else {
+      // Nothing else waits for the destination, which after a failover may be gone for good.
+      const bool has_responded = co_await finishes_within(loop_, 2s, destination_.refresh_metadata());
+      if (!has_responded) co_return Result<>();
+    }
+    if (has_served()) co_return Result<>();
+    preflight::ProxyReport report;
+    const auto limit = leaves_a_topic() ? 20s : 1s;
+    co_await finishes_within(loop_, limit, check_listeners(report));
+    preflight::log_findings(report);
+    co_return Result<>();
+  }
+
+  // Returns why a first start cannot work, or empty.
+  Async<std::string> await_destination() {
+    for (std::string last_reason;;) {
+      try {
+        co_await destination_.refresh_metadata();
+        if (has_served()) co_return "";
+        co_return co_await preflight::find_unusable_cluster(destination_);
+      } catch (const kafka::Error& error) {
+        if (error.code() != kafka::Code::no_response && error.code() != kafka::Code::wrong_cluster) throw;
+        if (std::exchange(last_reason, error.what()) != error.what())
+          log::warn("the state topic is not available yet, and no producer ID is mapped until it is",
+                    {{"topic", config_.state->topic}, {"reason", last_reason}});
+      }
+      co_await loop_.sleep(500ms);
+    }
+  }
+
+  Async<> check_listeners(preflight::ProxyReport& report) {
+    report = co_await preflight::check_proxy(config_, destination_);
+    co_await check_forwarding(loop_, config_, destination_.metadata().brokers, report);
+    if (leaves_a_topic()) co_await check_logins(login_tests_, config_, destination_.metadata(), report);
+  }
+
+  // Otherwise every start counts as the first, so it must stay quick.
+  bool leaves_a_topic() const { return config_.state || config_.switching; }
+  bool has_served() const {
+    const auto& topics = destination_.metadata().topics;
+    return leaves_a_topic() && topics.contains(config_.state ? config_.state->topic : kafka::switch_journal_name);
+  }
+
+  const config::Config& config_;
+  EventLoop loop_;
+  kafka::WireClient destination_;
+  LoginTests login_tests_{loop_};
+};
+
+}  // namespace
+
+preflight::CheckCopy checks_of(const config::Copy& copy) {
+  if (const auto* merge = dynamic_cast<const config::Merge*>(&copy)) return std::bind_front(report_on_merge, *merge);
+  return std::bind_front(report_on_mirror, dynamic_cast<const config::Mirror&>(copy));
+}
+
+Result<> check_proxy_start(const config::Config& config, const std::function<bool()>& is_cancelled) {
+  if (config.sources.empty()) return {};
+  try {
+    return ProxyStartCheck(config).run(is_cancelled);
+  } catch (const kafka::Error& error) {
+    // The proxy connects through librdkafka, which supports more settings and brokers, and reports a refused login.
+    log::debug("the destination was not checked", {{"reason", error.what()}});
+    return {};
+  }
+}
+
+}  // namespace proxy
