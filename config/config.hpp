@@ -81,6 +81,7 @@ struct StateTopic {
   // After so long without use a salt may be forgotten: as long as brokers remember a producer, or longer.
   std::chrono::milliseconds producer_id_expiration = std::chrono::hours(24);  // 4 h to 365 d
   bool is_assumed = false;  // these are the defaults of a command that has no file
+  std::string file = {};    // the configuration's path, for suggested commands
 
   bool operator==(const StateTopic&) const = default;
 };

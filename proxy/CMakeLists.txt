@@ -31,6 +31,12 @@ add_library(filters ${filter_sources})
 target_link_libraries(filters PUBLIC kafka_client_lib)
 target_precompile_headers(filters REUSE_FROM kafka_client_lib)
 
+# Finding, backing up and restoring the state topic. The preflight needs it without the store's threads.
+file(GLOB state_topic_sources CONFIGURE_DEPENDS state/topic/*.cpp)
+add_library(state_topic ${state_topic_sources})
+target_link_libraries(state_topic PUBLIC kafka_client_lib)
+target_precompile_headers(state_topic REUSE_FROM kafka_client_lib)
+
 add_subdirectory(copy)
 add_subdirectory(merge)
 add_subdirectory(mirror)
@@ -44,7 +50,7 @@ target_precompile_headers(switching REUSE_FROM copy)
 add_library(proxy
   base/local_socket.cpp base/signals.cpp
   state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
-  state/enrolments.cpp state/setup.cpp state/writer.cpp merge/state_mapper.cpp
+  state/enrolments.cpp state/reservation_watch.cpp state/setup.cpp state/writer.cpp merge/state_mapper.cpp
   session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
   session/opening.cpp session/session.cpp session/broker_offers.cpp session/identifying.cpp session/logging_in.cpp
   logins/broker_login.cpp logins/login_tests.cpp logins/user_folder.cpp logins/users.cpp
@@ -79,6 +85,6 @@ target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSIO
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)
 
-compile_together(identity kafka_client_lib clusters filters switching proxy mirrorpid)
+compile_together(identity kafka_client_lib clusters filters state_topic switching proxy mirrorpid)
 optimise_lightly(switching mirrorpid)
 set_source_files_properties(state/end_offsets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # store.cpp has a `pause` too

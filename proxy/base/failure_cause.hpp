@@ -3,7 +3,7 @@
 
 namespace proxy {
 
-// The reasons for a failed connection or login that callers treat differently.
+// The reasons for a failure that callers treat differently.
 enum class FailureCause : std::uint8_t {
   other,
   closed,     // by the peer
@@ -15,6 +15,7 @@ enum class FailureCause : std::uint8_t {
   refused_client_certificate,
   authentication,  // it lasts until somebody changes credentials or certificates
   login_busy,      // the broker or the source of credentials may accept the same login in a moment
+  needs_restore,   // of the state topic, so no setting helps
 };
 
 }  // namespace proxy

@@ -50,6 +50,8 @@ void apply_client_files(config::Config& config, Judged& judged) {
 
 Judged judge_configuration(const std::string& path) {
   auto loaded = config::load_file(path, config::process_environment);
+  std::error_code ignored;
+  if (loaded.config.state) loaded.config.state->file = std::filesystem::absolute(path, ignored);
   Judged judged;
   for (const auto& warning : loaded.warnings) judged.warnings.push_back(to_string(warning));
   for (const auto& problem : loaded.problems) judged.problems.push_back(to_string(problem));

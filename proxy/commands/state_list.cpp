@@ -52,10 +52,12 @@ class Listing {
   std::vector<State::ListedSalt> salted() const { return state_->list(); }
   std::vector<State::RegisteredSource> registrations() const { return state_->registrations(); }
   std::int32_t partitions() const { return partitions_; }
+  const std::string& topic() const { return topic_; }
 
  private:
   std::optional<State> state_;
   std::int32_t partitions_ = 0;
+  std::string topic_;
 };
 
 Result<> Listing::read(const config::Destination& destination, const config::StateTopic& config) {
@@ -65,6 +67,7 @@ Result<> Listing::read(const config::Destination& destination, const config::Sta
       found.kind != StateTopicSetup::Attempt::Kind::done)
     return failure("the state topic cannot be read: {}", found.reason);
   partitions_ = topic.partitions();
+  topic_ = topic.location().name;
   mapping::StateSettings settings;
   settings.partitions = partitions_;
   settings.expiration = config.producer_id_expiration;
@@ -83,7 +86,7 @@ Result<> Listing::read(const config::Destination& destination, const config::Sta
   };
   events.end = [&](auto partition) { left.erase(partition); };
   events.error = [&](auto partition, auto, auto error, const auto& text) {
-    if (auto refused = partition < 0 ? std::nullopt : refusal_of(StateOperation::read, error, config.topic))
+    if (auto refused = partition < 0 ? std::nullopt : refusal_of(StateOperation::read, error, topic_))
       result = std::move(*refused);
     log::debug("consumer of the state topic", {{"reason", text}});
   };
@@ -93,7 +96,7 @@ Result<> Listing::read(const config::Destination& destination, const config::Sta
   };
   events.lost = [&](auto) { result = failure("the state topic was recreated while it was read"); };
   Wake wake;
-  const auto reader = StateReader::make(destination, config.topic, partitions_, wake, std::move(events));
+  const auto reader = StateReader::make(destination, topic_, partitions_, wake, std::move(events));
   if (!reader) return reader.error();
   for (std::int32_t partition = 0; partition < partitions_; ++partition) {
     left.insert(partition);
@@ -170,8 +173,7 @@ void print_text(const std::vector<State::ListedSalt>& salted, const Listing& lis
   std::fprintf(stderr, "%zu salted producer%s\n", salted.size(), salted.size() == 1 ? "" : "s");
 }
 
-void print_json(const std::vector<State::ListedSalt>& salted, const Listing& listing, const SourceNames& names,
-                const std::string& topic) {
+void print_json(const std::vector<State::ListedSalt>& salted, const Listing& listing, const SourceNames& names) {
   json::array all;
   for (const auto& [key, value, region] : salted) {
     const auto pid = mapping::layout::pack(region, key.original_pid);
@@ -198,8 +200,10 @@ void print_json(const std::vector<State::ListedSalt>& salted, const Listing& lis
       others.push_back({{"source", names.find(cluster_id)}, {"cluster_id", cluster_id}});
     regions.push_back({{"region", number}, {"owners", owners}, {"salted", others}});
   }
-  const json::object document{
-      {"state_topic", topic}, {"partitions", listing.partitions()}, {"assignments", all}, {"regions", regions}};
+  const json::object document{{"state_topic", listing.topic()},
+                              {"partitions", listing.partitions()},
+                              {"assignments", all},
+                              {"regions", regions}};
   std::printf("%s\n", json::serialize(document).c_str());
 }
 
@@ -231,7 +235,7 @@ int state_list(const StateListOptions& options) {
            !names.is_meant(entry.key.source_cluster_id, options.source);
   });
   if (options.format == Format::json)
-    print_json(salted, listing, names, config->state->topic);
+    print_json(salted, listing, names);
   else
     print_text(salted, listing, names);
   return exit_done;

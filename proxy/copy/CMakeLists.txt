@@ -2,7 +2,7 @@
 # cluster. Records pass through reading/, which is therefore optimised fully.
 file(GLOB sources CONFIGURE_DEPENDS model/*.cpp topics/*.cpp preflight/*.cpp)
 add_library(copy ${sources})
-target_link_libraries(copy PUBLIC kafka_client_lib)
+target_link_libraries(copy PUBLIC kafka_client_lib state_topic)
 optimise_lightly(copy)
 # g++ 14 takes precompiled headers only from its own level of optimisation.
 get_target_property(client_headers kafka_client_lib PRECOMPILE_HEADERS)

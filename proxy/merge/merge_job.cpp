@@ -18,6 +18,8 @@ Async<> MergeJob::prepare(kafka::Client& source, kafka::Client& destination) {
   if (!mapper_) co_return;
   try {
     co_await mapper_->load(source.scheduler());
+  } catch (const RestoreNeeded&) {
+    throw;
   } catch (const BlockedError& error) {
     if (config_.is_from_file()) throw;
     throw BlockedError(

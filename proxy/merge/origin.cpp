@@ -6,17 +6,10 @@
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/merge/id_mapper.hpp"
+#include "proxy/state/topic/settings.hpp"
+#include "proxy/state/topic/snapshot.hpp"
 
 namespace proxy {
-namespace {
-
-mapping::Decoded decode_state(const codec::Record& record) {
-  const auto key = record.key.value_or("");
-  const auto value = std::as_bytes(std::span(record.value));
-  return mapping::decode(std::as_bytes(std::span(key)), value.empty() ? std::nullopt : std::optional(value));
-}
-
-}  // namespace
 
 OriginTable::OriginTable(const std::string& cluster_id) : cluster_id_(natural_source(cluster_id).cluster_id) {}
 
@@ -84,15 +77,24 @@ Async<kafka::Nothing> Origin::update() {
   co_return kafka::Nothing();
 }
 
+// A state that has moved keeps its owners, so reading both topics is right at each step of the move.
 Async<> Origin::read_state() {
-  const auto name = cluster_.metadata().topics.contains(state_topic_) ? state_topic_ : config::StateTopic().topic;
+  const auto& topics = cluster_.metadata().topics;
+  const std::string name = topics.contains(state_topic_) ? state_topic_ : state_topic::usual_name;
+  co_await read_topic(name);
+  if (name != state_topic::usual_name) co_return;
+  const bool is_reserved = topics.contains(name) && topics.at(name).is_internal;
+  if (is_reserved || topics.contains(state_topic::fallback_name)) co_await read_topic(state_topic::fallback_name);
+}
+
+Async<> Origin::read_topic(std::string name) {
   kafka::TopicMetadata state;
   try {
     state = co_await cluster_.topic(name, kafka::Freshness::refreshed);
   } catch (const kafka::Error& error) {
     if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
   }
-  if (std::exchange(state_id_, state.id) != state.id) offsets_.clear();
+  if (std::exchange(topic_ids_[name], state.id) != state.id) offsets_[name].clear();
   std::list<Async<>> reads;
   for (std::int32_t index = 0; index < state.partitions(); ++index) reads.push_back(read_partition({name, index}));
   for (auto& read : reads) co_await read;
@@ -104,14 +106,15 @@ Async<> Origin::read_partition(kafka::TopicPartition partition) {
   const auto leader = co_await log.leader(kafka::Freshness::cached);
   const auto end = co_await log.list_offset(leader, kafka::OffsetSpec::last_stable);
   const LogView view{cluster_.scheduler(), log, leader, true, cluster_.cluster().role().c_str()};
-  for (auto& offset = offsets_[index]; offset < end;) {
+  for (auto& offset = offsets_[partition.topic][index]; offset < end;) {
     const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 128 << 10};
     auto slice = co_await read_slice(view, request);
     if (slice.to == slice.from) throw RetriableError("the state topic became shorter while it was read");
     auto& rest = slice.fetched.records;
     for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest))
       if (const auto records = codec::read_batch(batch))
-        for (const auto& record : *records) table_.apply(index, decode_state(record));
+        for (const auto& record : *records)
+          table_.apply(index, state_topic::Record{record.key.value_or(""), record.value}.decode());
     offset = slice.to;
   }
 }

@@ -47,12 +47,13 @@ class Origin {
  private:
   Async<kafka::Nothing> update();
   Async<> read_state();
+  Async<> read_topic(std::string name);
   Async<> read_partition(kafka::TopicPartition partition);
 
   kafka::Client& cluster_;
   std::string state_topic_;
-  mapping::TopicId state_id_;
-  std::map<std::int32_t, std::int64_t> offsets_;  // up to which the state topic is read
+  std::map<std::string, mapping::TopicId> topic_ids_;
+  std::map<std::string, std::map<std::int32_t, std::int64_t>> offsets_;  // up to which the state topic is read
   OriginTable table_;
   Scheduler::Time read_at_ = Scheduler::Time::min();  // the table has what was stored before
   std::optional<kafka::Error> denial_;                // of that reading

@@ -22,6 +22,7 @@ class StateMapper final : public IdMapper {
       co_await scheduler.sleep(20ms);
     }
     const auto index = *enrolment->result();
+    if (!index && index.error().cause == FailureCause::needs_restore) throw RestoreNeeded(index.error().reason);
     if (!index) throw BlockedError(index.error().reason);
     index_ = *index;
   }
@@ -34,8 +35,10 @@ class StateMapper final : public IdMapper {
       const auto verdict = store_->state().verdict_for(producer, now());
       if (verdict.needs_work) store_->request_work(producer);
       if (verdict.outcome == mapping::Outcome::mapped) co_return verdict.mapped;
-      if (scheduler.now() > deadline)
+      if (scheduler.now() > deadline) {
+        if (const auto obstacle = store_->status().obstacle; !obstacle.empty()) throw RestoreNeeded(obstacle);
         throw RetriableError(fmt::format("producer ID {} cannot be mapped: {}", id.value, describe(verdict.outcome)));
+      }
       co_await scheduler.sleep(pause);
     }
   }

@@ -309,8 +309,7 @@ Result<> Server::load_state(const std::function<bool()>& is_cancelled) {
     source.state_index = **index;
   }
   collisions_.emplace(
-      store_->state(), [this](const mapping::Identity& identity) { store_->request_work(identity); },
-      config_.state->topic);
+      store_->state(), [this](const mapping::Identity& identity) { store_->request_work(identity); }, store_->topic());
   context_.collisions = &*collisions_;
   return {};
 }

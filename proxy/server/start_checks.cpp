@@ -4,6 +4,7 @@
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/merge/inspect/check.hpp"
 #include "proxy/server/forwarding_checks.hpp"
+#include "proxy/state/topic/settings.hpp"
 
 namespace proxy {
 namespace {
@@ -83,7 +84,9 @@ class ProxyStartCheck {
   bool leaves_a_topic() const { return config_.state || config_.switching; }
   bool has_served() const {
     const auto& topics = destination_.metadata().topics;
-    return leaves_a_topic() && topics.contains(config_.state ? config_.state->topic : kafka::switch_journal_name);
+    if (!config_.state) return config_.switching && topics.contains(kafka::switch_journal_name);
+    const auto& name = config_.state->topic;
+    return topics.contains(name) || (name == state_topic::usual_name && topics.contains(state_topic::fallback_name));
   }
 
   const config::Config& config_;

@@ -7,12 +7,17 @@
 #include "config/host_port.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/topic_configs.hpp"
+#include "proxy/state/topic/advice.hpp"
 
 namespace proxy {
 
 // Why the state topic may not have this cleanup.policy, and what to do. Nothing: it is compacted and nothing else.
 std::optional<Failure> refusal_of_policy(const std::string& policy, const std::string& topic,
                                          const config::HostPort& server);
+
+// The same for a topic that `state restore` has locked, whose policy must not be set back.
+std::optional<Failure> refusal_of_lock(const TopicConfigs& configs, const std::string& topic,
+                                       const state_topic::Advice& advice);
 
 // Asks every few seconds what the state topic's cleanup.policy is, and waits for no answer. Belongs to one thread.
 class PolicyWatch {
@@ -21,8 +26,8 @@ class PolicyWatch {
   PolicyWatch(rd_kafka_t* client, std::string topic)
       : client_(client), topic_(std::move(topic)), queue_(rd_kafka_queue_new(client)) {}
 
-  // The policy, where an answer has come since the last call.
-  std::optional<std::string> poll();
+  // The topic's settings, where an answer has come since the last call.
+  std::optional<TopicConfigs> poll();
 
  private:
   using Clock = std::chrono::steady_clock;

@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "proxy/base/clock.hpp"
-#include "proxy/base/shell.hpp"
 #include "proxy/state/refusal.hpp"
+#include "proxy/state/reservation_watch.hpp"
+#include "proxy/state/topic/settings.hpp"
 
 namespace proxy {
 namespace {
@@ -53,6 +54,9 @@ Result<> StateOwner::run(const std::atomic<bool>& is_stopping) {
   begin_ = Clock::now();
   next_patience_ = begin_ + patience_interval;
   if (auto opened = open(); !opened) return opened;
+  std::jthread watch;
+  if (config_.topic == state_topic::usual_name && !was_reserved_)
+    watch = watch_for_reservation(destination_, advice_.move());
   state_.start();
   for (auto& enrolment : calls_.take_enrolments()) enrolments_.add(std::move(enrolment));
   while (!is_stopping && result_) {
@@ -133,10 +137,11 @@ void StateOwner::on_lost(std::int32_t partition) {
 void StateOwner::on_deleted(std::int32_t partition, std::int64_t first) {
   auto lost = failure(
       "partition {} of the state topic '{}' begins at offset {}: records were deleted from it, and nobody can tell any "
-      "more which producer ids are in use. Stop every mirrorpid and all copying tools, delete the topic "
-      "(kafka-topics.sh --bootstrap-server {} --delete --topic {}) or restore it from a copy, and start them "
-      "again: mirrorpid makes the topic anew",
-      partition, config_.topic, first, shell_word(to_string(destination_.bootstrap_servers.front())), config_.topic);
+      "more which producer ids are in use. Stop every mirrorpid and all copying tools, and restore a backup with {}",
+      partition, config_.topic, first, advice_.restore_command());
+  lost.cause = FailureCause::needs_restore;
+  // Brokers that were upgraded since the start may keep their own records in the topic.
+  if (!is_started_ && !was_reserved_) lost.reason += ", or start over with " + advice_.delete_command(config_.topic);
   if (!is_started_) return fail(std::move(lost));
   hold_salts();
   if (!std::exchange(has_lost_records_, true))
@@ -159,6 +164,7 @@ void StateOwner::on_end(std::int32_t partition) {
 void StateOwner::on_written(std::uint64_t id, rd_kafka_resp_err_t error) {
   ++status_.writes;
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    status_.obstacle.clear();
     if (std::exchange(is_failing_, false))
       log::info("writing to the state topic works again", {{"topic", config_.topic}});
     return state_.acknowledged(id, now());
@@ -167,27 +173,38 @@ void StateOwner::on_written(std::uint64_t id, rd_kafka_resp_err_t error) {
   state_.failed(id, now());
   if (error == RD_KAFKA_RESP_ERR__DESTROY) return;
   is_failing_ = true;
-  const auto refused = refusal_of(StateOperation::write, error, config_.topic);
+  const auto refused = refusal_of_write(error);
+  if (refused && refused->cause == FailureCause::needs_restore) status_.obstacle = refused->reason;
   write_errors_.write(log::Level::error,
                       "cannot write to the state topic; producers that need a salt are told to retry",
                       {{"topic", config_.topic}, {"reason", refused ? refused->reason : rd_kafka_err2str(error)}});
   look_at_writer(error);
 }
 
+std::optional<Failure> StateOwner::refusal_of_write(rd_kafka_resp_err_t error) const {
+  if (lock_) return lock_;
+  if (error == RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION && config_.topic == state_topic::usual_name)
+    return Failure{advice_.move(), FailureCause::needs_restore};
+  return refusal_of(StateOperation::write, error, config_.topic);
+}
+
 // Also before anything is to be written: that it may not be is better said at the start.
 void StateOwner::look_at_writer(rd_kafka_resp_err_t error) {
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return;
-  auto refused = refusal_of(StateOperation::write, error, config_.topic);
+  auto refused = refusal_of_write(error);
   if (refused && is_started_) enrolments_.refuse_all(*refused);
   if (refused && !is_started_) fail(std::move(*refused));
 }
 
 void StateOwner::carry_out() {
   for (const auto& command : state_.take_commands()) {
-    if (const auto* write = std::get_if<mapping::Write>(&command))
-      writer_->write(*write);
-    else
+    const auto* write = std::get_if<mapping::Write>(&command);
+    if (write == nullptr)
       reader_->read_to_end(std::get<mapping::ReadToEnd>(command).log_partition);
+    else if (lock_)  // brokers that were rolled back would take it
+      on_written(write->id, RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION);
+    else
+      writer_->write(*write);
   }
 }
 
@@ -216,9 +233,13 @@ void StateOwner::look_at_problems() {
 }
 
 void StateOwner::look_at_policy() {
-  const auto policy = policy_->poll();
-  if (!policy) return;
-  const auto refused = refusal_of_policy(*policy, config_.topic, destination_.bootstrap_servers.front());
+  const auto configs = policy_->poll();
+  if (!configs) return;
+  if (!lock_) lock_ = refusal_of_lock(*configs, config_.topic, advice_);
+  if (lock_) status_.obstacle = lock_->reason;
+  const auto refused = lock_ ? lock_
+                             : refusal_of_policy(configs->value("cleanup.policy"), config_.topic,
+                                                 destination_.bootstrap_servers.front());
   if (is_compacted_ == !refused) return;
   is_compacted_ = !refused;
   if (refused) {

@@ -28,14 +28,19 @@ class StateOwner {
     std::function<void(const StateStore::Status&)> report;
   };
 
-  StateOwner(const config::Destination& destination, const config::StateTopic& config, mapping::State& state,
-             Enrolments& enrolments, Wake& wake, Calls calls)
+  StateOwner(const config::Destination& destination, const config::StateTopic& config,
+             const state_topic::Location& location, mapping::State& state, Enrolments& enrolments, Wake& wake,
+             Calls calls)
       : destination_(destination),
         config_(config),
+        advice_(destination, config),
+        was_reserved_(location.must_move()),
         state_(state),
         enrolments_(enrolments),
         wake_(wake),
-        calls_(std::move(calls)) {}
+        calls_(std::move(calls)) {
+    config_.topic = location.name;
+  }
 
   // Until `is_stopping`, or until it has to give up.
   Result<> run(const std::atomic<bool>& is_stopping);
@@ -51,6 +56,7 @@ class StateOwner {
   void on_lost(std::int32_t partition);
   void on_deleted(std::int32_t partition, std::int64_t first);
   void on_written(std::uint64_t id, rd_kafka_resp_err_t error);
+  std::optional<Failure> refusal_of_write(rd_kafka_resp_err_t error) const;
   void look_at_writer(rd_kafka_resp_err_t error);
   void carry_out();
   void take_finished();
@@ -63,7 +69,9 @@ class StateOwner {
   void fail(Failure failure);
 
   const config::Destination& destination_;
-  const config::StateTopic& config_;
+  config::StateTopic config_;
+  state_topic::Advice advice_;
+  bool was_reserved_;  // at the start
   mapping::State& state_;
   Enrolments& enrolments_;
   Wake& wake_;
@@ -73,7 +81,8 @@ class StateOwner {
   std::optional<PolicyWatch> policy_;  // at the reader's client
 
   StateStore::Status status_;
-  Result<> result_;  // the first failure: it ends
+  Result<> result_;              // the first failure: it ends
+  std::optional<Failure> lock_;  // a restore has locked the topic
   std::string last_read_error_;
   std::size_t problems_said_ = 0;
   bool is_started_ = false;

@@ -7,8 +7,11 @@
 #include <limits>
 
 #include "proxy/base/log.hpp"
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/state/configs.hpp"
 #include "proxy/state/refusal.hpp"
+#include "proxy/state/topic/settings.hpp"
+#include "proxy/state/topic/survey.hpp"
 
 namespace proxy {
 namespace {
@@ -18,10 +21,12 @@ using Attempt = StateTopicSetup::Attempt;
 constexpr std::chrono::milliseconds slice{500};  // of a wait that cannot be interrupted
 constexpr int metadata_attempts = 10;
 constexpr int request_timeout_ms = 10'000;
-constexpr int copies_wanted = 3;
 constexpr std::chrono::seconds spread_time{10};  // in which all brokers know a new topic
 
-using Metadata = KafkaOwned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy>;
+Async<> wait_until_done(Scheduler& scheduler, const Async<state_topic::Location>& task,
+                        const std::atomic<bool>& is_stopping) {
+  while (!task.is_done() && !is_stopping) co_await scheduler.sleep(std::chrono::milliseconds(5));
+}
 
 Attempt judge(StateOperation operation, rd_kafka_resp_err_t error, const std::string& topic, const char* text) {
   if (auto refused = refusal_of(operation, error, topic)) return {Attempt::Kind::refused, std::move(refused->reason)};
@@ -45,7 +50,9 @@ Attempt StateTopicSetup::prepare(Use use, const std::atomic<bool>& is_stopping) 
     if (!client) return {Attempt::Kind::refused, client.error().reason};
     client_ = std::move(*client);
   }
-  auto outcome = look(use, is_stopping);
+  auto outcome = locate(is_stopping);
+  if (outcome.kind == Attempt::Kind::done) outcome = look(use, is_stopping);
+  if (outcome.kind == Attempt::Kind::done && location_.must_move()) log::warn(advice_.move());
   // A new client begins at the bootstrap servers again, and has forgotten that the topic was missing.
   if (outcome.kind == Attempt::Kind::again) client_.reset();
   const bool is_new = made_ && std::chrono::steady_clock::now() < *made_ + spread_time;
@@ -59,9 +66,8 @@ Attempt StateTopicSetup::not_yet(std::string reason) {
   return {Attempt::Kind::refused, login_failure_};
 }
 
-Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
-  const KafkaTopic topic(rd_kafka_topic_new(client_.get(), config_.topic.c_str(), nullptr));
-  Metadata metadata;
+Attempt StateTopicSetup::fetch_metadata(Metadata& metadata, const std::atomic<bool>& is_stopping) {
+  const KafkaTopic topic(rd_kafka_topic_new(client_.get(), location_.name.c_str(), nullptr));
   auto error = RD_KAFKA_RESP_ERR__TIMED_OUT;
   for (int i = 0; i < metadata_attempts && error != RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
     if (is_stopping) return {Attempt::Kind::again, "stopped"};
@@ -72,6 +78,36 @@ Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
   }
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return not_yet(rd_kafka_err2str(error));
   login_failure_.clear();  // one broker let us in
+  return {Attempt::Kind::done, {}};
+}
+
+// librdkafka can neither ask each broker nor tell whether a missing topic is internal, so this takes the other client.
+Attempt StateTopicSetup::locate(const std::atomic<bool>& is_stopping) {
+  if (config_.topic != state_topic::usual_name || made_) return {Attempt::Kind::done, {}};
+  // A failed connection or login is reported in the same words with any name.
+  Metadata metadata;
+  if (auto fetched = fetch_metadata(metadata, is_stopping); fetched.kind != Attempt::Kind::done) return fetched;
+  try {
+    EventLoop loop;
+    kafka::WireClient client(loop, destination_, "destination");
+    auto located = state_topic::locate(client, config_.topic);
+    loop.run(wait_until_done(loop, located, is_stopping));
+    if (!located.is_done()) return {Attempt::Kind::again, "stopped"};
+    location_ = located.result();
+  } catch (const kafka::Error& error) {
+    // Settings and old brokers that only librdkafka supports keep the usual name. check_configs() still finds a lock.
+    if (error.code() == kafka::Code::invalid_config || error.code() == kafka::Code::unsupported_api)
+      return {Attempt::Kind::done, {}};
+    return {error.is_retriable() ? Attempt::Kind::again : Attempt::Kind::refused, error.what()};
+  }
+  if (location_.obstacle == state_topic::Obstacle::none) return {Attempt::Kind::done, {}};
+  if (location_.obstacle == state_topic::Obstacle::upgrading) return {Attempt::Kind::again, advice_.about(location_)};
+  return {Attempt::Kind::refused, advice_.about(location_), FailureCause::needs_restore};
+}
+
+Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
+  Metadata metadata;
+  if (auto fetched = fetch_metadata(metadata, is_stopping); fetched.kind != Attempt::Kind::done) return fetched;
   if (metadata->topic_cnt != 1) return not_yet("the answer is about another topic");
   const auto& found = metadata->topics[0];
   if (found.err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
@@ -81,11 +117,11 @@ Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
           Attempt::Kind::refused,
           fmt::format("the destination has no topic '{}': no mirrorpid has been started with it, or `state.topic` "
                       "is another one there. If it was deleted, restore its backup before you start a merge or proxy",
-                      config_.topic)};
+                      location_.name)};
     return create(metadata->broker_cnt, is_stopping);
   }
   if (found.err != RD_KAFKA_RESP_ERR_NO_ERROR && found.err != RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE)
-    return judge(StateOperation::describe, found.err, config_.topic, nullptr);
+    return judge(StateOperation::describe, found.err, location_.name, nullptr);
   partitions_ = found.partition_cnt;
   copies_ = std::numeric_limits<int>::max();
   for (int i = 0; i < found.partition_cnt; ++i) copies_ = std::min(copies_, found.partitions[i].replica_cnt);
@@ -94,39 +130,35 @@ Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
         Attempt::Kind::refused,
         fmt::format("the state topic '{}' has {} partitions and `state.partitions` says {}: the number must never "
                     "change. If partitions were added, use another `state.topic`; if not, set `state.partitions: {}`",
-                    config_.topic, partitions_, config_.partitions, partitions_)};
+                    location_.name, partitions_, config_.partitions, partitions_)};
   if (use == Use::serve)
     if (auto checked = check_configs(is_stopping); checked.kind != Attempt::Kind::done) return checked;
   for (int i = 0; i < found.partition_cnt; ++i)
     if (found.partitions[i].leader < 0)
-      return not_yet(fmt::format("partition {} of '{}' has no leader", found.partitions[i].id, config_.topic));
+      return not_yet(fmt::format("partition {} of '{}' has no leader", found.partitions[i].id, location_.name));
   if (use == Use::serve) warn_of_few_copies(metadata->broker_cnt);
   return {Attempt::Kind::done, {}};
 }
 
 // At each start: a cluster that was small, or half down, when the topic was made may have more brokers now.
 void StateTopicSetup::warn_of_few_copies(int brokers) const {
-  if (config_.replication_factor || copies_ >= copies_wanted) return;
+  if (config_.replication_factor || copies_ >= state_topic::replicas_wanted) return;
   log::warn(
       "the state topic has few copies: if they are lost, nobody knows any more which producer ids are in use. With "
       "three brokers, give it three with kafka-reassign-partitions.sh. To keep fewer, set `state.replication_factor`",
-      {{"topic", config_.topic}, {"copies", std::to_string(copies_)}, {"brokers", std::to_string(brokers)}});
+      {{"topic", location_.name}, {"copies", std::to_string(copies_)}, {"brokers", std::to_string(brokers)}});
 }
 
 Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stopping) {
   if (brokers == 0) return not_yet("no broker is up yet");
-  const int copies = config_.replication_factor ? *config_.replication_factor : std::min(brokers, copies_wanted);
+  const int copies =
+      config_.replication_factor ? *config_.replication_factor : std::min(brokers, state_topic::replicas_wanted);
   char why[256] = "";
   const KafkaOwned<rd_kafka_NewTopic_t, rd_kafka_NewTopic_destroy> topic(
-      rd_kafka_NewTopic_new(config_.topic.c_str(), config_.partitions, copies, why, sizeof why));
+      rd_kafka_NewTopic_new(location_.name.c_str(), config_.partitions, copies, why, sizeof why));
   if (!topic) return {Attempt::Kind::refused, why};
-  const auto set = [&](const char* name, const std::string& value) {
-    rd_kafka_NewTopic_set_config(topic.get(), name, value.c_str());
-  };
-  set("cleanup.policy", "compact");
-  set("delete.retention.ms", std::to_string(expiration_.count()));
-  set("min.insync.replicas", std::to_string(std::min(2, copies)));
-  set("unclean.leader.election.enable", "false");
+  for (const auto& [name, value] : state_topic::settings(expiration_, copies))
+    rd_kafka_NewTopic_set_config(topic.get(), name.c_str(), value.c_str());
 
   const KafkaOwned<rd_kafka_AdminOptions_t, rd_kafka_AdminOptions_destroy> options(
       rd_kafka_AdminOptions_new(client_.get(), RD_KAFKA_ADMIN_OP_CREATETOPICS));
@@ -138,7 +170,7 @@ Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stoppin
   const auto event = wait_for(queue.get(), is_stopping);
   if (!event) return {Attempt::Kind::again, "stopped"};
   if (const auto error = rd_kafka_event_error(event.get()); error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    const auto outcome = judge(StateOperation::create, error, config_.topic, rd_kafka_event_error_string(event.get()));
+    const auto outcome = judge(StateOperation::create, error, location_.name, rd_kafka_event_error_string(event.get()));
     return outcome.kind == Attempt::Kind::again ? not_yet(outcome.reason) : outcome;
   }
   std::size_t count = 0;
@@ -148,7 +180,7 @@ Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stoppin
   switch (error) {
     case RD_KAFKA_RESP_ERR_NO_ERROR:
       made_ = std::chrono::steady_clock::now();
-      log::info("created the state topic", {{"topic", config_.topic},
+      log::info("created the state topic", {{"topic", location_.name},
                                             {"partitions", std::to_string(config_.partitions)},
                                             {"replication_factor", std::to_string(copies)}});
       return {Attempt::Kind::again, "the topic was created and is not known to all brokers yet"};
@@ -159,27 +191,29 @@ Attempt StateTopicSetup::create(int brokers, const std::atomic<bool>& is_stoppin
           Attempt::Kind::refused,
           fmt::format("the state topic '{}' cannot be created with replication factor {}: the destination has {} "
                       "broker{} ({}): set `state.replication_factor` to at most that, or start the others",
-                      config_.topic, copies, brokers, brokers == 1 ? "" : "s", text ? text : rd_kafka_err2str(error))};
+                      location_.name, copies, brokers, brokers == 1 ? "" : "s", text ? text : rd_kafka_err2str(error))};
     case RD_KAFKA_RESP_ERR_INVALID_CONFIG:
     case RD_KAFKA_RESP_ERR_INVALID_PARTITIONS:
       return {Attempt::Kind::refused,
               fmt::format("cannot create the state topic '{}' ({}): create it yourself, with "
                           "cleanup.policy=compact and {} partitions, or lower `state.partitions`",
-                          config_.topic, text ? text : rd_kafka_err2str(error), config_.partitions)};
-    default: return judge(StateOperation::create, error, config_.topic, text);
+                          location_.name, text ? text : rd_kafka_err2str(error), config_.partitions)};
+    default: return judge(StateOperation::create, error, location_.name, text);
   }
 }
 
 Attempt StateTopicSetup::check_configs(const std::atomic<bool>& is_stopping) {
   const KafkaQueue queue(rd_kafka_queue_new(client_.get()));
-  ask_for_configs(client_.get(), config_.topic, queue.get());
+  ask_for_configs(client_.get(), location_.name, queue.get());
   const auto event = wait_for(queue.get(), is_stopping);
   if (!event) return {Attempt::Kind::again, "stopped"};
   const auto configs = configs_in(event.get());
   if (configs.error != RD_KAFKA_RESP_ERR_NO_ERROR)
-    return judge(StateOperation::describe_configs, configs.error, config_.topic, configs.error_text.c_str());
+    return judge(StateOperation::describe_configs, configs.error, location_.name, configs.error_text.c_str());
+  if (auto locked = refusal_of_lock(configs, location_.name, advice_))
+    return {Attempt::Kind::refused, locked->reason, locked->cause};
   if (auto refused =
-          refusal_of_policy(configs.value("cleanup.policy"), config_.topic, destination_.bootstrap_servers.front()))
+          refusal_of_policy(configs.value("cleanup.policy"), location_.name, destination_.bootstrap_servers.front()))
     return {Attempt::Kind::refused, refused->reason + " or choose another `state.topic`"};
   const auto retention = configs.value("delete.retention.ms");
   std::int64_t retention_ms = 0;
@@ -188,10 +222,10 @@ Attempt StateTopicSetup::check_configs(const std::atomic<bool>& is_stopping) {
   if (config_.is_assumed && retention_ms > expiration_.count())
     return {Attempt::Kind::refused, fmt::format("the state topic '{}' has delete.retention.ms={}, so its users have a "
                                                 "longer `state.producer_id_expiration`",
-                                                config_.topic, retention)};
+                                                location_.name, retention)};
   if (std::exchange(has_warned_, true)) return {Attempt::Kind::done, {}};
   const auto advise = [&](std::string_view name, std::string_view wanted) {
-    log::warn("the state topic has a setting that should be changed", {{"topic", config_.topic},
+    log::warn("the state topic has a setting that should be changed", {{"topic", location_.name},
                                                                        {"config", std::string(name)},
                                                                        {"value", configs.value(name)},
                                                                        {"wanted", std::string(wanted)}});

@@ -7,6 +7,7 @@
 
 #include "config/config.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
+#include "proxy/state/topic/advice.hpp"
 
 namespace proxy {
 
@@ -24,12 +25,17 @@ class StateTopicSetup {
     };
     Kind kind;
     std::string reason;
+    FailureCause cause = FailureCause::other;
   };
 
   // `expiration` of salts: a reader that lags so long must still see what was deleted.
   StateTopicSetup(const config::Destination& destination, const config::StateTopic& config,
                   std::chrono::milliseconds expiration)
-      : destination_(destination), config_(config), expiration_(expiration) {}
+      : destination_(destination),
+        config_(config),
+        expiration_(expiration),
+        advice_(destination, config),
+        location_{config.topic} {}
 
   enum class Use {
     serve,
@@ -40,8 +46,13 @@ class StateTopicSetup {
 
   // As the cluster has it, once prepared.
   std::int32_t partitions() const { return partitions_; }
+  const state_topic::Location& location() const { return location_; }
 
  private:
+  using Metadata = KafkaOwned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy>;
+
+  Attempt fetch_metadata(Metadata& metadata, const std::atomic<bool>& is_stopping);
+  Attempt locate(const std::atomic<bool>& is_stopping);
   Attempt look(Use use, const std::atomic<bool>& is_stopping);
   Attempt create(int brokers, const std::atomic<bool>& is_stopping);
   void warn_of_few_copies(int brokers) const;
@@ -52,6 +63,8 @@ class StateTopicSetup {
   const config::Destination& destination_;
   const config::StateTopic& config_;
   std::chrono::milliseconds expiration_;
+  state_topic::Advice advice_;
+  state_topic::Location location_;
   KafkaClient client_;
   std::string login_failure_;  // the last one
   std::int32_t partitions_ = 0;

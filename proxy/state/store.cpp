@@ -52,6 +52,11 @@ bool StateStore::has_failed_to_start() const {
   return failure_ && !has_started_;
 }
 
+std::string StateStore::topic() const {
+  const std::lock_guard lock(mutex_);
+  return topic_;
+}
+
 void StateStore::request_work(const mapping::Identity& identity) {
   {
     const std::lock_guard lock(mutex_);
@@ -85,16 +90,20 @@ std::vector<std::weak_ptr<Enrolment>> StateStore::take_enrolments() {
   return std::exchange(enrolments_, {});
 }
 
-Result<> StateStore::prepare_topic() {
+Result<state_topic::Location> StateStore::prepare_topic() {
   StateTopicSetup topic(destination_, config_, config_.producer_id_expiration);
   std::string last_reason;
   while (!is_stopping_) {
-    auto [kind, reason] = topic.prepare(StateTopicSetup::Use::serve, is_stopping_);
-    if (kind == StateTopicSetup::Attempt::Kind::done) return {};
-    if (kind == StateTopicSetup::Attempt::Kind::refused) return Failure{std::move(reason)};
+    auto [kind, reason, cause] = topic.prepare(StateTopicSetup::Use::serve, is_stopping_);
+    if (kind == StateTopicSetup::Attempt::Kind::done) {
+      const std::lock_guard lock(mutex_);
+      topic_ = topic.location().name;
+      return topic.location();
+    }
+    if (kind == StateTopicSetup::Attempt::Kind::refused) return Failure{std::move(reason), cause};
     if (kind == StateTopicSetup::Attempt::Kind::again && reason != last_reason && !is_stopping_)
       log::warn("the state topic is not available yet, and no producer ID is mapped until it is",
-                {{"topic", config_.topic}, {"reason", reason}});
+                {{"topic", topic.location().name}, {"reason", reason}});
     last_reason = std::move(reason);
     if (!is_stopping_) wake_.wait(pause);
   }
@@ -103,9 +112,10 @@ Result<> StateStore::prepare_topic() {
 
 void StateStore::run() {
   Enrolments enrolments(state_, config_.partitions);
-  auto result = prepare_topic();
-  if (result) {
-    StateOwner owner(destination_, config_, state_, enrolments, wake_,
+  const auto location = prepare_topic();
+  auto result = location ? Result<>() : location.error();
+  if (location) {
+    StateOwner owner(destination_, config_, *location, state_, enrolments, wake_,
                      {[this] { return take_requests(); }, [this] { return take_enrolments(); },
                       [this](const Status& status) {
                         auto registrations = std::make_shared<const Registrations>(state_.registrations());

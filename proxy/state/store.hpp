@@ -17,6 +17,7 @@
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/wake.hpp"
 #include "proxy/state/enrolments.hpp"
+#include "proxy/state/topic/location.hpp"
 
 namespace proxy {
 
@@ -44,7 +45,8 @@ class StateStore {
   // The store has given up, and refuses every source.
   bool has_failed_to_start() const;
 
-  const std::string& topic() const { return config_.topic; }
+  // The configured name until the topic is found, which is before any source is enrolled.
+  std::string topic() const;
 
   // For decide() and see_chained(), on any thread.
   mapping::State& state() { return state_; }
@@ -57,6 +59,7 @@ class StateStore {
   struct Status {
     bool is_ready = false;
     bool is_durable = true;  // the topic keeps its records, and has lost none
+    std::string obstacle;    // why nothing is written until an operator acts; empty: none is known
     mapping::State::Counts counts{};
     std::uint64_t records_read = 0;
     std::uint64_t writes = 0;  // answered, either way
@@ -73,7 +76,7 @@ class StateStore {
 
  private:
   void run();
-  Result<> prepare_topic();
+  Result<state_topic::Location> prepare_topic();
   std::set<mapping::Identity> take_requests();
   std::vector<std::weak_ptr<Enrolment>> take_enrolments();
 
@@ -87,6 +90,7 @@ class StateStore {
   mutable std::mutex mutex_;                          // of all below
   std::optional<Failure> failure_;                    // why the thread has ended
   std::vector<std::weak_ptr<Enrolment>> enrolments_;  // that the owner has not taken yet
+  std::string topic_ = config_.topic;
   bool has_started_ = false;
   std::set<mapping::Identity> requests_;
   Status status_;

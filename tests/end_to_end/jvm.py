@@ -21,11 +21,14 @@ def class_file(version):
     return kafka_jars.get(version) / f"classes-{int(program.stat().st_mtime)}.jsa"
 
 
-def command(version, *flags, classes=None):
-    """The beginning of a command line: options and Kafka's jars, behind them a directory of other classes."""
+def command(version, *flags, classes=None, patches=None):
+    """The beginning of a command line: options and Kafka's jars, behind them a directory of other classes.
+    The classes in the directory `patches` replace Kafka's own."""
     # The same order each time: the JVM takes the shared classes for this very class path, or one that goes on after it.
     path = sorted(map(str, kafka_jars.get(version).glob("*.jar"))) + ([str(classes)] if classes else [])
     shared = [f"-XX:SharedArchiveFile={class_file(version)}"] if class_file(version).exists() else []
+    if patches:
+        path, shared = [str(patches), *path], []
     return [kafka_jars.java(), *flags, *_FLAGS, *shared, "-cp", ":".join(path)]
 
 

@@ -81,6 +81,7 @@ class Cluster:
 
     is_kraft = True
     classes = None  # a directory with plugins
+    patches: os.PathLike[str] | None = None  # a directory with classes that replace Kafka's, from a node's next start on
 
     def __init__(
         self,
@@ -238,7 +239,7 @@ class Cluster:
         logging = [f"-Dlog4j.configuration=file:{self.directory}/log4j.properties"]
         logging += [f"-Dlog4j2.configurationFile={self.directory}/log4j2.properties"]
         options = ["-Xms96m", "-Xmx384m", *logging]
-        server = jvm.command(self.version, *options, *self.jvm_flags, classes=self.classes)
+        server = jvm.command(self.version, *options, *self.jvm_flags, classes=self.classes, patches=self.patches)
         server += ["kafka.Kafka", str(self._properties_path(node))]
         if with_format:
             tool = [*jvm.command(self.version, *options), "kafka.tools.StorageTool", "format", "-t", self.cluster_id]

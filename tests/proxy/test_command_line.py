@@ -20,7 +20,7 @@ class Help(unittest.TestCase):
         manual = (REPOSITORY / "docs/commands.md").read_text()
         commands = re.findall(r"(?m)^  (\w+) ", run("--help")[1].partition("Subcommands:")[2])
         self.assertLess(set(MIRROR_COMMANDS), set(commands))
-        for command in (*commands, "state list"):
+        for command in (*commands, "state list", "state backup", "state restore"):
             with self.subTest(command):
                 code, out, _ = run(*command.split(), "--help")
                 self.assertEqual(code, 0)
@@ -59,6 +59,14 @@ class Mistakes(CommandCase):
     def assert_accepted(self, line, *phrases):
         """The properties file is read after the whole command line has been accepted, and before any connection."""
         self.assert_usage(f"{line} --destination-config {self.directory}/absent", "cannot be read", *phrases)
+
+    def test_a_backup_takes_one_file_and_one_destination(self):
+        for command in ("state backup", "state restore"):
+            self.assert_usage(f"{command} --to {self.destination}", "FILE is required")
+            self.assert_usage(f"{command} one two --to {self.destination}", "'two'")
+            self.assert_usage(f"{command} one", "--config or --to is required")
+            self.assert_usage(f"{command} one --to {self.destination} -c file", "cannot be combined")
+            self.assert_accepted(f"{command} one --to {self.destination}")
 
     def test_a_mistyped_word_gets_a_suggestion(self):
         self.assert_usage(f"promot {self.clusters} orders", "unknown command 'promot': did you mean 'promote'?")

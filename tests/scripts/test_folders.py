@@ -106,10 +106,10 @@ class Rooms(unittest.TestCase):
 
     def test_the_three_jobs_reach_kafka_only_through_the_client(self):
         with_sockets = ("proxy/clusters/", "proxy/net/", "proxy/state/", "proxy/copy/runner/", "boost/asio")
-        for path, included in includes("proxy/mirror", "proxy/merge", "proxy/copy", "proxy/switching"):
+        for path, included in includes("proxy/mirror", "proxy/merge", "proxy/copy", "proxy/switching", "proxy/state/topic"):
             if path.parts[2] not in ("runner", "state_mapper.hpp") and included.startswith(with_sockets):
                 with self.subTest(path=str(path), include=included):
-                    self.assertTrue(included.startswith("proxy/clusters/client/"))
+                    self.assertTrue(included.startswith(("proxy/clusters/client/", "proxy/state/topic/")))
 
     def test_main_stands_alone_in_front_of_them(self):
         self.assertEqual(["main.cpp"], [path.name for path in sources("proxy") if path.parent == REPOSITORY / "proxy"])

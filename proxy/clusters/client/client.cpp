@@ -103,6 +103,10 @@ Async<TopicMetadata> Client::topic(std::string name, Freshness freshness) {
   co_return metadata().topics.at(name);
 }
 
+Async<Metadata> Client::metadata_at(std::int32_t node, std::set<std::string> topics) {
+  return cluster_.request<Metadata>(node, {"Metadata"}, [&](Broker& to) { return to.metadata(std::move(topics)); });
+}
+
 Async<Leader> Client::leader(TopicPartition partition, Freshness freshness) {
   const bool is_stale = freshness == Freshness::refreshed || find_leader(metadata(), partition) == nullptr;
   if (is_stale) co_await cluster_.refresh(partition.topic);

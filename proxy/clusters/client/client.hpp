@@ -63,6 +63,8 @@ class Client {
   const Metadata& metadata() const { return cluster_.metadata(); }
 
   Async<TopicMetadata> topic(std::string name, Freshness freshness);
+  // What one broker says, without the cache.
+  Async<Metadata> metadata_at(std::int32_t node, std::set<std::string> topics);
   Async<Leader> leader(TopicPartition partition, Freshness freshness);
 
   // ---- Logs (logs.cpp): one attempt, at the given leader

@@ -306,6 +306,8 @@ struct TopicMetadata {
   std::vector<std::vector<std::int32_t>> replicas = {};
   std::vector<std::int32_t> in_sync_counts = {};
 
+  bool is_internal = false;  // the broker keeps the name for itself, even if the topic is missing
+
   std::int32_t partitions() const { return static_cast<std::int32_t>(leaders.size()); }
 };
 

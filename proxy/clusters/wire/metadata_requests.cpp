@@ -9,6 +9,7 @@ namespace {
 
 TopicMetadata read_topic(const codec::MessageValue& fields) {
   TopicMetadata topic{code_of(fields), topic_id_of(fields), {}};
+  topic.is_internal = fields["IsInternal"].number != 0;
   const auto& partitions = fields["Partitions"].elements;
   topic.leaders.resize(partitions.size());
   topic.replicas.resize(partitions.size());

@@ -16,12 +16,12 @@ auto read_list(const std::string& name, const std::vector<std::string>& values, 
   return items;
 }
 
+}  // namespace
+
 std::vector<config::HostPort> read_servers(const Arguments& arguments, const std::string& name) {
   arguments.required(name);
   return read_list(name, arguments.values(name), config::parse_host_port);
 }
-
-}  // namespace
 
 void read_output_options(const Arguments& arguments, CopyCommand& command) {
   command.format = arguments.format();

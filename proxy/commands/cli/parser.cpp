@@ -30,6 +30,7 @@ void declare(CLI::App& app, const Command& command, const std::string& path) {
       app.add_option(option.names);
   }
   if (command.operands == Operands::topics) app.add_option("topics")->expected(1, -1)->allow_extra_args()->take_all();
+  if (command.operands == Operands::file) app.add_option("file");
   // Producer IDs are mostly negative and would be read as options, so they are taken from what is left over.
   if (command.operands == Operands::producer_ids) app.allow_extras();
   if (!command.subcommands.empty()) app.require_subcommand(0, 1);
@@ -56,6 +57,7 @@ int run(const CLI::App& app, const Command& command, Arguments arguments = {}) {
   for (const auto& operand : arguments.operands)
     if (operand.size() > 2 && operand.starts_with("--")) throw UsageError(unknown_word_message(command, operand));
   if (command.operands == Operands::topics) arguments.operands = without_guards(app.get_option("topics")->results());
+  if (command.operands == Operands::file) arguments.operands = without_guards(app.get_option("file")->results());
   return command.run(arguments);
 }
 

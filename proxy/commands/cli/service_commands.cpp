@@ -1,8 +1,9 @@
 #include "config/parse.hpp"
-#include "proxy/commands/cli/syntax.hpp"
+#include "proxy/commands/cli/copy_options.hpp"
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/demo.hpp"
 #include "proxy/commands/output.hpp"
+#include "proxy/commands/state_backup.hpp"
 #include "proxy/commands/state_list.hpp"
 
 namespace proxy::cli {
@@ -46,6 +47,38 @@ int run_state_list(const Arguments& arguments) {
   options.source = arguments.value("--source");
   options.format = arguments.format();
   return state_list(options);
+}
+
+StateBackupOptions read_backup_options(const Arguments& arguments) {
+  if (arguments.operands.empty() || arguments.operands.front().empty()) throw UsageError("FILE is required");
+  StateBackupOptions options{arguments.operands.front(), {}, {.is_assumed = true}, arguments.format()};
+  if (const auto file = read_configuration(arguments)) {
+    if (!file->state) throw UsageError("this configuration has no state topic (`state: off`)");
+    options.destination = static_cast<const config::Cluster&>(file->destination);
+    options.state = *file->state;
+    return options;
+  }
+  if (!arguments.has("--to")) throw UsageError("--config or --to is required");
+  options.destination.bootstrap_servers = read_servers(arguments, "--to");
+  options.destination.client_key = "--destination-config";
+  std::string client_file;
+  arguments.read("--destination-config", client_file, config::parse_not_empty);
+  if (const auto used = use_client_file(client_file, options.destination); !used) throw UsageError(used.error().reason);
+  return options;
+}
+
+Command backup_command(const std::string& name, const std::string& summary, int (*run)(const StateBackupOptions&)) {
+  return {.name = name,
+          .summary = summary,
+          .usages = {"FILE --config FILE [OPTIONS]", "FILE --to HOST:PORT [OPTIONS]"},
+          .options = {{"-c,--config", "FILE", "YAML configuration file"},
+                      {"--to", "HOST:PORT,...", "Bootstrap servers of the destination"},
+                      {"--destination-config", "FILE", "Client properties for --to"},
+                      format_option()},
+          .operands = Operands::file,
+          .examples = {"state " + name + " state.backup --config mirrorpid.yaml",
+                       "state " + name + " state.backup --to hub:9092"},
+          .run = [run](const Arguments& arguments) { return run(read_backup_options(arguments)); }};
 }
 
 int run_version(const Arguments&) {
@@ -113,11 +146,12 @@ std::vector<Command> service_commands() {
        .examples = {"decode 0x8000001500000005"},
        .run = [](const Arguments& arguments) { return decode(arguments.operands, arguments.format()); }},
       {.name = "state",
-       .summary = "Inspect the proxy's state topic",
+       .summary = "List, back up or restore the state topic",
        .task = Task::inspect,
        .usages = {"SUBCOMMAND [OPTIONS]"},
        .examples = list.examples,
-       .subcommands = {list}},
+       .subcommands = {list, backup_command("backup", "Save the state topic to a file", state_backup),
+                       backup_command("restore", "Create the state topic from a backup", state_restore)}},
       {.name = "demo",
        .summary = "Show on mock clusters how the proxy separates equal producer IDs",
        .task = Task::merge,

@@ -13,6 +13,10 @@ struct RetriableError : std::runtime_error {
 struct BlockedError : std::runtime_error {
   using runtime_error::runtime_error;
 };
+// The cause lies in the state topic, and not in the settings.
+struct RestoreNeeded : BlockedError {
+  using BlockedError::BlockedError;
+};
 // The work stops. What it has copied is right.
 struct FatalError : std::runtime_error {
   using runtime_error::runtime_error;

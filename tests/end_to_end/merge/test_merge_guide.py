@@ -7,7 +7,6 @@ import contextlib
 import json
 import re
 import shlex
-import shutil
 import time
 import unittest
 import uuid
@@ -21,7 +20,6 @@ from tests.support import ports
 from tests.support.authority import Authority
 
 SOURCE_IDS = {"eu": "4L6g3nShT-eMCtK--X86sw", "us": "5L6g3nShT-eMCtK--X86sw"}
-STATE_TOPIC = "__mirror_state"
 HUB_PRODUCER = r"(?<=producerId: )\d+"  # the state topic's writers have taken some IDs before
 NODE_PORTS = 10
 
@@ -110,28 +108,11 @@ class Guide(unittest.TestCase):
         self.shell.expect(f'docker() {{ {shlex.join(image.PODMAN)} "$@"; }}; chmod go+rx .')
         self.follow("Merge in a container")
 
-    def state_records(self):
-        return {
-            partition: [(record.key, record.value) for batch in batches for record in batch.read_records()]
-            for partition, batches in read_batches(self.hub, STATE_TOPIC).items()
-        }
-
     def back_up_and_restore(self):
-        if not shutil.which("kcat"):
-            self.skipTest("kcat is not installed")
-        one_broker = {"factor 3": "factor 1", "replicas=2": "replicas=1"}
-        page = Page("docs/state-topic.md", {"hub:9093": self.hub.bootstrap[0]} | one_broker)
-        self.shell.write({"kcat.properties": ""})
-        backup, restore = code_blocks(page.text, "bash")
-        produce(self.hub, STATE_TOPIC, [(b"\0\x7f\n\xff a deleted key of an unknown type", None)])
-        stored, salted = self.state_records(), self.salted_id()
-        self.shell.expect(backup)
-        self.shell.expect(restore, exit_code=1)  # the topic exists, and nothing may be appended to it
-        self.assertEqual(self.state_records(), stored)
-        self.hub.delete_topic(STATE_TOPIC)
-        self.shell.expect(backup, exit_code=1)  # and the earlier backup stays the newest
-        self.shell.expect(restore, "...\nrestored backup-...")
-        self.assertEqual(self.state_records(), stored)
+        page = Page("docs/state-topic.md", {"hub:9093": self.hub.bootstrap[0]})
+        salted = self.salted_id()
+        self.shell.follow(page, "Backup", "Restore")
+        self.assertEqual(self.salted_id(), salted)
 
         # In an empty state topic, the source that comes first would get the natural ID.
         self.write_as_producer_5("us", 1000)

@@ -1,0 +1,80 @@
+#include "proxy/commands/state_backup.hpp"
+
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "proxy/clusters/wire/transport.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/state/topic/backup_file.hpp"
+#include "proxy/state/topic/restore.hpp"
+#include "proxy/state/topic/survey.hpp"
+
+namespace proxy {
+namespace {
+
+using state_topic::Snapshot;
+
+Result<Snapshot> back_up_state(EventLoop& loop, kafka::Client& client, const StateBackupOptions& options) {
+  const state_topic::Advice advice(options.destination, options.state);
+  const auto location = loop.run(state_topic::locate(client, options.state.topic));
+  if (location.obstacle != state_topic::Obstacle::none) return Failure{advice.about(location)};
+  auto contents = loop.run(state_topic::read_contents(client, location));
+  if (!contents) return failure("the destination has no state topic '{}'", location.name);
+  if (contents->is_restoring) return Failure{advice.about({location.name, state_topic::Obstacle::restoring})};
+  if (contents->damage)
+    return failure("the state topic '{}' is not backed up, because {}. To restore an earlier backup, run {}",
+                   location.name, *contents->damage, advice.restore_command());
+  if (const auto saved = state_topic::save_backup(options.path, contents->snapshot); !saved) return saved.error();
+  return std::move(contents->snapshot);
+}
+
+Result<Snapshot> restore_state(EventLoop& loop, kafka::Client& client, const StateBackupOptions& options) {
+  auto backup = state_topic::load_backup(options.path);
+  if (!backup) return backup;
+  const state_topic::Advice advice(options.destination, options.state);
+  backup->topic = loop.run(state_topic::restore(client, *backup, options.state, advice));
+  // Not refused, because a destination that was rebuilt has a new ID.
+  if (const auto& id = client.metadata().cluster_id; id != backup->cluster_id)
+    complain(fmt::format("warning: the backup is of cluster {}, and the destination is {}", backup->cluster_id, id));
+  return backup;
+}
+
+void print_summary(const Snapshot& snapshot, const StateBackupOptions& options, std::string_view verb) {
+  std::size_t records = 0;
+  for (const auto& partition : snapshot.partitions) records += partition.size();
+  if (options.format == Format::json)
+    print(boost::json::serialize(boost::json::object{{"file", options.path},
+                                                     {"state_topic", snapshot.topic},
+                                                     {"partitions", snapshot.partitions.size()},
+                                                     {"records", records}}));
+  else
+    print(fmt::format("{} {}: {} records in {} partitions", verb, snapshot.topic, records, snapshot.partitions.size()));
+}
+
+int transfer_state(const StateBackupOptions& options, decltype(back_up_state)& transfer, std::string_view verb) {
+  try {
+    EventLoop loop;
+    kafka::WireClient client(loop, options.destination, "destination");
+    const auto snapshot = transfer(loop, client, options);
+    if (snapshot) {
+      print_summary(*snapshot, options, verb);
+      return exit_done;
+    }
+    complain(snapshot.error().reason);
+  } catch (const std::runtime_error& error) {
+    complain(error.what());
+  }
+  return exit_failed;
+}
+
+}  // namespace
+
+int state_backup(const StateBackupOptions& options) {
+  return transfer_state(options, back_up_state, "backed up");
+}
+
+int state_restore(const StateBackupOptions& options) {
+  return transfer_state(options, restore_state, "restored");
+}
+
+}  // namespace proxy

@@ -1,0 +1,15 @@
+#pragma once
+#include "proxy/base/result.hpp"
+#include "proxy/state/topic/snapshot.hpp"
+
+// The file of `state backup`. docs/internals/formats.md has its layout.
+namespace proxy::state_topic {
+
+mapping::Bytes encode_backup(const Snapshot& snapshot);
+Result<Snapshot> decode_backup(mapping::Bytes bytes);
+
+Result<Snapshot> load_backup(const std::string& path);
+// Atomic. Replaces only an empty file, or an earlier backup of the same state.
+Result<> save_backup(const std::string& path, const Snapshot& snapshot);
+
+}  // namespace proxy::state_topic

@@ -1,0 +1,127 @@
+#include "proxy/state/topic/restore.hpp"
+
+#include "codec/records.hpp"
+#include "proxy/state/topic/restore_rules.hpp"
+#include "proxy/state/topic/settings.hpp"
+#include "proxy/state/topic/survey.hpp"
+
+namespace proxy::state_topic {
+namespace {
+
+// No cluster hands out this ID. Every restore uses it, with a record's offset as its sequence, so brokers drop what a
+// retry, a killed restore or a concurrent one sends again.
+constexpr std::int64_t restore_producer_id = std::int64_t{1} << 60;
+constexpr std::size_t records_per_batch = 500;
+
+void require(const Result<>& checked) {
+  if (!checked) throw std::runtime_error(checked.error().reason);
+}
+
+// A permission that is missing at the last step would leave a locked topic behind.
+Async<> require_permissions(kafka::Client& client, std::string target, bool is_move) {
+  using kafka::Permission;
+  const auto permissions = co_await client.topic_permissions(target);
+  bool is_denied = permissions.lacks(Permission::read) || permissions.lacks(Permission::write) ||
+                   permissions.lacks(Permission::alter_configs);
+  kafka::Grant grant{{"Create", "Read", "Write", "DescribeConfigs", "AlterConfigs"}, {"--topic " + target}};
+  if (is_move) {
+    const auto former = co_await client.topic_permissions(usual_name);
+    is_denied = is_denied || former.lacks(Permission::alter_configs);
+    grant.resources.push_back(std::string("--topic ") + usual_name);
+  }
+  if (is_denied) throw std::runtime_error("the restore is not authorized: " + client.cluster().grant_advice(grant));
+}
+
+Async<std::int16_t> create_locked(kafka::Client& client, const std::string& name, const Snapshot& backup,
+                                  const config::StateTopic& config) {
+  const auto brokers = static_cast<int>(client.metadata().brokers.size());
+  const auto replicas = config.replication_factor.value_or(std::min(brokers, replicas_wanted));
+  auto configs = lock_settings(restoring_retention);
+  configs.merge(settings(backup.expiration, replicas));
+  return client.create_topic(name, {static_cast<std::int32_t>(backup.partitions.size()), replicas}, configs,
+                             kafka::AdminMode::apply);
+}
+
+Async<> append(kafka::Client& client, const kafka::TopicPartition& partition, const mapping::Bytes& batch,
+               kafka::Freshness freshness) {
+  const auto leader = co_await client.leader(partition, freshness);
+  const kafka::SendGuard always = [] { return true; };
+  co_await client.produce(partition, leader, batch, always);
+}
+
+Async<> fill(kafka::Client& client, kafka::TopicPartition partition, const Records& records, std::size_t next) {
+  while (next < records.size()) {
+    const codec::BatchOptions options{restore_producer_id, 0, static_cast<std::int32_t>(next)};
+    std::vector<codec::Record> some;
+    for (; next < records.size() && some.size() < records_per_batch; ++next)
+      some.push_back({client.scheduler().timestamp(), records[next].key, records[next].value});
+    const auto batch = codec::build_batch(some, options);
+    auto sent = client.retry([&](kafka::Freshness freshness) { return append(client, partition, batch, freshness); });
+    co_await sent;
+  }
+}
+
+Async<> require_setting(kafka::Client& client, const std::string& name, const std::string& policy) {
+  const auto configs = co_await client.describe_config_at_leaders(name);
+  for (const auto& entry : configs)
+    if (entry.second.value("cleanup.policy") != policy)
+      throw kafka::Error(kafka::Code::no_response,
+                         fmt::format("broker {} has old settings of '{}'", entry.first, name));
+}
+
+// Brokers learn of a change after the controller has confirmed it, and a start must not meet the old settings.
+Async<> change_settings(kafka::Client& client, std::string name, kafka::ConfigChanges changes) {
+  co_await client.alter_config(name, changes, kafka::AdminMode::apply);
+  const auto& policy = changes.values.at("cleanup.policy");
+  auto spread = client.retry([&](kafka::Freshness) { return require_setting(client, name, policy); });
+  co_await spread;
+}
+
+Async<> complete(kafka::Client& client, const Location& target, const Snapshot& backup,
+                 const std::optional<Contents>& present, bool is_move) {
+  std::vector<Async<>> fills;
+  fills.reserve(backup.partitions.size());
+  for (std::size_t index = 0; index < backup.partitions.size(); ++index)
+    fills.push_back(fill(client, {target.name, static_cast<std::int32_t>(index)}, backup.partitions[index],
+                         present ? present->snapshot.partitions[index].size() : 0));
+  for (auto& one : fills) co_await one;
+  const auto written = co_await read_contents(client, target);
+  if (!written || written->snapshot.partitions != backup.partitions)
+    throw std::runtime_error("what was read back differs from the backup");
+
+  // In this order, no moment has two unlocked topics.
+  const kafka::ConfigChanges lock{lock_settings(moved_retention)};
+  const kafka::ConfigChanges unlock{{{"cleanup.policy", "compact"}}, {"retention.bytes", "retention.ms"}};
+  if (is_move) co_await change_settings(client, usual_name, lock);
+  co_await change_settings(client, target.name, unlock);
+}
+
+}  // namespace
+
+Async<std::string> restore(kafka::Client& client, const Snapshot& backup, const config::StateTopic& config,
+                           const Advice& advice) {
+  require(check_settings(backup, config));
+  const auto location = co_await locate(client, config.topic);
+  require(check_location(location, advice));
+  const bool is_move = location.must_move();
+  const Location target{is_move ? fallback_name : location.name};
+  co_await require_permissions(client, target.name, is_move);
+  if (is_move) {
+    const auto reserved = co_await read_contents(client, location);
+    if (reserved) require(check_move(backup, *reserved));
+  }
+  const auto present = co_await read_contents(client, target);
+  if (present)
+    require(check_target(backup, *present, advice));
+  else
+    co_await create_locked(client, target.name, backup, config);
+  try {
+    co_await complete(client, target, backup, present, is_move);
+  } catch (const std::runtime_error& error) {
+    throw std::runtime_error(
+        fmt::format("the restore of '{}' has not finished, so repeat it: {}", target.name, error.what()));
+  }
+  co_return target.name;
+}
+
+}  // namespace proxy::state_topic

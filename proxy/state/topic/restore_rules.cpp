@@ -1,0 +1,46 @@
+#include "proxy/state/topic/restore_rules.hpp"
+
+#include "proxy/state/topic/settings.hpp"
+
+namespace proxy::state_topic {
+
+Result<> check_settings(const Snapshot& backup, const config::StateTopic& config) {
+  if (config.is_assumed && backup.topic != usual_name && backup.topic != fallback_name)
+    return failure("the backup is of the topic '{}': restore it with --config and the file that names it",
+                   backup.topic);
+  if (!config.is_assumed && std::ssize(backup.partitions) != config.partitions)
+    return failure("the backup has {} partitions, and `state.partitions` says {}: the number must never change",
+                   backup.partitions.size(), config.partitions);
+  return {};
+}
+
+Result<> check_location(const Location& location, const Advice& advice) {
+  if (location.obstacle == Obstacle::two_topics) return Failure{advice.about(location)};
+  // The other brokers still take writes to the usual name.
+  if (location.obstacle == Obstacle::upgrading || location.reserved == Reserved::partly)
+    return Failure{advice.about({location.name, Obstacle::upgrading})};
+  return {};
+}
+
+Result<> check_move(const Snapshot& backup, const Contents& reserved) {
+  // No newer backup can be made of a damaged topic.
+  if (reserved.damage || reserved.is_restoring || reserved.snapshot.partitions == backup.partitions) return {};
+  return failure("'{}' is intact and differs from the backup: run `state backup` again, and restore that", usual_name);
+}
+
+Result<> check_target(const Snapshot& backup, const Contents& target, const Advice& advice) {
+  const auto& name = target.snapshot.topic;
+  if (target.is_restoring && is_beginning_of(target.snapshot, backup)) return {};
+  if (target.is_restoring)
+    return failure("'{}' has a part of another backup: restore that one, or first run {}", name,
+                   advice.delete_command(name));
+  if (!target.damage && keeps_registrations(target.snapshot, backup))
+    return failure("the state topic '{}' is in use, and needs no restore: it is intact and has the backup's sources",
+                   name);
+  return failure(
+      "the state topic '{}' exists and may be in use. To replace it, stop every merge and proxy, run {}, and restore "
+      "again",
+      name, advice.delete_command(name));
+}
+
+}  // namespace proxy::state_topic
