@@ -40,8 +40,19 @@ groups:
           description: >-
             The log of {{ $labels.instance }} names the broker and the reason: "the broker is unreachable". Look whether
             that broker runs, and whether its advertised.listeners can be reached from there.
+      - alert: MirrorpidWrongCluster
+        expr: mirrorpid_wrong_cluster_addresses > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "An address of the destination leads {{ $labels.instance }} to another cluster."
+          description: >-
+            Nothing is sent there. The log has the address and both cluster IDs. Correct the host name or the broker's
+            advertised.listeners. If the cluster was rebuilt, restart mirrorpid.
       - alert: MirrorpidNodeWithoutPort
-        expr: sum by (job, instance, source) (increase(mirrorpid_nodes_left_out_total[10m])) > 0
+        expr: >-
+          sum by (job, instance, source) (mirrorpid_nodes_without_port) > 0
+          or sum by (job, instance, source) (increase(mirrorpid_nodes_left_out_total[10m])) > 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -22,6 +22,19 @@ tests:
                 They do not resume by themselves. `troubled` in /api/v1/status of a names each with its reason and what
                 to do; restart the mirror after that.
 
+  - name: another cluster and a broker without a port raise alerts without any traffic
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_wrong_cluster_addresses{instance="a"}', values: 0 1 0 1x5}
+      - {series: 'mirrorpid_nodes_without_port{instance="a", source="eu"}', values: 0 0 0 1x5}
+    promql_expr_test:
+      - {eval_time: 2m, expr: 'ALERTS{instance="a"}'}
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{instance="a", alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MirrorpidWrongCluster"}', value: 1}
+          - {labels: '{alertname="MirrorpidNodeWithoutPort"}', value: 1}
+
   - name: a restart is no outage, and a proxy that does not come back is one
     interval: 1m
     input_series:
