@@ -6,6 +6,7 @@
 #include <boost/asio/use_future.hpp>
 
 #include "proxy/base/log.hpp"
+#include "proxy/clusters/rdkafka_conf.hpp"
 
 namespace proxy {
 
@@ -28,7 +29,12 @@ struct AddressCheck::Probe {
 };
 
 AddressCheck::AddressCheck(const config::Cluster& cluster, std::chrono::milliseconds timeout)
-    : pin_(ClusterPin::of(cluster.bootstrap_servers)), access_(Access::make(cluster)), timeout_(timeout) {
+    : pin_(ClusterPin::of(cluster.bootstrap_servers)),
+      access_(Access::make(cluster)),
+      timeout_(timeout),
+      client_id_(own_client_id) {
+  for (const auto& [name, value] : cluster.client)
+    if (name == "client.id") client_id_ = value;
   if (!access_)
     log::warn("clients may be forwarded to another cluster that takes over a broker's address",
               {{"reason", access_.error().reason}});
@@ -85,6 +91,7 @@ asio::awaitable<Result<>> AddressCheck::ask(ProbePtr probe, config::HostPort add
     return failure("mirrorpid's own connection cannot tell which cluster this is: {}", cause.reason);
   };
   auto options = (*access_)->options(timeout_);
+  options.client_id = client_id_;
   options.ip_address = std::move(ip_address);
   auto opened = co_await BrokerConnection::open(address, options);
   if (!opened && !probe->is_connected()) co_return unknown(opened.error());

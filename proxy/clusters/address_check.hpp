@@ -32,6 +32,7 @@ class AddressCheck {
   const std::shared_ptr<ClusterPin> pin_;
   const Result<std::unique_ptr<const Access>> access_;
   const std::chrono::milliseconds timeout_;
+  std::string client_id_;  // as librdkafka's, which a gateway may go by
   asio::io_context io_{1};
   // By address and IP address: a gateway that routes by SNI has several brokers behind one IP address.
   std::map<std::pair<std::string, std::string>, ProbePtr> probes_;

@@ -104,13 +104,13 @@ TEST_CASE("a Produce request says its acks behind whatever header and transactio
     Cursor in(rest);
     REQUIRE(header.next(in).kind == Kind::done);
     rest = rest.subspan(in.position());
-    const auto seen = trace(Walker(produce::request, version, rest.size()), rest);
+    const auto seen = trace(Walker(produce::request, version, rest.size(), {Role::acks}), rest);
     REQUIRE(seen.end == Kind::done);
     CHECK(seen.left == 0);
     REQUIRE(seen.steps.at(0).role == Role::acks);
     CHECK(load<boost::endian::big_int16_t>(seen.steps[0].value) == acks);
     for (std::size_t piece = 1; piece <= 63; ++piece)
-      REQUIRE(trace(Walker(produce::request, version, rest.size()), rest, piece) == seen);
+      REQUIRE(trace(Walker(produce::request, version, rest.size(), {Role::acks}), rest, piece) == seen);
   }
 }
 
@@ -289,10 +289,10 @@ TEST_CASE("a value that is looked at is at most as long as Kafka's longest strin
   };
   CHECK(walk(produce::request, 9, body(Walker::value_size_max)).end == Kind::done);
   check_malformed(produce::request, 9, body(Walker::value_size_max + 1), Error::bad_length);
-  // One without a role is passed over, however long.
+  // One whose role is not asked for is passed over, however long.
   Writer out(true);
   out.string(std::string(100'000, 't')).integer(std::int16_t{1}).integer(std::int32_t{1}).array(0).no_tags();
-  CHECK(walk(produce::request, 9, out.data()).end == Kind::done);
+  CHECK(trace(Walker(produce::request, 9, out.data().size(), {Role::acks}), out.data()).end == Kind::done);
 }
 
 TEST_CASE("null and empty records are told apart, and null and empty arrays are passed") {
@@ -343,7 +343,7 @@ TEST_CASE("a value lies in the window, to be patched there") {
       "0001"
       "000003e8"
       "00000000");
-  Walker walker(produce::request, 3, body.size());
+  Walker walker(produce::request, 3, body.size(), {Role::acks});
   Cursor in(body);
   const auto step = walker.next(in);
   REQUIRE(step.kind == Kind::field);
@@ -359,7 +359,7 @@ TEST_CASE("a message is cut off when no byte of it is left and fields are") {
       "000003e8"
       "00000000");
   Cursor in(body);
-  Walker walker(produce::request, 3, body.size());
+  Walker walker(produce::request, 3, body.size(), {Role::acks});
   CHECK(walker.next(in).role == Role::acks);
   CHECK_FALSE(walker.is_cut_off());
   CHECK(walker.next(in).kind == Kind::done);
@@ -367,7 +367,7 @@ TEST_CASE("a message is cut off when no byte of it is left and fields are") {
 
   constexpr std::size_t up_to_acks = 4;
   Cursor again(body);
-  Walker cut(produce::request, 3, up_to_acks);
+  Walker cut(produce::request, 3, up_to_acks, {Role::acks});
   CHECK(cut.next(again).role == Role::acks);
   CHECK(cut.is_cut_off());
 }

@@ -19,12 +19,11 @@ bool is_up(const Cluster& cluster) {
 
 std::unique_ptr<proxy::Job> job_of(const Route& route) {
   if (!route.merge) return std::make_unique<proxy::MirrorJob>(route.config, route.may_write);
-  return std::make_unique<proxy::MergeJob>(*route.merge, [ids = route.ids](const std::string&, const std::string&) {
-    return std::make_unique<ModelMapper>(ids);
-  });
+  return std::make_unique<proxy::MergeJob>(
+      *route.merge, [ids = route.ids](const std::string&) { return std::make_unique<ModelMapper>(ids); });
 }
 
-// One life of a mirror, which ends when a cluster is replaced.
+// One life of a mirror, which its operator restarts after rebuilding a cluster.
 class Instance {
  public:
   Instance(World& world, const Route& route, const std::shared_ptr<memory::Faults>& faults, bool is_once)
@@ -37,8 +36,12 @@ class Instance {
         tending_(job_->tend_destination(clients_.destination)),
         task_(run()) {}
 
-  bool is_replaced() const {
-    return clients_.source.cluster().is_replaced() || clients_.destination.cluster().is_replaced();
+  bool has_rebuilt_cluster() const {
+    const auto differs = [](const kafka::Client& client, const Cluster& cluster) {
+      const auto& met = client.metadata().cluster_id;
+      return !met.empty() && met != cluster.id();
+    };
+    return differs(clients_.source, *route_.from) || differs(clients_.destination, *route_.to);
   }
 
   proxy::MirrorStatus status() const {
@@ -52,6 +55,7 @@ class Instance {
     for (const auto deadline = world_.clock.now() + proxy::stall_max;;) {
       try {
         co_await job_->connect(clients_.source, clients_.destination);
+        co_await job_->prepare(clients_.source, clients_.destination);
         co_return;
       } catch (const kafka::Error& error) {
         if (is_once_ && (!error.is_retriable() || world_.clock.now() > deadline)) throw;
@@ -200,7 +204,8 @@ class Service final : public MirrorProcess {
   Async<> run(World& world, bool is_once) {
     for (;;) {
       instance_.emplace(world, route_, faults, is_once);
-      while (is_once || route_.copy().is_of_switch() || !instance_->is_replaced()) co_await world.clock.sleep(2s);
+      while (is_once || route_.copy().is_of_switch() || !instance_->has_rebuilt_cluster())
+        co_await world.clock.sleep(2s);
     }
   }
 

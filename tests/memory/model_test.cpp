@@ -212,7 +212,6 @@ TEST_CASE_METHOD(World, "a rebuilt cluster and a misleading address are told by 
   cluster.rebuild("new");
   CHECK_FALSE(cluster.has_topic("orders"));
   CHECK(error_of(client->refresh_metadata()) == Code::wrong_cluster);
-  CHECK(client->cluster().is_replaced());
 }
 
 TEST_CASE_METHOD(World, "a leader that has forgotten its epoch knows it again after an append", "[model]") {

@@ -19,9 +19,13 @@ inline codec::Writer request_head(std::int16_t api_key, std::int16_t version, bo
 }
 
 // A Produce request of version 3 or later with one partition.
-inline codec::Writer produce_up_to_records(std::int16_t version, std::int16_t acks = -1, std::uint32_t topics = 1) {
+inline codec::Writer produce_up_to_records(std::int16_t version, std::int16_t acks = -1, std::uint32_t topics = 1,
+                                           bool is_transactional = false) {
   auto out = request_head(0, version, version >= 9);
-  out.null_string().integer(acks).integer(std::int32_t{30000}).array(topics);
+  (is_transactional ? out.string("copier") : out.null_string())
+      .integer(acks)
+      .integer(std::int32_t{30000})
+      .array(topics);
   if (version >= 13) {
     out.integer(std::uint64_t{0x1122334455667788}).integer(std::uint64_t{0x99aabbccddeeff00});
   } else {
@@ -32,6 +36,10 @@ inline codec::Writer produce_up_to_records(std::int16_t version, std::int16_t ac
 
 inline Bytes produce(std::int16_t version, std::span<const std::byte> records, std::int16_t acks = -1) {
   return produce_up_to_records(version, acks).bytes(records).no_tags().no_tags().no_tags().frame();
+}
+
+inline Bytes produce_with_transactional_id(std::int16_t version, std::span<const std::byte> records) {
+  return produce_up_to_records(version, -1, 1, true).bytes(records).no_tags().no_tags().no_tags().frame();
 }
 
 struct BatchFields {

@@ -14,6 +14,7 @@ import contextlib
 import fcntl
 import itertools
 import os
+import pathlib
 import queue
 import select
 import socket
@@ -143,14 +144,16 @@ class Upstream(Peer):
 
 
 class ScriptedBroker:
-    def __init__(self, node_id=0, host="127.0.0.1", tls=None, port=0):
+    def __init__(self, node_id=0, host="127.0.0.1", tls=None, port=0, cluster_id="scripted"):
         self.node_id = node_id
         self.host = host
         family = socket.AF_INET6 if ":" in host else socket.AF_INET
         self._listener = socket.create_server((host, port), family=family, backlog=512)
         self.port = self._listener.getsockname()[1]
         self.nodes = {node_id: (host, self.port)}  # what the proxy learns; may be replaced at any time
-        self.cluster_id = "scripted"
+        self.cluster_id = cluster_id
+        self.refused = None  # a number: it closes the proxy's own new connections, and counts them
+        self.own_ports = set()  # from which the proxy's own connections have come
         self.looks = 0  # answers to the proxy's own Metadata requests
         self.dialled = 0  # connections for scripts, once something came on them
         self._tls = tls
@@ -208,6 +211,11 @@ class ScriptedBroker:
                 self.dialled += 0 if is_watcher else 1
             peer = Upstream(sock, start)
             if is_watcher:
+                self.own_ports.add(sock.getpeername()[1])
+            if is_watcher and self.refused is not None:
+                self.refused += 1
+                sock.close()
+            elif is_watcher:
                 self._answer_watcher(peer)
             else:
                 self._waiting.put(peer)
@@ -314,6 +322,22 @@ def has_sanitizer():
     return b"__asan_init" in data or b"__tsan_init" in data
 
 
+class _Proxy(Mirrorpid):
+    brokers = ()
+
+    def session_fds(self):
+        """The number of descriptors without its own connections to the brokers, which come and go."""
+        own = {(port, broker.port) for broker in self.brokers for port in broker.own_ports.copy()}
+        folder = pathlib.Path(f"/proc/{self.process.pid}")
+        targets = []
+        for link in (folder / "fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                targets.append(os.readlink(link))
+        rows = [line.split() for line in (folder / "net/tcp").read_text().splitlines()[1:]]
+        sockets = {f"socket:[{row[9]}]" for row in rows if (int(row[1][-4:], 16), int(row[2][-4:], 16)) in own}
+        return sum(target not in sockets for target in targets)
+
+
 def proxy_for(*brokers, extra=None, limits=None, sources=None, log=None, wrapper=()):
     sources = sources or [Source("eu", CLUSTER_ID)]
     extra = {
@@ -321,7 +345,9 @@ def proxy_for(*brokers, extra=None, limits=None, sources=None, log=None, wrapper
         "log": {"level": "debug", "format": "text", **(log or {})},
         **(extra or {}),
     }
-    return Mirrorpid(sources, [broker.address for broker in brokers], extra, wrapper=wrapper)
+    proxy = _Proxy(sources, [broker.address for broker in brokers], extra, wrapper=wrapper)
+    proxy.brokers = [broker for broker in brokers if isinstance(broker, ScriptedBroker)]
+    return proxy
 
 
 def wait_for_log(proxy, *texts, seconds=TIMEOUT, after=0):
@@ -341,7 +367,7 @@ def log_size(proxy):
 def wait_for_fds(proxy, count):
     """Descriptors are given back when both sides of a session have ended."""
     try:
-        wait_until(lambda: proxy.fds() <= count, TIMEOUT, "descriptors")
+        wait_until(lambda: proxy.session_fds() <= count, TIMEOUT, "descriptors")
     except TimeoutError:
         folder = f"/proc/{proxy.process.pid}/fd"
         names = [os.readlink(f"{folder}/{name}") for name in os.listdir(folder)]

@@ -87,8 +87,14 @@ TEST_CASE("every golden request leaves as the vectors say, cut anywhere") {
 TEST_CASE("every golden batch leaves as the vectors say in every form of a Produce request, cut anywhere") {
   const auto version = GENERATE(std::int16_t{3}, std::int16_t{9}, std::int16_t{13});
   for (const auto& row : support::golden_batches()) {
-    const auto frame = produce(version, row.in);
-    const auto expected = produce(version, row.out);
+    const auto frame = support::produce_with_transactional_id(version, row.in);
+    auto forwarded = row.out;
+    // The vectors keep a source's base offsets. Another one than that stands for a refusal.
+    std::span rest(forwarded);
+    for (auto one = codec::take_batch(rest); !one.empty(); one = codec::take_batch(rest))
+      if (std::equal(one.begin(), one.begin() + 8, row.in.begin() + (one.data() - forwarded.data())))
+        std::ranges::fill(one.first(8), std::byte{0});
+    const auto expected = support::produce_with_transactional_id(version, forwarded);
     for (const auto piece : piece_sizes()) {
       INFO(row.name << " in version " << version << ", pieces of " << piece);
       Connection connection({.region = row.region});
@@ -98,6 +104,21 @@ TEST_CASE("every golden batch leaves as the vectors say in every form of a Produ
       CHECK(connection.in_flight.size() == 1);
     }
   }
+}
+
+TEST_CASE("a copied batch loses its base offset, and its transactional bit unless the request has an id") {
+  const auto version = GENERATE(std::int16_t{3}, std::int16_t{9});
+  const auto request = [&](bool has_id, const Bytes& records) {
+    return has_id ? support::produce_with_transactional_id(version, records) : produce(version, records);
+  };
+  constexpr auto bit = codec::RecordBatchHeader::transactional_bit;
+  const auto mapped = mapping::layout::pack({42}, {5}).value, own = mapping::mark::set({5}).value;
+  auto copied = batch({.attributes = bit});
+  codec::overlay<codec::RecordBatchHeader>(copied).base_offset = 15;
+  const auto sent = request(true, copied) + request(false, copied) + request(false, batch({own, 0, 0, bit}));
+  const auto expected = request(true, batch({mapped, 0, 0, bit})) + request(false, batch({mapped})) +
+                        request(false, batch({5, 0, 0, bit}));
+  for (const auto piece : piece_sizes()) CHECK(to_hex(Connection().send(sent, piece).bytes) == to_hex(expected));
 }
 
 TEST_CASE("frames that carry no producer id pass byte for byte") {

@@ -29,7 +29,7 @@ class Abandoned(SessionCase):
     # Of its own connections the proxy may have more or less than at first: up to three descriptors.
 
     def test_clients_that_leave_a_broker_that_does_not_read(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         frame = kafka_wire.request_frame("Produce", 9, 2, produce(batch(payload=bytes(MIB))))
         for _ in range(3):
             client, upstream = self.session()
@@ -38,7 +38,7 @@ class Abandoned(SessionCase):
         wait_for_fds(self.proxy, fds + 3)
 
     def test_clients_that_leave_a_broker_that_does_not_answer_and_one_that_stays(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         sessions = [self.session() for _ in range(4)]
         for client, _ in sessions:
             for _ in range(2 * IN_FLIGHT_MAX):
@@ -53,7 +53,7 @@ class Abandoned(SessionCase):
             self.assertEqual(client.response("ListOffsets", 1)[0], 2 + number)
 
     def test_a_client_that_does_not_read_what_a_broker_that_has_ended_has_sent(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         for _ in range(3):
             client, upstream = self.session()
             client.send("ListOffsets", 1)

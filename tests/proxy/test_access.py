@@ -77,7 +77,7 @@ class Addresses(AccessCase):
 
 class Places(AccessCase):
     def assert_has_one_place(self, reason):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         client, upstream = self.session()
         self.assert_refused(reason)
         client.close()

@@ -44,9 +44,9 @@ class Bootstrap(SessionCase):
         self.assertTrue(slow.is_silent(1))
         wait_for_log(self.proxy, "timed out", f"127.0.0.1:{mute.getsockname()[1]}")
         # A stop would say that it is cut off, as long as its answer is waited for.
-        descriptors = self.proxy.fds()
+        descriptors = self.proxy.session_fds()
         slow.close()
-        wait_until(lambda: self.proxy.fds() <= descriptors - 2, TIMEOUT, "the session without an answer to end")
+        wait_until(lambda: self.proxy.session_fds() <= descriptors - 2, TIMEOUT, "the session without an answer to end")
         self.session()
 
     def test_no_server_at_all_closes_with_a_line(self):

@@ -143,7 +143,7 @@ class Clients(FaultCase):
             self.assertEqual(client.response("ListOffsets", 1)[0], 2)
 
     def test_connections_that_say_nothing_cost_the_cluster_nothing(self):
-        fds, lines = self.proxy.fds(), log_size(self.proxy)
+        fds, lines = self.proxy.session_fds(), log_size(self.proxy)
         for data in (b"", b"\0", b"\0\0\0\x20\0\x12\0\0\0\0\0") * 20:  # no byte, one, all of a head but one
             client = self.client()
             client.send_bytes(data)
@@ -158,7 +158,7 @@ class Clients(FaultCase):
         self.assertNotIn("warn", log)
 
     def test_a_client_that_leaves_while_its_broker_is_dialled(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         for _ in range(30):
             client = self.client()
             client.send("Metadata", 12)
@@ -176,7 +176,7 @@ class ManyFaults(FaultCase):
     """So many that not all of them are in the log."""
 
     def test_a_million_bytes_of_garbage(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         for _ in range(8):
             client = self.client()
             try:
@@ -286,7 +286,7 @@ class EachStep(FaultCase):
         raise AssertionError("there is no such step")
 
     def test_whichever_side_ends_the_other_follows_and_nothing_is_left(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         cuts = {"all": lambda frame: frame, "half": lambda frame: frame[: len(frame) // 2], "head": lambda f: f[:12]}
         for stop in range(2 * len(self.STEPS)):
             for cut, end in cuts.items():

@@ -151,7 +151,7 @@ class Slow(LoadCase):
                 self.assertEqual(len(upstream.frame()), len(frame))
 
     def test_a_client_that_leaves_its_answers_unread_is_ended_with_its_broker_connection(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         client, upstream = self.session()
         client.send("ListOffsets", 1)
         request = upstream.request()
@@ -222,9 +222,9 @@ class Many(LoadCase):
 
     def test_hundreds_of_sessions_come_and_go(self):
         self.session()
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         sessions = [self.session() for _ in range(300)]
-        self.assertGreaterEqual(self.proxy.fds(), fds + 2 * len(sessions))
+        self.assertGreaterEqual(self.proxy.session_fds(), fds + 2 * len(sessions))
         for session in sessions:
             self.assert_alive(*session)
         for client, upstream in sessions:

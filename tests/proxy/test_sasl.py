@@ -105,7 +105,7 @@ class BareTokens(SaslCase):
         self.exchange(client, upstream)
 
     def test_a_token_that_is_refused_ends_the_connection_and_the_log_says_so(self):
-        fds, lines = self.proxy.fds(), log_size(self.proxy)
+        fds, lines = self.proxy.session_fds(), log_size(self.proxy)
         client, upstream = self.handshake("PLAIN")
         self.pass_token(client, upstream, PLAIN)
         upstream.close()
@@ -123,7 +123,7 @@ class BareTokens(SaslCase):
         wait_for_log(self.proxy, "warn", "SaslHandshake version 0", "not known of this mechanism", after=lines)
 
     def test_whichever_side_ends_within_the_exchange_the_other_follows(self):
-        fds = self.proxy.fds()
+        fds = self.proxy.session_fds()
         for cut in (2, 4, 5, len(PLAIN)):
             for who in ("client", "broker"):
                 with self.subTest(cut=cut, who=who):

@@ -81,7 +81,8 @@ TEST_CASE_METHOD(GroupDeployment, "a member that stops in any phase commits, and
   const auto phase = GENERATE(SwitchPhase::prepare, SwitchPhase::settle, SwitchPhase::drain, SwitchPhase::open);
   CAPTURE(phase);
   const auto search = start_member("search", 3), books = start_member("books", 3);
-  run_for(30s);
+  // No member may leave in the instant in which the connections move. It would not repeat its LeaveGroup, and be late.
+  run_for(31s);
   const auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(phase));
   search->close();

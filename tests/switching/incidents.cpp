@@ -43,6 +43,12 @@ class Incidents {
   void rebuild_standby() {
     world_.rebuild(standby_, fmt::format("rebuilt-{}", ++world_.processes));
     allow_moving_transactions(standby_);
+    world_.run_for(20s);
+    expect(standby_.topics().empty(), "a cluster with another id has got topics before a restart");
+    for (const auto& instance : world_.instances)
+      expect(instance->status().problem.find("restart mirrorpid") != std::string::npos,
+             "an instance does not name the remedy: " + instance->status().problem);
+    roll_out();
   }
 
   void roll_out() {
@@ -102,6 +108,7 @@ class Incidents {
     expect(&other == &active_ || other.topics() == topics, "a foreign cluster has got topics");
     expect_progress();
     world_.misname(standby_, standby_);
+    roll_out();  // these instances have met the other cluster first
   }
 
   void add_second_deployment() {

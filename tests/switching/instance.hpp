@@ -34,7 +34,6 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
     co_return route_faults.at(site);
   }
   Async<switching::LoginReport> check_logins(std::size_t, bool) override { co_return logins; }
-  switching::Site reconnect(std::size_t site) override { return connect(site); }
   const codec::Endpoint* advertise(std::int32_t node);
   Async<> await_quiet();
   Async<> run_mirror();

@@ -105,14 +105,14 @@ TEST_CASE("a default that differs at the standby is a warning") {
   CHECK_THAT(expect_command(world, 0, SwitchVerb::move, 1), mentions("auto.create.topics.enable: is false"));
 }
 
-TEST_CASE("a broker of the active cluster that an instance cannot forward to makes it unready") {
+TEST_CASE("a broker of the active cluster that only one instance cannot forward to makes it unready") {
   Deployment world;
   const bool lacks_port = GENERATE(false, true);
   auto& instance = *world.instances[0];
   instance.route_faults[0] = {{1, "node 1 cannot be used", lacks_port}};
-  world.run_for(12s);
-  // A missing port is an outage at once. A failed connection is one only after 20 s, because a crashed broker stays in
-  // the metadata for almost that long.
+  world.run_for(34s);
+  // The other instances get 20 s to report the same fault. A failed connection counts only after 20 s more, because a
+  // crashed broker stays in the metadata for almost that long.
   CHECK(instance.status().outage.empty() != lacks_port);
   world.run_for(22s);
   CHECK(instance.status().outage == "node 1 cannot be used");
@@ -122,6 +122,19 @@ TEST_CASE("a broker of the active cluster that an instance cannot forward to mak
   world.run_for(3s);
   CHECK(instance.status().outage.empty());
   expect_command(world, 0, SwitchVerb::status);
+}
+
+TEST_CASE("a broker that no instance can forward to is a problem, but leaves them ready") {
+  Deployment world(1, {.brokers = 3});
+  const bool lacks_port = GENERATE(false, true);
+  for (const auto& instance : world.instances) instance->route_faults[0] = {{1, "node 1 cannot be used", lacks_port}};
+  const auto is_unready = [](const auto& instance) { return !instance->status().outage.empty(); };
+  CHECK_FALSE(world.run_until([&] { return std::ranges::any_of(world.instances, is_unready); }, 70s));
+  for (const auto& instance : world.instances) CHECK(instance->status().problem == "node 1 cannot be used");
+
+  for (const auto& instance : world.instances)
+    for (const auto node : world.a.nodes()) instance->route_faults[0].push_back({node, "no connection"});
+  CHECK(world.run_until([&] { return std::ranges::all_of(world.instances, is_unready); }, 30s));
 }
 
 TEST_CASE("an instance that cannot log in for a user at the standby is named by each judgement") {

@@ -120,6 +120,7 @@ TEST_CASE("a standby that dies in settle costs clients only the timeout, and lea
   CHECK_THAT(world.finish(*command).error, mentions("cancelled"));
   REQUIRE_FALSE(proxy::fence_owner_in(world.a.topic_config(topic_name)).empty());
   world.rebuild(world.b, "b2");
+  for (const std::size_t index : {0U, 1U}) world.restart_instance(index);
   expect_clients_at(world, 0);
   CHECK(proxy::fence_owner_in(world.a.topic_config(topic_name)).empty());
 

@@ -4,7 +4,6 @@ standby, and topics and groups that were deleted at the source."""
 import contextlib
 import threading
 import unittest
-import urllib.error
 
 from tests.end_to_end import admin, secured
 from tests.end_to_end.switch import applications, client
@@ -124,19 +123,16 @@ class Service(EstateCase):
         report = self.deployment.run(*self.deployment.aimed_at(self.b), *FAIL_OVER, exit_codes=(3,))
         self.assertIn("group.max.session.timeout.ms", str(findings(report, "broker_limit")))
 
-    def test_a_broker_without_a_port_makes_the_instances_unready_once_it_leads(self):
+    def test_a_broker_without_a_port_is_a_problem_but_leaves_the_instances_ready(self):
         self.start("orders")
         node = NODES[-1] + 1
         self.a.add(node)
-        self.deployment.wait_for_finding("no_route", f"node {node}", "switch", "status")
-        self.assertEqual(self.deployment.get("/readyz"), "ok\n")
         self.a.create_topic("beyond", leaders=[node])
-        self.deployment.wait(lambda: not self.deployment.status()["ready"], "the instance to be unready")
-        with self.assertRaises(urllib.error.HTTPError) as refusal:
-            self.deployment.get("/readyz")
-        self.assertIn(f"node {node} of the active cluster has no port", refusal.exception.read().decode())
-        self.a.delete_topic("beyond")
-        self.deployment.wait(lambda: self.deployment.status()["ready"], "the instance to be ready")
+        self.deployment.wait_for_finding("no_route", f"node {node}", "switch", "status")
+        self.deployment.wait(lambda: self.deployment.metrics()["mirrorpid_nodes_without_port"] == 1, "the metric")
+        status = self.deployment.status()
+        self.assertIn(f"node {node} of the active cluster has no port", status["switch"]["problem"])
+        self.assertEqual(self.deployment.get("/readyz"), "ok\n")
 
 
 @long_only

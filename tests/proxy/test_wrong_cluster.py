@@ -1,0 +1,107 @@
+"""Forwarded connections when a broker's address leads to another cluster, or no broker has a port."""
+
+import subprocess
+import urllib.error
+import urllib.request
+
+from tests.proxy.peers import TIMEOUT, ScriptedBroker, SessionCase, proxy_for, wait_for_log
+from tests.support import mirrorpid, ports, prometheus
+from tests.support.process import wait_until
+
+CONFLICT = "is a broker of cluster stranger, not of scripted"
+
+
+class Case(SessionCase):
+    def setUp(self):
+        self.broker = self.enterContext(ScriptedBroker())
+        self.admin = ports.free_ports()
+        self.proxy = self.enterContext(proxy_for(self.broker, extra={"admin": {"listen": f"127.0.0.1:{self.admin}"}}))
+        self.wait_for_readyz("ok\n")
+
+    def wait_for_readyz(self, text):
+        def read():
+            try:
+                with urllib.request.urlopen(f"http://127.0.0.1:{self.admin}/readyz", timeout=TIMEOUT) as response:
+                    return response.read().decode()
+            except urllib.error.HTTPError as error:
+                return error.read().decode()
+
+        wait_until(lambda: text in read(), TIMEOUT, f"/readyz to say {text}")
+
+    def assert_not_forwarded(self, node=None):
+        dialled = self.broker.dialled
+        client = self.client(node)
+        client.send("ApiVersions", 0)
+        self.assertEqual(b"", client.read_to_end())
+        self.assertEqual(dialled, self.broker.dialled)
+
+    def wait_until_forwarded(self):
+        def is_forwarded():
+            client = self.client(0)
+            client.send("ApiVersions", 0)
+            return client.is_silent(0.2) and self.broker.dialled
+
+        wait_until(is_forwarded, TIMEOUT, "a forwarded connection")
+
+
+class AnotherCluster(Case):
+    def replace_broker(self, cluster_id):
+        self.broker.close()
+        self.broker = self.enterContext(ScriptedBroker(port=self.broker.port, cluster_id=cluster_id))
+
+    def test_it_gets_no_byte_of_a_client_until_the_first_one_is_back(self):
+        self.session(0)
+        self.replace_broker("stranger")
+        for node in (0, None):
+            self.assert_not_forwarded(node)
+        wait_for_log(self.proxy, CONFLICT, "restart mirrorpid")
+        self.wait_for_readyz(CONFLICT)
+        self.assertEqual(1, prometheus.scrape(self.admin)["mirrorpid_wrong_cluster_addresses"])
+        self.replace_broker("scripted")
+        self.wait_until_forwarded()
+        self.wait_for_readyz("ok\n")
+        self.assertEqual(0, prometheus.scrape(self.admin)["mirrorpid_wrong_cluster_addresses"])
+
+    def test_a_reload_accepts_it_only_with_other_bootstrap_servers(self):
+        self.replace_broker("stranger")
+        self.proxy.extra["limits"]["in_flight_max"] = 7
+        self.proxy.replace_config()
+        wait_for_log(self.proxy, "configuration taken")
+        self.assert_not_forwarded(0)
+        self.proxy.bootstrap = [f"localhost:{self.broker.port}"]
+        self.proxy.replace_config()
+        self.wait_until_forwarded()
+
+    def test_one_such_broker_of_two_leaves_the_other_in_service(self):
+        stranger = self.enterContext(ScriptedBroker(1, cluster_id="stranger"))
+        self.broker.nodes = self.broker.nodes | stranger.nodes
+        self.assert_not_forwarded(1)
+        wait_for_log(self.proxy, stranger.address, CONFLICT)
+        self.assertEqual(0, stranger.dialled)
+        self.session(0)
+        self.wait_for_readyz("ok\n")
+
+    def test_a_broker_that_refuses_the_proxys_new_connections_is_known_by_the_previous_one(self):
+        self.session(0)
+        self.broker.refused = 0
+        wait_until(lambda: self.session(0) and self.broker.refused, TIMEOUT, "a refused connection")
+        self.session(0)
+
+    def test_a_broker_that_never_tells_its_cluster_gets_no_client(self):
+        self.broker.refused = 0
+        self.assert_not_forwarded(0)
+        wait_for_log(self.proxy, "cannot tell which cluster this is")
+
+
+class MissingPorts(Case):
+    def test_the_instance_is_ready_while_any_broker_has_one(self):
+        (address,) = self.broker.nodes.values()
+        self.broker.nodes = {0: address, 1001: address}
+        wait_until(lambda: prometheus.scrape(self.admin)["mirrorpid_nodes_without_port"] == 1, TIMEOUT, "the metric")
+        self.wait_for_readyz("ok\n")
+        self.broker.nodes = {1001: address}
+        self.wait_for_readyz("its `nodes` must include node 1001")
+        command = [mirrorpid.program(), "health", "--config", self.proxy.directory / "mirrorpid.yaml"]
+        done = subprocess.run(command, capture_output=True, timeout=TIMEOUT, check=False)
+        self.assertEqual(1, done.returncode)
+        wait_for_log(self.proxy, "connection closed", "must include node 1001")
