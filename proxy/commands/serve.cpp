@@ -86,9 +86,6 @@ void warn_of_shared_regions(const config::Config& config, const Server& server) 
 void log_totals(const Service& service) {
   for (const auto& total : service.totals()) {
     const auto& counters = total.counters;
-    std::uint64_t refused = 0;
-    for (std::size_t i = 0; i < mapping::outcomes; ++i)
-      if (is_refused(static_cast<mapping::Outcome>(i))) refused += counters.batches_kept_back[i].get();
     log::info("totals", {{"source", total.source},
                          {"connections", std::to_string(counters.connections.get())},
                          {"requests", std::to_string(counters.requests.get())},
@@ -96,7 +93,7 @@ void log_totals(const Service& service) {
                          {"batches_mapped", std::to_string(counters.batches_mapped.get())},
                          {"batches_passed", std::to_string(counters.batches_passed.get())},
                          {"batches_unmarked", std::to_string(counters.batches_unmarked.get())},
-                         {"batches_refused", std::to_string(refused)},
+                         {"batches_refused", std::to_string(counters.batches_refused())},
                          {"possible_aliases", std::to_string(counters.possible_aliases.get())}});
   }
 }

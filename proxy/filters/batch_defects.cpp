@@ -6,16 +6,14 @@ BatchAdvice advice_for(BatchDefect defect) {
   switch (defect) {
     case BatchDefect::none: break;
     case BatchDefect::not_alone:
-      return {"the request has several batches for this partition",
-              "make the tool send one batch per partition and request"};
+      return {"several batches for one partition", "make the tool send one batch per partition and request"};
     case BatchDefect::empty:
-      return {"the batch has no records, as after compaction",
-              "make the tool leave out empty batches, or copy this topic with `mirrorpid merge`"};
+      return {"it has no records", "make the tool leave out empty batches, or copy this topic with `mirrorpid merge`"};
     case BatchDefect::compacted:
-      return {"the batch has offsets without records, as after compaction",
+      return {"compaction has left offsets without records",
               "make the tool rebuild such batches, or copy this topic with `mirrorpid merge`"};
     case BatchDefect::old_format:
-      return {"the records have a format from before Kafka 0.11",
+      return {"a format from before Kafka 0.11",
               "raise message.format.version at the source, and copy the older records with an ordinary producer"};
     case BatchDefect::append_time:
       return {"the source's topic has LogAppendTime",

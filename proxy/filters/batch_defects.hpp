@@ -1,4 +1,5 @@
 #pragma once
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -10,6 +11,9 @@ namespace proxy {
 // What a stored batch can have, but a broker does not accept from a producer. The proxy cannot repair these by changing
 // the header. It forwards the batch and logs the cause, because the broker's error names none.
 enum class BatchDefect : std::uint8_t { none, not_alone, empty, compacted, old_format, append_time };
+// Those for which every broker refuses the batch.
+inline constexpr std::array refused_defects{BatchDefect::not_alone, BatchDefect::empty, BatchDefect::compacted,
+                                            BatchDefect::old_format};
 
 // `index`: among the batches that the request has for the partition.
 inline BatchDefect defect_of(const codec::RecordBatchHeader& batch, std::uint32_t index) {
@@ -22,7 +26,8 @@ inline BatchDefect defect_of(const codec::RecordBatchHeader& batch, std::uint32_
 }
 
 struct BatchAdvice {
-  std::string_view reason, remedy;
+  std::string_view reason;  // also a label of metrics, so it must not change
+  std::string_view remedy;
 };
 BatchAdvice advice_for(BatchDefect defect);
 // For a batch that the proxy itself refuses or defers.

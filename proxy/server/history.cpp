@@ -75,9 +75,7 @@ Sample take_sample(const std::deque<Totals>& totals, const Runners& mirrors) {
   Sample sample{std::chrono::system_clock::now(), {}, {}};
   for (const auto& total : totals) {
     const auto& counters = total.counters;
-    std::uint64_t refused = 0;
-    for (std::size_t i = 0; i < mapping::outcomes; ++i)
-      if (is_refused(static_cast<mapping::Outcome>(i))) refused += counters.batches_kept_back[i].get();
+    const auto refused = counters.batches_refused();
     const auto closed = counters.connections_closed.get();
     sample.sources.push_back({std::max(counters.connections.get(), closed) - closed, counters.request_bytes.get(),
                               counters.response_bytes.get(), counters.dial_failures.get(), refused,

@@ -154,6 +154,8 @@ void each_reason(const Counters& counters, bool (*is_meant)(mapping::Outcome), c
     const auto outcome = static_cast<mapping::Outcome>(i);
     if (is_meant(outcome)) visit(std::string(describe(outcome)), counters.batches_kept_back[i].get());
   }
+  for (std::size_t i = 0; i < refused_defects.size() && is_meant == mapping::is_refused; ++i)
+    visit(std::string(advice_for(refused_defects[i]).reason), counters.batches_defective[i].get());
   // This reason was released, so queries may name it. Such batches are counted as refused now.
   if (is_meant == mapping::is_deferred) visit("no slot was found", std::uint64_t{0});
 }
@@ -187,8 +189,7 @@ std::string metrics_text(const Service& service) {
         family.metric.push_back(counter(number(count), {{"source", total.source}, {"reason", reason}}));
       });
   };
-  add_reasons("batches_refused", "Record batches made refusable, so that brokers answer INVALID_RECORD.",
-              mapping::is_refused);
+  add_reasons("batches_refused", "Record batches for which brokers answer INVALID_RECORD.", mapping::is_refused);
   auto& reloads = add("config_reloads", "Changed configurations, by whether they were taken.");
   reloads.metric.push_back(counter(number(service.reloads), {{"result", "taken"}}));
   reloads.metric.push_back(counter(number(service.reloads_failed), {{"result", "refused"}}));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "codec/api_names.hpp"
+#include "proxy/filters/batch_defects.hpp"
 #include "proxy/filters/collisions.hpp"
 #include "proxy/session/tally.hpp"
 
@@ -60,6 +61,7 @@ struct Counters {
       for (std::size_t i = 0; i < to.size(); ++i) to[i].add(from[i].get());
     };
     add_each(batches_kept_back, other.batches_kept_back);
+    add_each(batches_defective, other.batches_defective);
     add_each(requests_by_api, other.requests_by_api);
     add_each(disconnects, other.disconnects);
     add_each(paused, other.paused);
@@ -107,6 +109,15 @@ struct Counters {
   Counter rebootstraps{all, "rebootstraps", "Answers that the client meant another node."};
   Counter nodes_left_out{all, "nodes_left_out", "Addresses of nodes that have no listener."};
 
+  std::uint64_t batches_refused() const {
+    std::uint64_t sum = 0;
+    for (std::size_t i = 0; i < mapping::outcomes; ++i)
+      if (is_refused(static_cast<mapping::Outcome>(i))) sum += batches_kept_back[i].get();
+    for (const auto& tally : batches_defective) sum += tally.get();
+    return sum;
+  }
+
+  std::array<Tally, refused_defects.size()> batches_defective;     // as `refused_defects`
   std::array<Tally, mapping::outcomes> batches_kept_back;          // refused or deferred; by mapping::Outcome
   std::array<Tally, codec::api_names.size() + 1> requests_by_api;  // by key; the last stands for all others
   std::array<Tally, cause_names.size()> disconnects;               // by Cause

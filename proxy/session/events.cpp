@@ -162,6 +162,8 @@ void Session::note_kept_back(const BatchEvent& event) {
 }
 
 void Session::on_defect(BatchDefect defect, const BatchPlace& place) {
+  for (std::size_t i = 0; i < refused_defects.size(); ++i)
+    if (refused_defects[i] == defect) counters_.batches_defective[i].add();
   auto message = batch_refused;
   if (defect == BatchDefect::append_time) {
     // Such batches may well be stored, so a topic gets one line.

@@ -279,8 +279,9 @@ class Terminated(StopCase):
 
     def test_what_was_counted_is_told_for_each_source(self):
         client, upstream = self.session()
-        records = batch(5) + batch(1 << 62 | 5) + batch(-7) + batch(1 << 31) + batch(5, base_sequence=-1)
-        client.send("Produce", 9, produce(records, acks=0))
+        batches = (batch(5), batch(1 << 62 | 5), batch(-7), batch(1 << 31), batch(5, base_sequence=-1))
+        partitions = [{"index": index, "records": records} for index, records in enumerate(batches)]
+        client.send("Produce", 9, {"acks": 0, "topic_data": [{"name": "orders", "partition_data": partitions}]})
         upstream.frame()
         client.close()
         upstream.close()

@@ -7,7 +7,7 @@ from tests.end_to_end import kafka, shared_clusters, source_topics
 from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import on_each_version
 from tests.proxy.peers import wait_for_log
-from tests.support import kafka_batch, kafka_wire
+from tests.support import kafka_batch, kafka_wire, ports, prometheus
 from tests.support.mirrorpid import Mirrorpid, Source
 
 SHARES = "two nodes"
@@ -22,7 +22,9 @@ class CopiedBatches:
         cls.cluster = shared_clusters.two_nodes(cls.version)
         shared_clusters.start([cls.cluster])
         sources = [Source(name, kafka.random_cluster_id()) for name in ("eu", "us")]
-        cls.proxy = cls.enterClassContext(Mirrorpid(sources, cls.cluster.bootstrap))
+        cls.admin = ports.free_ports()
+        extra = {"admin": {"listen": f"127.0.0.1:{cls.admin}"}}
+        cls.proxy = cls.enterClassContext(Mirrorpid(sources, cls.cluster.bootstrap, extra))
 
     def topic(self, name, configs=None):
         self.cluster.create_topic(f"copied-{name}", configs=configs)
@@ -75,6 +77,7 @@ class CopiedBatches:
         source_topics.create_compacted(self.cluster, "copied-compacted")
         plain = self.fill(self.topic("plain"))
         stamped = self.fill(self.topic("stamped", {"message.timestamp.type": "LogAppendTime"}))
+        before = prometheus.scrape(self.admin)["mirrorpid_batches_refused_total"]
         for records, error, reason, remedy in [
             (self.batches("copied-compacted")[1].data, INVALID_RECORD, "offsets without records", "mirrorpid merge"),
             (kafka_batch.build([]), INVALID_RECORD, "has no records", "leave out empty batches"),
@@ -86,6 +89,7 @@ class CopiedBatches:
                 self.assertEqual(error, self.send(hub, records))
                 wait_for_log(self.proxy, hub, reason, remedy)
         self.assertEqual(0, self.cluster.end_offset(hub, 0))
+        self.assertEqual(before + 4, prometheus.scrape(self.admin)["mirrorpid_batches_refused_total"])
 
 
 def old_message():
