@@ -19,7 +19,9 @@ Result<Snapshot> back_up_state(EventLoop& loop, kafka::Client& client, const Sta
   const auto location = loop.run(state_topic::locate(client, options.state.topic));
   if (location.obstacle != state_topic::Obstacle::none) return Failure{advice.about(location)};
   auto contents = loop.run(state_topic::read_contents(client, location));
-  if (!contents) return failure("the destination has no state topic '{}'", location.name);
+  if (!contents)
+    return failure("the destination has no state topic '{}'. If it was deleted, run {}", location.name,
+                   advice.restore_command());
   if (contents->is_restoring) return Failure{advice.about({location.name, state_topic::Obstacle::restoring})};
   if (contents->damage)
     return failure("the state topic '{}' is not backed up, because {}. To restore an earlier backup, run {}",

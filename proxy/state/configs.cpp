@@ -37,9 +37,9 @@ std::optional<TopicConfigs> PolicyWatch::poll() {
     if (!answer) return {};
     is_asking_ = false;
     next_question_ = Clock::now() + question_interval;
-    auto configs = configs_in(answer.get());
-    if (configs.error == RD_KAFKA_RESP_ERR_NO_ERROR) return configs;
-  } else if (Clock::now() >= next_question_) {
+    return configs_in(answer.get());
+  }
+  if (Clock::now() >= next_question_) {
     is_asking_ = true;
     ask_for_configs(client_, topic_, queue_.get());
   }

@@ -26,7 +26,7 @@ class PolicyWatch {
   PolicyWatch(rd_kafka_t* client, std::string topic)
       : client_(client), topic_(std::move(topic)), queue_(rd_kafka_queue_new(client)) {}
 
-  // The topic's settings, where an answer has come since the last call.
+  // The topic's settings or an error, where an answer has come since the last call.
   std::optional<TopicConfigs> poll();
 
  private:

@@ -35,9 +35,9 @@ Result<> StateOwner::open() {
   events.deleted = [this](auto partition, auto first) { on_deleted(partition, first); };
   events.gone = [this] {
     fail(
-        failure("the state topic '{}' was deleted: what was read from it is no longer valid. Restart mirrorpid; "
-                "producers that had salts get new ones unless the topic is restored first",
-                config_.topic));
+        failure("the state topic '{}' was deleted: what was read from it is no longer valid. Restore its backup with "
+                "{}, and then restart mirrorpid",
+                config_.topic, advice_.restore_command()));
   };
   auto reader = StateReader::make(destination_, config_.topic, config_.partitions, wake_, std::move(events));
   if (!reader) return reader.error();
@@ -174,7 +174,10 @@ void StateOwner::on_written(std::uint64_t id, rd_kafka_resp_err_t error) {
   if (error == RD_KAFKA_RESP_ERR__DESTROY) return;
   is_failing_ = true;
   const auto refused = refusal_of_write(error);
-  if (refused && refused->cause == FailureCause::needs_restore) status_.obstacle = refused->reason;
+  // The commands get a line of their own, because the log shortens a long field.
+  if (refused && refused->cause == FailureCause::needs_restore &&
+      std::exchange(status_.obstacle, refused->reason) != refused->reason)
+    log::error(refused->reason);
   write_errors_.write(log::Level::error,
                       "cannot write to the state topic; producers that need a salt are told to retry",
                       {{"topic", config_.topic}, {"reason", refused ? refused->reason : rd_kafka_err2str(error)}});
@@ -234,7 +237,9 @@ void StateOwner::look_at_problems() {
 
 void StateOwner::look_at_policy() {
   const auto configs = policy_->poll();
-  if (!configs) return;
+  // librdkafka does not report a missing topic to a reader that is less than 30 s old.
+  if (configs && configs->error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) reader_->doubt_topic();
+  if (!configs || configs->error != RD_KAFKA_RESP_ERR_NO_ERROR) return;
   if (!lock_) lock_ = refusal_of_lock(*configs, config_.topic, advice_);
   if (lock_) status_.obstacle = lock_->reason;
   const auto refused = lock_ ? lock_

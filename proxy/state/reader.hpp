@@ -47,6 +47,9 @@ class StateReader {
   // time for a partition.
   void read_to_end(std::int32_t partition);
 
+  // Ends in Events::gone if the brokers confirm that the topic is missing.
+  void doubt_topic() { ends_->doubt_topic(); }
+
   rd_kafka_t* client() { return client_.get(); }
 
   // Handles what has arrived, at most so many records. True: there may be more.

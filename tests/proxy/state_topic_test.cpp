@@ -118,6 +118,12 @@ TEST_CASE("a restore appends only to an unfinished restore of the same backup") 
   CHECK_FALSE(check_target(backup, {snapshot_of({"us"}), {}, true}, one_line_advice()).has_value());
 }
 
+TEST_CASE("a restore never advises deleting an application's topic") {
+  const Contents orders{{"hub", "orders", {}, {{{"key", "value"}}}}, "it cannot be decoded"};
+  CHECK_THAT(check_target(snapshot_of({"eu"}), orders, one_line_advice()).error().reason,
+             mentions("`state.topic`") && !mentions("--delete"));
+}
+
 TEST_CASE("a move needs upgraded brokers, and a current backup unless the topic is damaged") {
   CHECK(check_location({usual_name, Obstacle::none, Reserved::everywhere}, one_line_advice()).has_value());
   CHECK_FALSE(check_location({usual_name, Obstacle::none, Reserved::partly}, one_line_advice()).has_value());

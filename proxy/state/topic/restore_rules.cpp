@@ -1,8 +1,20 @@
 #include "proxy/state/topic/restore_rules.hpp"
 
+#include <algorithm>
+
 #include "proxy/state/topic/settings.hpp"
 
 namespace proxy::state_topic {
+namespace {
+
+// An application's topic that `state.topic` names by mistake. No message may advise deleting it.
+bool is_foreign(const Snapshot& snapshot) {
+  const auto has_own = [](const Records& records) { return std::ranges::any_of(records, &Record::is_registration); };
+  return snapshot.topic != usual_name && snapshot.topic != fallback_name &&
+         std::ranges::none_of(snapshot.partitions, has_own);
+}
+
+}  // namespace
 
 Result<> check_settings(const Snapshot& backup, const config::StateTopic& config) {
   if (config.is_assumed && backup.topic != usual_name && backup.topic != fallback_name)
@@ -34,9 +46,15 @@ Result<> check_target(const Snapshot& backup, const Contents& target, const Advi
   if (target.is_restoring)
     return failure("'{}' has a part of another backup: restore that one, or first run {}", name,
                    advice.delete_command(name));
+  if (is_foreign(target.snapshot))
+    return failure(
+        "'{}' exists, but no source is registered in it, so it may be an application's: choose another `state.topic`",
+        name);
   if (!target.damage && keeps_registrations(target.snapshot, backup))
-    return failure("the state topic '{}' is in use, and needs no restore: it is intact and has the backup's sources",
-                   name);
+    return failure(
+        "the state topic '{}' is in use: it is intact and has the backup's sources. Only if the backup is newer "
+        "than the topic's content, stop every merge and proxy, run {}, and restore again",
+        name, advice.delete_command(name));
   return failure(
       "the state topic '{}' exists and may be in use. To replace it, stop every merge and proxy, run {}, and restore "
       "again",
