@@ -132,8 +132,9 @@ std::vector<std::int32_t> ClusterMap::without_port(const config::Source& source)
 std::string ClusterMap::port_problem(const config::Source& source) const {
   const auto ids = without_port(source);
   if (ids.empty() || ids.size() != nodes().size()) return "";
-  return fmt::format("no broker has a port for source {}: its `nodes` must include node {}", source.name,
-                     fmt::join(ids, ", "));
+  return fmt::format(
+      "no broker has a port for source {}: its `nodes` must include node {}; see `first_node_id` and `count`",
+      source.name, fmt::join(ids, ", "));
 }
 
 ClusterWatcher::ClusterWatcher(const config::Destination& destination, ClusterMap& map,
@@ -210,8 +211,10 @@ void ClusterWatcher::run() {
               {{"source", source->name}, {"node", std::to_string(id)}, {"address", to_string(address)}});
       for (const auto* source : sources_)
         if (!is_advertised(*source, id) && reported.emplace(source->name, id).second)
-          log::error("a node of the destination has no listener, so clients cannot reach it: widen `nodes`",
-                     {{"source", source->name}, {"node", std::to_string(id)}});
+          log::error(
+              "a node of the destination has no listener, so clients cannot reach it: widen `nodes`, or set its "
+              "`first_node_id`",
+              {{"source", source->name}, {"node", std::to_string(id)}});
     }
   } while (map_.wait_for_refresh(interval));
 }

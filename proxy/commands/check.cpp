@@ -243,8 +243,10 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
         findings.push_back({{"source", source.name}, {"node_advertised_as_listener", node_id}});
       }
       if (std::ranges::any_of(listeners, [&](const auto& listener) { return listener.node_id == node_id; })) continue;
-      complain(fmt::format("node {} of the destination ({}) has no listener for source {}: widen its `nodes`", node_id,
-                           to_string(address), source.name));
+      complain(
+          fmt::format("node {} of the destination ({}) has no listener for source {}: widen its `nodes`, or set their "
+                      "`first_node_id`",
+                      node_id, to_string(address), source.name));
       findings.push_back({{"source", source.name}, {"node_without_listener", node_id}});
     }
   }

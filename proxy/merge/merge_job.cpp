@@ -31,18 +31,17 @@ Async<> MergeJob::prepare(kafka::Client& source, kafka::Client& destination) {
 
 // A listener is checked against the source's cluster id, so the source comes first.
 Async<> MergeJob::connect(kafka::Client& source, kafka::Client& destination) {
+  const auto* advice = ". Check that the source's brokers, and no listener of the proxy, run at --from";
   try {
     auto topics = source.refresh_metadata();
     co_await source.connect(kafka::Use::read);
     co_await topics;
+    advice = ". Check that the destination's brokers, or `mirrorpid serve`, run at --to";
     co_await destination.refresh_metadata();
   } catch (const kafka::Error& error) {
     if (config_.is_from_file()) throw;
     if (error.code() == kafka::Code::wrong_listener) throw FatalError(error.what());
     if (error.code() != kafka::Code::no_response) throw;
-    const auto* advice = source.metadata().brokers.empty()
-                             ? ". --from must be the source cluster itself, and no listener of the proxy"
-                             : ". Check that the destination's brokers, or `mirrorpid serve`, run at --to";
     throw RetriableError(error.what() + std::string(advice));
   }
 }

@@ -62,8 +62,9 @@ class ProxyStartCheck {
     for (std::string last_reason;;) {
       try {
         co_await destination_.refresh_metadata();
-        if (has_served()) co_return "";
-        co_return co_await preflight::find_unusable_cluster(destination_);
+        auto obstacle = co_await preflight::find_unusable_cluster(destination_);
+        if (!obstacle.empty() && has_served()) throw kafka::Error(kafka::Code::no_response, obstacle);
+        co_return obstacle;
       } catch (const kafka::Error& error) {
         if (error.code() != kafka::Code::no_response && error.code() != kafka::Code::wrong_cluster) throw;
         if (std::exchange(last_reason, error.what()) != error.what())

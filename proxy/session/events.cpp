@@ -194,8 +194,10 @@ void Session::on_rebootstrap_required() {
 void Session::on_node_left_out(std::int32_t node_id) {
   counters_.nodes_left_out.add();
   if (!listener_.source.left_out_nodes->is_new(node_id)) return;
-  log::error("a node of the destination has no listener, so clients cannot reach it: widen `nodes`",
-             {{"source", listener_.source.name}, {"node", std::to_string(node_id)}});
+  log::error(
+      "a node of the destination has no listener, so clients cannot reach it: widen `nodes`, or set its "
+      "`first_node_id`",
+      {{"source", listener_.source.name}, {"node", std::to_string(node_id)}});
 }
 
 }  // namespace proxy

@@ -51,7 +51,7 @@ Error wrong_cluster(const std::string& address, const std::string& actual_id, co
   return {Code::wrong_cluster,
           fmt::format("{} is a broker of cluster {}, not of {}: check advertised.listeners, and where that address "
                       "leads from this host. If the cluster was rebuilt, restart mirrorpid, or change its "
-                      "`bootstrap_servers` in the file",
+                      "`bootstrap_servers` in a file",
                       address, actual_id, expected_id)};
 }
 

@@ -1,6 +1,7 @@
 #include "proxy/copy/preflight/first_start.hpp"
 
 #include <fmt/ranges.h>
+#include <list>
 
 #include "proxy/base/log.hpp"
 #include "proxy/copy/model/errors.hpp"
@@ -22,6 +23,26 @@ Async<bool> has_commits(kafka::Client& source, kafka::Group group) {
   }
 }
 
+// Returns at the first response, so that a broker that hangs delays no start.
+Async<bool> has_usable_broker(kafka::Client& client) {
+  std::list<Async<kafka::Features>> probes;
+  for (const auto& broker : client.metadata().brokers) probes.push_back(client.probe_broker(broker.first));
+  while (!probes.empty()) {
+    const auto done = std::ranges::find_if(probes, [](const auto& probe) { return probe.is_done(); });
+    if (done == probes.end()) {
+      co_await client.scheduler().sleep(std::chrono::milliseconds(5));
+      continue;
+    }
+    try {
+      done->result();
+      co_return true;
+    } catch (const kafka::Error&) {
+      probes.erase(done);
+    }
+  }
+  co_return false;
+}
+
 Async<> log_report(Async<Report> pending) {
   const auto report = co_await pending;
   log_findings(report);
@@ -30,17 +51,17 @@ Async<> log_report(Async<Report> pending) {
 }  // namespace
 
 Async<std::string> find_unusable_cluster(kafka::Client& client) {
+  const bool is_usable = co_await has_usable_broker(client);
+  if (is_usable) co_return "";
+  // A second attempt between two Metadata responses tells a wrong address from a broker that stops or restarts.
+  co_await client.scheduler().sleep(std::chrono::seconds(2));
+  co_await client.refresh_metadata();
   Report report;
   const auto brokers = client.metadata().brokers;
-  // The second attempt tells a wrong address from a broker that has just stopped or restarted.
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    if (attempt > 0) co_await client.scheduler().sleep(std::chrono::seconds(2));
-    report = {};
-    const auto unusable = co_await check_brokers(client, brokers, report);
-    if (unusable.size() < brokers.size()) co_return "";
-    co_await client.refresh_metadata();
-    if (client.metadata().brokers != brokers) throw kafka::Error(kafka::Code::no_response, text_of(report));
-  }
+  const auto unusable = co_await check_brokers(client, brokers, report);
+  if (unusable.size() < brokers.size()) co_return "";
+  co_await client.refresh_metadata();
+  if (client.metadata().brokers != brokers) throw kafka::Error(kafka::Code::no_response, text_of(report));
   co_return text_of(report);
 }
 
@@ -51,16 +72,16 @@ Async<> check_first_start(const config::Copy& config, std::string group, kafka::
   const bool has_coordinator = co_await check_coordinator(source, group, report);
   if (!has_coordinator) throw RetriableError(text_of(report));
   const bool has_run = co_await committed;
-  if (has_run) co_return;
 
   const std::array clients{&source, &destination};
   for (auto* client : clients) {
     const auto obstacle = co_await find_unusable_cluster(*client);
     if (obstacle.empty()) continue;
+    if (has_run) throw RetriableError(obstacle);
     if (config.is_from_file()) throw BlockedError(obstacle);  // the file's other jobs go on, and this one retries
     throw FatalError(obstacle);
   }
-  if (!check) co_return;
+  if (has_run || !check) co_return;
   auto pending = finishes_within(source.scheduler(), std::chrono::seconds(20), log_report(check(source, destination)));
   const bool is_complete = co_await pending;
   if (!is_complete) log::info("starting without the remaining checks; `mirrorpid check --connect` runs them all");
