@@ -6,7 +6,6 @@
 #include <boost/asio/use_future.hpp>
 
 #include "proxy/base/log.hpp"
-#include "proxy/clusters/rdkafka_conf.hpp"
 
 namespace proxy {
 
@@ -17,13 +16,12 @@ struct AddressCheck::Probe {
 
   explicit Probe(asio::io_context& io) : finished(io, Clock::time_point::max()) {}
 
-  bool is_connected() const { return connection && connection->is_usable() && !connection->has_peer_ended(); }
   // A broker that has closed its connections may have left its address already.
-  bool is_current() const { return Clock::now() < expires_at && (!result || is_connected()); }
+  bool is_current() const { return Clock::now() < expires_at && !(connection && connection->has_peer_ended()); }
 
-  Result<> result;
+  Result<Outcome> result = Outcome::unknown;
   Clock::time_point expires_at;
-  std::unique_ptr<BrokerConnection> connection;  // the last one that reached the pinned cluster
+  std::unique_ptr<BrokerConnection> connection;  // on which `result` has come
   bool is_running = false;
   asio::steady_timer finished;
 };
@@ -32,13 +30,8 @@ AddressCheck::AddressCheck(const config::Cluster& cluster, std::chrono::millisec
     : pin_(ClusterPin::of(cluster.bootstrap_servers)),
       access_(Access::make(cluster)),
       timeout_(timeout),
-      client_id_(own_client_id) {
-  for (const auto& [name, value] : cluster.client)
-    if (name == "client.id") client_id_ = value;
-  if (!access_)
-    log::warn("clients may be forwarded to another cluster that takes over a broker's address",
-              {{"reason", access_.error().reason}});
-  asio::co_spawn(io_, keep_connections(), asio::detached);
+      server_name_(cluster.tls ? cluster.tls->server_name : "") {
+  asio::co_spawn(io_, forget_expired(), asio::detached);
   thread_ = std::thread([this] { io_.run(); });
 }
 
@@ -49,23 +42,22 @@ AddressCheck::~AddressCheck() {
 }
 
 // The caller polls, so that its event loop may end before the check does.
-asio::awaitable<Result<>> AddressCheck::confirm(config::HostPort address, std::string ip_address) {
-  if (!access_) {  // only librdkafka can authenticate, so what it has seen must do
-    const auto conflicts = pin_->conflicts();
-    if (const auto found = conflicts.find(to_string(address)); found != conflicts.end())
-      co_return Failure{found->second};
-    co_return Result<>();
-  }
+asio::awaitable<Result<AddressCheck::Outcome>> AddressCheck::confirm(config::HostPort address, std::string ip_address,
+                                                                     std::chrono::milliseconds patience) {
+  if (!access_) co_return Outcome::unknown;  // only librdkafka supports these client settings
+  const auto deadline = Probe::Clock::now() + patience;
   auto result = asio::co_spawn(io_, share_probe(std::move(address), std::move(ip_address)), asio::use_future);
   asio::steady_timer timer(co_await asio::this_coro::executor);
   for (auto pause = 100us; result.wait_for(0s) != std::future_status::ready; pause = std::min(2 * pause, 20'000us)) {
+    if (Probe::Clock::now() >= deadline) co_return Outcome::unknown;
     timer.expires_after(pause);
     co_await timer.async_wait(no_throw);
   }
   co_return result.get();
 }
 
-asio::awaitable<Result<>> AddressCheck::share_probe(config::HostPort address, std::string ip_address) {
+asio::awaitable<Result<AddressCheck::Outcome>> AddressCheck::share_probe(config::HostPort address,
+                                                                         std::string ip_address) {
   auto& entry = probes_[{to_string(address), ip_address}];
   if (!entry) entry = std::make_shared<Probe>(io_);
   const auto probe = entry;
@@ -73,53 +65,43 @@ asio::awaitable<Result<>> AddressCheck::share_probe(config::HostPort address, st
   if (probe->is_current()) co_return probe->result;
 
   probe->is_running = true;
+  probe->connection.reset();
   try {
     probe->result = co_await ask(probe, std::move(address), std::move(ip_address));
-  } catch (const std::exception& error) {  // no descriptor or thread is left
-    probe->result = Failure{error.what()};
+  } catch (const std::exception&) {  // no descriptor or thread is left
+    probe->result = Outcome::unknown;
   }
-  probe->expires_at = Probe::Clock::now() + (probe->result ? 1000ms : 250ms);
+  probe->expires_at = Probe::Clock::now() + 1s;
   probe->is_running = false;
   probe->finished.cancel();
   co_return probe->result;
 }
 
-// Only a new connection shows where a balancer leads now. If that fails, as while the proxy's own password is being
-// replaced, the previous connection still shows that the broker has not left.
-asio::awaitable<Result<>> AddressCheck::ask(ProbePtr probe, config::HostPort address, std::string ip_address) {
-  const auto unknown = [](const Failure& cause) {
-    return failure("mirrorpid's own connection cannot tell which cluster this is: {}", cause.reason);
-  };
+// Each time on a new connection, because only that shows where a balancer leads now.
+asio::awaitable<Result<AddressCheck::Outcome>> AddressCheck::ask(ProbePtr probe, config::HostPort address,
+                                                                 std::string ip_address) {
   auto options = (*access_)->options(timeout_);
-  options.client_id = client_id_;
+  options.server_name = server_name_;
   options.ip_address = std::move(ip_address);
   auto opened = co_await BrokerConnection::open(address, options);
-  if (!opened && !probe->is_connected()) co_return unknown(opened.error());
-  if (opened) probe->connection = std::move(*opened);
-
-  auto connection = std::move(probe->connection);
-  const auto id = co_await connection->ask_cluster_id();
-  if (!id) co_return unknown(id.error());
-  auto accepted = pin_->accept(to_string(address), id->value_or(""));
-  if (accepted) probe->connection = std::move(connection);
-  co_return accepted;
+  if (!opened) {
+    log::debug("cannot ask for a broker's cluster id",
+               {{"address", to_string(address)}, {"reason", opened.error().reason}});
+    co_return Outcome::unknown;
+  }
+  const auto id = co_await (*opened)->ask_cluster_id();
+  if (!id) co_return Outcome::unknown;
+  probe->connection = std::move(*opened);
+  if (const auto accepted = pin_->accept(to_string(address), id->value_or("")); !accepted) co_return accepted.error();
+  co_return Outcome::confirmed;
 }
 
-// Brokers and balancers close idle connections. This also forgets the addresses that are gone.
-asio::awaitable<void> AddressCheck::keep_connections() {
+asio::awaitable<void> AddressCheck::forget_expired() {
   asio::steady_timer timer(io_);
   for (;;) {
-    timer.expires_after(45s);
+    timer.expires_after(5s);
     co_await timer.async_wait(no_throw);
-    std::erase_if(probes_,
-                  [](const auto& entry) { return !entry.second->is_running && !entry.second->is_connected(); });
-    for (const auto& entry : probes_) {
-      auto& probe = *entry.second;
-      if (probe.is_running || !probe.is_connected()) continue;
-      auto connection = std::move(probe.connection);
-      const auto response = co_await connection->ask_cluster_id();
-      if (response && !probe.connection) probe.connection = std::move(connection);
-    }
+    std::erase_if(probes_, [](const auto& entry) { return !entry.second->is_running && !entry.second->is_current(); });
   }
 }
 

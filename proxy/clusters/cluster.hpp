@@ -26,7 +26,7 @@ class ClusterMap {
   explicit ClusterMap(std::vector<config::HostPort> bootstrap_servers)
       : pin_(ClusterPin::of(bootstrap_servers)), bootstrap_(std::move(bootstrap_servers)) {}
 
-  const ClusterPin& pin() const { return *pin_; }
+  ClusterPin& pin() const { return *pin_; }
   // Why no node can be used, if that is because another cluster responds. Otherwise empty.
   std::string displacement() const;
 
@@ -60,7 +60,7 @@ class ClusterMap {
   bool is_stopped() const;
 
  private:
-  const std::shared_ptr<const ClusterPin> pin_;
+  const std::shared_ptr<ClusterPin> pin_;
   mutable std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<config::HostPort> bootstrap_;

@@ -201,7 +201,7 @@ bool RequestStream::is_held() const {
 }
 
 std::optional<PendingResponse> RequestStream::held_request() const {
-  if (obstacle_ != Obstacle::gate && obstacle_ != Obstacle::login) return std::nullopt;
+  if (obstacle_ == Obstacle::none || obstacle_ == Obstacle::state_topic) return std::nullopt;
   return PendingResponse{
       .correlation_id = head_.correlation_id, .api_key = head_.api_key, .version = head_.api_version};
 }
@@ -214,6 +214,8 @@ bool RequestStream::is_answered_locally() const {
 RequestStream::Obstacle RequestStream::find_obstacle() {
   if (is_gated()) return Obstacle::gate;
   if (needs_login_) return Obstacle::login;
+  if (needs_cluster_id_ && head_.api_key != codec::api("ApiVersions") && !is_sasl(head_.api_key))
+    return Obstacle::cluster_id;
   // By its id the state topic can only be told from others once that is known, which takes one request a session.
   auto* collisions = setup_.collisions;
   if (collisions == nullptr || !has_topic_ids(head_) || collisions->knows_state_topic()) return Obstacle::none;

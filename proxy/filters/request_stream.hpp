@@ -42,6 +42,10 @@ class RequestStream final : private RequestRewriter {
   // The next request waits until the session has renewed its login at the broker.
   void require_login(bool is_required) { needs_login_ = is_required; }
   bool awaits_login() const { return obstacle_ == Obstacle::login && needs_login_; }
+  // Only ApiVersions and the client's login go on, until the session has asked for the broker's cluster id.
+  void require_cluster_id(bool is_required) { needs_cluster_id_ = is_required; }
+  bool awaits_cluster_id() const { return obstacle_ == Obstacle::cluster_id && needs_cluster_id_; }
+  bool awaits_session() const { return awaits_login() || awaits_cluster_id(); }
   // No more bytes will come: a request that is not complete gets no response.
   void forget_incomplete();
 
@@ -54,7 +58,7 @@ class RequestStream final : private RequestRewriter {
   bool awaits_state_topic() const { return obstacle_ == Obstacle::state_topic; }
   // The next frame waits for the gate.
   bool is_held() const;
-  // The request that has met the gate or a renewal last, unless it has passed since.
+  // The request that has met the gate or waited for the session last, unless it has passed since.
   std::optional<PendingResponse> held_request() const;
   // The last request in flight has not been read to its end.
   bool is_last_incomplete() const { return part_ != Part::head && request_.expects_response; }
@@ -64,7 +68,7 @@ class RequestStream final : private RequestRewriter {
 
  private:
   enum class Part : std::uint8_t { head, whole, walk, pass, drop };
-  enum class Obstacle : std::uint8_t { none, state_topic, gate, login };
+  enum class Obstacle : std::uint8_t { none, state_topic, gate, login, cluster_id };
   using Bytes = std::span<std::byte>;
 
   Status read_head(Bytes rest);
@@ -95,6 +99,7 @@ class RequestStream final : private RequestRewriter {
   bool is_authenticating_ = false;  // the last frame belongs to a login
   bool is_ending_ = false;
   bool needs_login_ = false;
+  bool needs_cluster_id_ = false;
   bool refuses_joins_ = false;
   bool has_sent_unanswered_ = false;
   codec::RequestHead head_{};

@@ -8,9 +8,10 @@ namespace proxy {
 void Session::look_at_movement(Clock::time_point now) {
   if (!to_broker_) return;
   const auto moved = to_broker_->total() + to_client_.total();
-  const bool is_waiting = !to_broker_->is_empty() || !to_client_.is_empty() || !in_flight_.empty();
+  const bool is_waiting =
+      !to_broker_->is_empty() || !to_client_.is_empty() || !in_flight_.empty() || is_broker_borrowed_;
   if (moved != moved_ || moved_at_ > now) moved_at_ = now;
-  if (moved != moved_ || !is_waiting) waiting_since_ = now;
+  if (moved != moved_ || !is_waiting || waiting_since_ > now) waiting_since_ = now;
   moved_ = moved;
   const auto emptied = to_broker_->emptied() + to_client_.emptied();
   if (emptied != emptied_ || held() == 0 || holding_since_ > now) holding_since_ = now;

@@ -23,22 +23,27 @@ bool leads_back(const ServerContext& server, Stream& stream) {
   });
 }
 
-asio::awaitable<Result<std::unique_ptr<Stream>>> reach(const ServerContext& server, const Upstream& upstream,
-                                                       SSL_CTX* context, config::HostPort address,
-                                                       std::string preface) {
+asio::awaitable<Dialled> reach(const ServerContext& server, const Upstream& upstream, SSL_CTX* context,
+                               config::HostPort address, std::string preface) {
   const Failure own{"this is a listener of mirrorpid's own: correct the brokers' advertised.listeners"};
-  if (server.advertised.contains(to_string(address))) co_return own;
+  if (server.advertised.contains(to_string(address))) co_return Dialled{address, own};
   const auto& tls = upstream.config.tls;
   const std::string server_name = tls ? tls->server_name : "";  // here: g++ 12 destroys it twice within a co_await
+  const auto began_at = std::chrono::steady_clock::now();
   auto stream = co_await connect(address, context, server_name, server.config.limits.connect_timeout, preface);
-  if (!stream) co_return stream;
-  if (leads_back(server, **stream)) co_return own;
+  if (!stream) co_return Dialled{address, stream.error()};
+  if (leads_back(server, **stream)) co_return Dialled{address, own};
   ErrorCode error;
   const auto ip_address = (*stream)->socket().remote_endpoint(error).address().to_string();
-  if (error) co_return failure("cannot connect: {}", error.message());
-  const auto confirmed = co_await upstream.addresses->confirm(address, ip_address);
-  if (!confirmed) co_return confirmed.error();
-  co_return stream;
+  if (error) co_return Dialled{address, failure("cannot connect: {}", error.message())};
+  // A second login takes seconds on a slow link, so the client does not wait for it there.
+  using namespace std::chrono_literals;
+  const bool is_slow = std::chrono::steady_clock::now() - began_at > 100ms;
+  const auto patience = is_slow ? 750ms : 3000ms;
+  const auto confirmed = co_await upstream.addresses->confirm(address, ip_address, patience);
+  if (!confirmed) co_return Dialled{address, confirmed.error()};
+  co_return Dialled{
+      .address = address, .stream = std::move(stream), .is_confirmed = *confirmed == AddressCheck::Outcome::confirmed};
 }
 
 }  // namespace
@@ -55,8 +60,8 @@ asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, c
       co_return Dialled{{}, Failure{std::move(problem)}};
     Dialled result{{}, Failure{"there is no bootstrap server"}};
     for (const auto& address : cluster.bootstrap_servers()) {
-      auto stream = co_await reach(server, route.upstream, tls, address, preface);
-      result = {address, std::move(stream), is_former_node};
+      result = co_await reach(server, route.upstream, tls, address, preface);
+      result.is_stand_in = is_former_node;
       if (result.stream) break;
       cluster.bootstrap_failed(address);
     }
@@ -76,9 +81,9 @@ asio::awaitable<Dialled> dial(const ServerContext& server, const Route& route, c
     co_return Dialled{{},
                       Failure{cluster.nodes().empty() ? "the destination's nodes are not known yet"
                                                       : "the destination has no such node"}};
-  auto stream = co_await reach(server, route.upstream, tls, *address, preface);
-  if (!stream) cluster.request_refresh();
-  co_return Dialled{*address, std::move(stream)};
+  auto result = co_await reach(server, route.upstream, tls, *address, preface);
+  if (!result.stream) cluster.request_refresh();
+  co_return result;
 }
 
 }  // namespace proxy

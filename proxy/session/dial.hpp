@@ -11,7 +11,8 @@ namespace proxy {
 struct Dialled {
   config::HostPort address;  // tried last; without a host: none is known
   Result<std::unique_ptr<Stream>> stream;
-  bool is_stand_in = false;  // another node's, because the cluster does not list the listener's
+  bool is_stand_in = false;   // another node's, because the cluster does not list the listener's
+  bool is_confirmed = false;  // as a broker of the pinned cluster. Otherwise the connection itself has to ask
 };
 
 // Connects to what a listener stands for: node N reaches node N or nothing, waiting at most five seconds until its

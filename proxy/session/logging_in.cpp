@@ -108,24 +108,18 @@ bool Session::note_failed_login(BrokerLogin& login, const Failure& failure, bool
   return true;
 }
 
-// The next request waits, so that the responses of the login follow all of the client's.
-bool Session::can_renew_login() const {
-  return requests_.awaits_login() && phase_ == Phase::relaying && in_flight_.empty() &&
-         responses_.is_at_frame_boundary() && from_broker_.size() == 0 && to_broker_->is_empty();
-}
-
 // Brokers accept this even after the session has expired. They close the connection if it fails.
 asio::awaitable<void> Session::renew_login() {
   const auto login = thread_.users->login_of(route_->upstream.config, user_->name);
   Result<> done = Failure{"the user's file has another mechanism or name now, or its login fails"};
   if (login && login->can_renew(*user_->login) && login->may_attempt(node(), Clock::now())) {
-    user_->is_renewing = true;
+    is_broker_borrowed_ = true;
     broker_->expect(0);
     auto options = login->options();
     options.timeout = broker_pause_max;  // a broker that throttles the user reads nothing meanwhile
     BrokerConnection broker(*broker_, broker_address_, options, user_->versions);
     done = co_await authenticate_user(broker, login);
-    user_->is_renewing = false;
+    is_broker_borrowed_ = false;
     if (!done && !is_over()) note_failed_login(*login, done.error(), broker_->is_open());
   }
   if (done) counters_.logins_renewed.add();
@@ -137,10 +131,6 @@ asio::awaitable<void> Session::renew_login() {
   }
   requests_.require_login(false);
   room_.cancel();
-}
-
-Task Session::wait_for_renewal() {
-  while (user_->is_renewing) co_await Operation([this](auto done) { room_.async_wait(done); });
 }
 
 }  // namespace proxy

@@ -2,6 +2,7 @@
 #include <array>
 #include <utility>
 
+#include "codec/api_names.hpp"
 #include "proxy/session/dial.hpp"
 #include "proxy/session/session.hpp"
 
@@ -160,6 +161,7 @@ asio::awaitable<bool> Session::dial_broker() {
   broker_ = std::move(*dialled.stream);
   broker_->set_user_timeout(thread_.server.config.limits.tcp_user_timeout);
   broker_address_ = dialled.address;
+  requests_.require_cluster_id(!dialled.is_confirmed);
   is_stand_in_ = dialled.is_stand_in;
   // franz-go drops this connection with its next metadata, and the member that it has joined would linger.
   if (is_stand_in_) requests_.refuse_joins();
@@ -168,6 +170,25 @@ asio::awaitable<bool> Session::dial_broker() {
   to_broker_.emplace(*broker_);
   advance(Phase::relaying);
   co_return !is_over();
+}
+
+// Where AddressCheck could not tell. The client has authenticated by now, or needs no login.
+asio::awaitable<void> Session::confirm_cluster() {
+  is_broker_borrowed_ = true;
+  broker_->expect(0);
+  BrokerConnection broker(*broker_, broker_address_, {"mirrorpid-check", broker_pause_max},
+                          {{codec::api("Metadata"), {4, 4}}});
+  const auto id = co_await broker.ask_cluster_id();
+  is_broker_borrowed_ = false;
+  auto& cluster = route_->upstream.nodes;
+  const auto accepted = id ? cluster.pin().accept(to_string(broker_address_), id->value_or("")) : id.error();
+  if (!accepted) cluster.bootstrap_failed(broker_address_);
+  if (!accepted && !is_over()) {
+    log_unreachable(broker_address_, accepted.error());
+    close(Cause::unreachable);
+  }
+  requests_.require_cluster_id(false);
+  room_.cancel();
 }
 
 }  // namespace proxy

@@ -85,10 +85,12 @@ asio::awaitable<void> Session::run() {
     responses.start();
     while (!requests.is_done() || !responses.is_done()) {
       if (requests.has_failed() || responses.has_failed()) end();  // perhaps before anybody waited
-      if (can_renew_login())
+      if (!can_borrow_broker())
+        co_await room_.async_wait(asio::as_tuple(asio::deferred));
+      else if (requests_.awaits_login())
         co_await renew_login();
       else
-        co_await room_.async_wait(asio::as_tuple(asio::deferred));
+        co_await confirm_cluster();
     }
     requests.check();
     responses.check();
@@ -177,8 +179,8 @@ Task Session::relay_responses() {
       const bool frees_some = responses_.held() > 0 || in_flight_.held() > 0;
       if (!frees_some && MemoryBudget::shared().is_short()) co_await wait_for_memory();
       if (!thread_.has_lease()) co_await wait_for_lease();
-      if (user_ && user_->is_renewing) {
-        co_await wait_for_renewal();
+      if (is_broker_borrowed_) {
+        co_await wait_for_broker();
         continue;
       }
       if (!is_over()) window = read(*broker_, from_broker_);
@@ -254,12 +256,22 @@ Task Session::flush(Outbox& outbox, Stream& stream) {
 Task Session::wait_for_room() {
   const auto is_blocked = [this] {
     return in_flight_.full() || (requests_.awaits_state_topic() && in_flight_.has_own()) || requests_.is_held() ||
-           requests_.awaits_login();
+           requests_.awaits_session();
   };
-  if (requests_.awaits_login()) room_.cancel();  // run() renews it
+  if (requests_.awaits_session()) room_.cancel();  // run() sends its requests
   awaits_room_ = true;
   while (is_blocked() && !is_over()) co_await Operation([this](auto done) { room_.async_wait(done); });
   awaits_room_ = false;
+}
+
+// The next request waits, so that the responses to the session follow all of the client's.
+bool Session::can_borrow_broker() const {
+  return requests_.awaits_session() && phase_ == Phase::relaying && in_flight_.empty() &&
+         responses_.is_at_frame_boundary() && from_broker_.size() == 0 && to_broker_->is_empty();
+}
+
+Task Session::wait_for_broker() {
+  while (is_broker_borrowed_) co_await Operation([this](auto done) { room_.async_wait(done); });
 }
 
 // Those who hold what is needed do without it soon, or are closed: see Worker::free_memory().

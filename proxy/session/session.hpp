@@ -89,6 +89,10 @@ class Session final : private TrafficObserver {
   asio::awaitable<bool> read_first_head();
   asio::awaitable<bool> read_more(bool outlasts_drain);
   asio::awaitable<bool> dial_broker();
+  asio::awaitable<void> confirm_cluster();
+  // The session borrows the broker's connection for requests of its own: that one, or a new login.
+  bool can_borrow_broker() const;
+  Task wait_for_broker();
 
   // With `identify` (identifying.cpp and logging_in.cpp).
   bool is_stranger() const { return user_ && user_->name.empty(); }
@@ -109,9 +113,7 @@ class Session final : private TrafficObserver {
   asio::awaitable<Result<>> authenticate_user(BrokerConnection& broker, std::shared_ptr<BrokerLogin> login);
   std::int32_t node() const { return listener_.node_id.value_or(BrokerLogin::any_node); }
   bool note_failed_login(BrokerLogin& login, const Failure& failure, bool is_connected);
-  bool can_renew_login() const;
   asio::awaitable<void> renew_login();
-  Task wait_for_renewal();
 
   Task relay_requests();
   Task pump_requests();
@@ -209,7 +211,8 @@ class Session final : private TrafficObserver {
   Phase phase_ = Phase::opening;
   ClientSide client_side_ = ClientSide::open;
   ClientIds client_ids_ = ClientIds::others;
-  bool is_stand_in_ = false;  // see Dialled
+  bool is_stand_in_ = false;         // see Dialled
+  bool is_broker_borrowed_ = false;  // its responses are not the client's meanwhile
   bool has_broker_spoken_ = false;
   bool has_given_way_ = false;
   bool has_timed_out_ = false;

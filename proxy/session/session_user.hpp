@@ -16,7 +16,6 @@ struct SessionUser {
   BrokerConnection::Spoken versions;
   std::shared_ptr<BrokerLogin> login;  // the last that the broker accepted
   std::chrono::steady_clock::time_point renew_at = std::chrono::steady_clock::time_point::max();
-  bool is_renewing = false;  // the broker's responses are not the client's meanwhile
 };
 
 }  // namespace proxy

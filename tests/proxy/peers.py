@@ -152,7 +152,7 @@ class ScriptedBroker:
         self.port = self._listener.getsockname()[1]
         self.nodes = {node_id: (host, self.port)}  # what the proxy learns; may be replaced at any time
         self.cluster_id = cluster_id
-        self.refused = None  # a number: it closes the proxy's own new connections, and counts them
+        self.refuses_proxy = False  # it closes the proxy's own new connections
         self.own_ports = set()  # from which the proxy's own connections have come
         self.looks = 0  # answers to the proxy's own Metadata requests
         self.dialled = 0  # connections for scripts, once something came on them
@@ -212,8 +212,7 @@ class ScriptedBroker:
             peer = Upstream(sock, start)
             if is_watcher:
                 self.own_ports.add(sock.getpeername()[1])
-            if is_watcher and self.refused is not None:
-                self.refused += 1
+            if is_watcher and self.refuses_proxy:
                 sock.close()
             elif is_watcher:
                 self._answer_watcher(peer)

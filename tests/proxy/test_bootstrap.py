@@ -13,7 +13,7 @@ from tests.proxy.peers import (
     proxy_for,
     wait_for_log,
 )
-from tests.support import ports
+from tests.support import ports, prometheus
 from tests.support.mirrorpid import Source
 from tests.support.process import wait_until
 
@@ -33,7 +33,9 @@ class Bootstrap(SessionCase):
     def test_a_server_that_takes_connections_and_never_answers_is_passed_over_after_a_while(self):
         mute = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=50))
         self.broker = self.enterContext(ScriptedBroker())
-        self.proxy = proxy_for(self.broker, limits={"drain_timeout": "1s"})
+        admin = ports.free_ports()
+        extra = {"admin": {"listen": f"127.0.0.1:{admin}"}}
+        self.proxy = proxy_for(self.broker, limits={"drain_timeout": "1s"}, extra=extra)
         self.proxy.bootstrap.insert(0, f"127.0.0.1:{mute.getsockname()[1]}")
         self.enterContext(self.proxy)
         slow = self.client()
@@ -44,9 +46,13 @@ class Bootstrap(SessionCase):
         self.assertTrue(slow.is_silent(1))
         wait_for_log(self.proxy, "timed out", f"127.0.0.1:{mute.getsockname()[1]}")
         # A stop would say that it is cut off, as long as its answer is waited for.
-        descriptors = self.proxy.session_fds()
         slow.close()
-        wait_until(lambda: self.proxy.session_fds() <= descriptors - 2, TIMEOUT, "the session without an answer to end")
+
+        def is_alone():
+            metrics = prometheus.scrape(admin)
+            return metrics["mirrorpid_connections_closed_total"] == metrics["mirrorpid_connections_total"]
+
+        wait_until(is_alone, TIMEOUT, "the session without an answer to end")
         self.session()
 
     def test_no_server_at_all_closes_with_a_line(self):

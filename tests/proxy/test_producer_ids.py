@@ -247,15 +247,18 @@ class WhatIsTold(IdCase):
         counted = self.counted(before)
         self.assertEqual((counted["ids_marked_upstream"], counted["ids_marked"]), (3, 0))
 
-    def test_two_mirrorpids_in_a_row_forward_nothing_and_the_second_says_why(self):
+    def test_two_mirrorpids_in_a_row_are_told_by_the_first(self):
         behind = "%s:%d" % self.proxy.address("eu")
         front = self.enterContext(proxy_for(self.broker, extra={"destination": {"bootstrap_servers": [behind]}}))
         client = Client(front.address("eu"))
         self.addCleanup(client.close)
         client.send("InitProducerId", 4)
-        self.assertEqual(client.read_to_end(), b"")
-        wait_for_log(front, "cannot tell which cluster this is")
-        wait_for_log(self.proxy, "error", "or another mirrorpid's")
+        upstream = self.broker.accept()
+        self.addCleanup(upstream.close)
+        upstream.answer(upstream.request(), {"cluster_id": "scripted"})  # the second refuses the first's own connections
+        upstream.answer(upstream.request(), {"producer_id": OWN})
+        self.assertEqual(client.response("InitProducerId", 4)[1]["producer_id"], MARK | OWN)
+        wait_for_log(front, "error", CHAINED)
 
 
 class Broken(IdCase):

@@ -4,7 +4,7 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from tests.proxy.peers import TIMEOUT, ScriptedBroker, SessionCase, proxy_for, wait_for_log
+from tests.proxy.peers import TIMEOUT, ScriptedBroker, SessionCase, batch, produce, proxy_for, wait_for_log
 from tests.support import mirrorpid, ports, prometheus
 from tests.support.process import wait_until
 
@@ -81,16 +81,24 @@ class AnotherCluster(Case):
         self.session(0)
         self.wait_for_readyz("ok\n")
 
-    def test_a_broker_that_refuses_the_proxys_new_connections_is_known_by_the_previous_one(self):
-        self.session(0)
-        self.broker.refused = 0
-        wait_until(lambda: self.session(0) and self.broker.refused, TIMEOUT, "a refused connection")
-        self.session(0)
-
-    def test_a_broker_that_never_tells_its_cluster_gets_no_client(self):
-        self.broker.refused = 0
-        self.assert_not_forwarded(0)
-        wait_for_log(self.proxy, "cannot tell which cluster this is")
+    def test_the_forwarded_connection_asks_after_its_login_if_the_proxys_own_is_refused(self):
+        self.broker.refuses_proxy = True
+        for cluster_id in ("scripted", "stranger"):
+            client, upstream = self.session(0)
+            for api, body in (("SaslHandshake", {"mechanism": "PLAIN"}), ("SaslAuthenticate", {})):
+                client.send(api, 1, body)
+                upstream.answer(upstream.request())
+                client.response(api, 1)
+            client.send("Produce", 8, produce(batch()))
+            question = upstream.request()
+            self.assertEqual("Metadata", question.api)
+            upstream.answer(question, {"cluster_id": cluster_id})
+            if cluster_id == "scripted":
+                upstream.answer(upstream.request())
+                self.assertEqual(4, client.response("Produce", 8)[0])
+            else:
+                self.assertEqual((b"", b""), (upstream.read_to_end(), client.read_to_end()))
+        wait_for_log(self.proxy, CONFLICT)
 
 
 class MissingPorts(Case):
