@@ -6,6 +6,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/base/recent.hpp"
+#include "proxy/clusters/wire/transport.hpp"
 #include "proxy/net/connect.hpp"
 #include "proxy/net/run.hpp"
 #include "proxy/net/tls.hpp"
@@ -113,6 +114,24 @@ Result<ClusterMap::Nodes> ask(rd_kafka_t* client, std::chrono::milliseconds time
   return nodes;
 }
 
+Async<> await_metadata(kafka::Client& client, const ClusterMap& map) {
+  const auto pending = client.refresh_metadata();
+  while (!pending.is_done() && !map.is_stopped() && !map.pin().is_set())
+    co_await client.scheduler().sleep(std::chrono::milliseconds(10));
+}
+
+// librdkafka would pin whichever bootstrap server it tries first, whereas the other client compares them.
+void pin_by_all_servers(const config::Destination& destination, const ClusterMap& map) {
+  if (map.pin().is_set() || destination.bootstrap_servers.size() < 2) return;
+  try {
+    EventLoop loop;
+    kafka::WireClient client(loop, destination, "destination");
+    loop.run(await_metadata(client, map));
+  } catch (const std::runtime_error& error) {
+    log::debug("the bootstrap servers were not compared", {{"reason", error.what()}});
+  }
+}
+
 bool is_advertised(const config::Source& source, std::int32_t node_id) {
   const auto& nodes = source.nodes;
   if (!nodes.map.empty()) return nodes.map.contains(node_id);
@@ -158,6 +177,7 @@ Result<ClusterMap::Nodes> ClusterWatcher::ask_patiently(KafkaClient& client) con
   constexpr std::chrono::seconds timeout{1};
   constexpr int attempts = 10;
   if (!client) {
+    pin_by_all_servers(destination_, map_);
     auto made = make_client(RD_KAFKA_PRODUCER, destination_);
     if (!made) return made.error();
     client = std::move(*made);

@@ -26,9 +26,39 @@ std::shared_ptr<ClusterPin> ClusterPin::of(const std::string& server_list) {
   return pin;
 }
 
+bool ClusterPin::is_set() const {
+  const std::lock_guard lock(mutex_);
+  return !cluster_id_.empty();
+}
+
+Result<> ClusterPin::agree_on(const std::map<std::string, std::string>& ids, std::set<std::string> silent) {
+  const std::lock_guard lock(mutex_);
+  if (!cluster_id_.empty() || ids.empty()) return {};
+  const auto& [first_address, first_id] = *ids.begin();
+  for (const auto& [address, id] : ids) {
+    if (id == first_id) continue;
+    auto message = log::printable(fmt::format(
+        "the bootstrap servers lead to two clusters: {} to {}, and {} to {}. Correct or remove the wrong address",
+        first_address, first_id, address, id));
+    conflicts_[address] = {message, Clock::now() + conflict_lifetime};
+    return Failure{std::move(message)};
+  }
+  cluster_id_ = first_id;
+  conflicts_.clear();
+  silent_ = std::move(silent);
+  silent_until_ = Clock::now() + std::chrono::seconds(10);
+  return {};
+}
+
+bool ClusterPin::was_silent(const std::string& address) const {
+  const std::lock_guard lock(mutex_);
+  return Clock::now() < silent_until_ && silent_.contains(address);
+}
+
 Result<> ClusterPin::accept(const std::string& address, const std::string& cluster_id, Clock::time_point now) {
   const std::lock_guard lock(mutex_);
   std::erase_if(conflicts_, [&](const auto& entry) { return entry.second.expires_at <= now; });
+  if (cluster_id_.empty() && !conflicts_.empty()) return Failure{conflicts_.begin()->second.message};  // see agree_on()
   const bool is_logged = conflicts_.erase(address) > 0;
   if (cluster_id_.empty()) cluster_id_ = cluster_id;
   if (cluster_id == cluster_id_) return {};

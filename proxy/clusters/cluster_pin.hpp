@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,12 @@ class ClusterPin {
   static std::shared_ptr<ClusterPin> of(const std::vector<config::HostPort>& bootstrap_servers);
   static std::shared_ptr<ClusterPin> of(const std::string& server_list);
 
+  bool is_set() const;
+  // Pins the id that the bootstrap servers have reported, by address, unless they differ. The `silent` ones have not
+  // responded in time, and the other clients of this start need not wait for them again.
+  Result<> agree_on(const std::map<std::string, std::string>& ids, std::set<std::string> silent);
+  bool was_silent(const std::string& address) const;
+
   // Judges the id that the broker at `address` has reported. The first one is pinned, and a new conflict is logged.
   Result<> accept(const std::string& address, const std::string& cluster_id, Clock::time_point now = Clock::now());
 
@@ -41,6 +48,8 @@ class ClusterPin {
   mutable std::mutex mutex_;
   std::string cluster_id_;
   std::map<std::string, Conflict> conflicts_;  // by address
+  std::set<std::string> silent_;
+  Clock::time_point silent_until_;
 };
 
 // As in bootstrap.servers.

@@ -171,6 +171,10 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
     auto& generation = begun.generation.emplace_back(std::move(config), std::move(store), users_);
     users_->propose(generation.config);
     auto started = generation.server.prepare(std::move(listeners), &generations_.back().server);
+    const bool is_new_destination =
+        this->config().sources.empty() ||
+        this->config().destination.bootstrap_servers != generation.config.destination.bootstrap_servers;
+    if (started && is_new_destination) started = check_proxy_start(generation.config, is_cancelled);
     if (started) started = generation.server.load_state(is_cancelled);
     // A changed one begins before the old one ends, which hands its partitions over.
     begun.copies =

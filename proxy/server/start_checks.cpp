@@ -32,24 +32,19 @@ class ProxyStartCheck {
  private:
   Async<Result<>> unless(const std::function<bool()>& is_cancelled, Async<Result<>> task) {
     while (!task.is_done()) {
-      if (config_.state && is_cancelled())
-        co_return failure(
-            "the state topic was not loaded by then: do the brokers of `destination.bootstrap_servers` answer?");
+      if ((config_.state || !reason_.empty()) && is_cancelled())
+        co_return failure("{}: {}",
+                          config_.state ? "the state topic was not loaded by then" : "the destination cannot be used",
+                          reason_.empty() ? "do the brokers of `destination.bootstrap_servers` answer?" : reason_);
       co_await loop_.sleep(20ms);
     }
     co_return task.result();
   }
 
   Async<Result<>> check() {
-    if (config_.state) {
-      auto obstacle = co_await await_destination();
-      if (!obstacle.empty()) co_return Failure{std::move(obstacle)};
-    } else {
-      // Nothing else waits for the destination, which after a failover may be gone for good.
-      const bool has_responded = co_await finishes_within(loop_, 2s, destination_.refresh_metadata());
-      if (!has_responded) co_return Result<>();
-    }
-    if (has_served()) co_return Result<>();
+    const auto reached = co_await await_destination();
+    if (!reached) co_return reached;
+    if (destination_.metadata().brokers.empty() || has_served()) co_return Result<>();
     preflight::ProxyReport report;
     const auto limit = leaves_a_topic() ? 20s : 1s;
     co_await finishes_within(loop_, limit, check_listeners(report));
@@ -57,19 +52,32 @@ class ProxyStartCheck {
     co_return Result<>();
   }
 
-  // Returns why a first start cannot work, or empty.
-  Async<std::string> await_destination() {
-    for (std::string last_reason;;) {
+  // Fails if a first start cannot work.
+  Async<Result<>> reach_destination() {
+    // Without a state topic nothing waits for the destination, which after a failover may be gone for good.
+    if (!config_.state) {
+      co_await finishes_within(loop_, 2s, destination_.refresh_metadata());
+      co_return Result<>();
+    }
+    co_await destination_.refresh_metadata();
+    auto obstacle = co_await preflight::find_unusable_cluster(destination_);
+    if (obstacle.empty()) co_return Result<>();
+    if (has_served()) throw kafka::Error(kafka::Code::no_response, obstacle);
+    co_return Failure{std::move(obstacle)};
+  }
+
+  Async<Result<>> await_destination() {
+    for (;;) {
       try {
-        co_await destination_.refresh_metadata();
-        auto obstacle = co_await preflight::find_unusable_cluster(destination_);
-        if (!obstacle.empty() && has_served()) throw kafka::Error(kafka::Code::no_response, obstacle);
-        co_return obstacle;
+        co_return co_await reach_destination();
       } catch (const kafka::Error& error) {
-        if (error.code() != kafka::Code::no_response && error.code() != kafka::Code::wrong_cluster) throw;
-        if (std::exchange(last_reason, error.what()) != error.what())
-          log::warn("the state topic is not available yet, and no producer ID is mapped until it is",
-                    {{"topic", config_.state->topic}, {"reason", last_reason}});
+        const bool is_awaited = (error.code() == kafka::Code::no_response && config_.state) ||
+                                (error.code() == kafka::Code::wrong_cluster && !config_.switching);
+        if (!is_awaited) throw;
+        if (std::exchange(reason_, error.what()) != error.what())
+          log::warn(config_.state ? "the state topic is not available yet, and no producer ID is mapped until it is"
+                                  : "waiting for the destination",
+                    {{"reason", reason_}});
       }
       co_await loop_.sleep(500ms);
     }
@@ -94,6 +102,7 @@ class ProxyStartCheck {
   EventLoop loop_;
   kafka::WireClient destination_;
   LoginTests login_tests_{loop_};
+  std::string reason_;  // for which it waits
 };
 
 }  // namespace

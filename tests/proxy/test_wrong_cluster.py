@@ -72,6 +72,21 @@ class AnotherCluster(Case):
         self.proxy.replace_config()
         self.wait_until_forwarded()
 
+    def test_neither_a_reload_nor_a_start_chooses_between_bootstrap_servers_of_two_clusters(self):
+        stranger = self.enterContext(ScriptedBroker(cluster_id="stranger"))
+        self.proxy.bootstrap.insert(0, stranger.address)
+        self.proxy.replace_config()
+        wait_for_log(self.proxy, "lead to two clusters", f"{stranger.address} to stranger")
+        self.session()
+        self.proxy.kill()
+        self.proxy.launch()
+        wait_for_log(self.proxy, "lead to two clusters")
+        self.wait_for_readyz("lead to two clusters")
+        stranger.close()
+        self.wait_for_readyz("ok\n")
+        self.session()
+        self.assertEqual(0, stranger.dialled)
+
     def test_one_such_broker_of_two_leaves_the_other_in_service(self):
         stranger = self.enterContext(ScriptedBroker(1, cluster_id="stranger"))
         self.broker.nodes = self.broker.nodes | stranger.nodes

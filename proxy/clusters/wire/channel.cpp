@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "mapping/cluster_id.hpp"
+#include "proxy/clusters/first_contact.hpp"
 #include "proxy/clusters/wire/api.hpp"
 
 namespace proxy::kafka {
@@ -81,7 +82,14 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     const bool may_be_listener = expectation->target != Target::brokers;
     // The proxy takes a connection with the program's usual client id for a loop, and closes it.
     if (may_be_listener) options.client_id = "mirrorpid-merge";
-    auto opened = co_await BrokerConnection::open(std::move(address), std::move(options));
+    const auto& servers = expectation->bootstrap_servers;
+    const bool is_first = cluster_id.empty() && std::ranges::count(servers, address) > 0;
+    auto opening = is_first ? open_bootstrap(address, options, servers, expectation->pin)
+                            : BrokerConnection::open(address, options);
+    auto opened = co_await std::move(opening);
+    if (!opened && is_first && !expectation->pin->is_set())
+      if (const auto conflict = expectation->pin->problem(); !conflict.empty())
+        throw Error(Code::wrong_cluster, conflict);
     check(opened);
     if (may_be_listener) {
       const auto source = co_await (*opened)->ask_listener_source();

@@ -14,6 +14,7 @@ struct Expectation {
   Target target = Target::brokers;
   const std::string* listener_of = nullptr;
   std::shared_ptr<ClusterPin> pin = nullptr;
+  std::vector<config::HostPort> bootstrap_servers = {};  // of the pin
 };
 
 struct Endpoint {

@@ -1,0 +1,14 @@
+#pragma once
+#include "proxy/clusters/broker_connection.hpp"
+#include "proxy/clusters/cluster_pin.hpp"
+
+namespace proxy {
+
+// BrokerConnection::open() for `address`, which is one of `servers`. While no cluster is pinned, it also asks all the
+// others, and pins one only if those that respond agree. Otherwise one outdated name would decide for the whole list.
+asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> open_bootstrap(config::HostPort address,
+                                                                          ClientOptions options,
+                                                                          std::vector<config::HostPort> servers,
+                                                                          std::shared_ptr<ClusterPin> pin);
+
+}  // namespace proxy
