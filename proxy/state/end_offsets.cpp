@@ -7,7 +7,6 @@
 namespace proxy {
 namespace {
 
-constexpr int timeout_ms = 1000;
 constexpr std::chrono::milliseconds pause{100};  // before asking again
 constexpr std::chrono::seconds doubt_pause{1};
 constexpr int doubts_max = 4;
@@ -55,7 +54,7 @@ bool EndOffsets::is_topic_gone() {
 bool EndOffsets::is_unknown_now() {
   const KafkaTopic topic(rd_kafka_topic_new(client_.get(), topic_.c_str(), nullptr));
   const rd_kafka_metadata_t* metadata = nullptr;
-  if (rd_kafka_metadata(client_.get(), 0, topic.get(), &metadata, timeout_ms) != RD_KAFKA_RESP_ERR_NO_ERROR)
+  if (rd_kafka_metadata(client_.get(), 0, topic.get(), &metadata, timeout_ms_) != RD_KAFKA_RESP_ERR_NO_ERROR)
     return false;
   const auto error = metadata->topic_cnt == 1 ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_NO_ERROR;
   rd_kafka_metadata_destroy(metadata);
@@ -74,7 +73,12 @@ void EndOffsets::look_for_topic(std::unique_lock<std::mutex>& lock) {
 void EndOffsets::learn_leaders() {
   const KafkaTopic topic(rd_kafka_topic_new(client_.get(), topic_.c_str(), nullptr));
   const rd_kafka_metadata_t* metadata = nullptr;
-  if (rd_kafka_metadata(client_.get(), 0, topic.get(), &metadata, timeout_ms) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  const auto began_at = std::chrono::steady_clock::now();
+  if (rd_kafka_metadata(client_.get(), 0, topic.get(), &metadata, timeout_ms_) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  // A query for offsets can take several round trips.
+  const auto round_trip =
+      static_cast<int>((std::chrono::steady_clock::now() - began_at) / std::chrono::milliseconds(1));
+  timeout_ms_ = std::clamp(4 * round_trip, timeout_ms_min, 4 * timeout_ms_min);
   leaders_.clear();
   for (const auto& one : std::span(metadata->topics, static_cast<std::size_t>(metadata->topic_cnt)))
     for (const auto& partition : std::span(one.partitions, static_cast<std::size_t>(one.partition_cnt)))
@@ -109,7 +113,7 @@ bool EndOffsets::ask_now(std::vector<Answer>& group) {
         rd_kafka_topic_partition_list_new(static_cast<int>(group.size())));
     for (const auto& answer : group)
       rd_kafka_topic_partition_list_add(list.get(), topic_.c_str(), answer.partition)->offset = which;
-    if (rd_kafka_offsets_for_times(client_.get(), list.get(), timeout_ms) != RD_KAFKA_RESP_ERR_NO_ERROR) return false;
+    if (rd_kafka_offsets_for_times(client_.get(), list.get(), timeout_ms_) != RD_KAFKA_RESP_ERR_NO_ERROR) return false;
     return std::ranges::all_of(group, [&](Answer& answer) {
       const auto* found = rd_kafka_topic_partition_list_find(list.get(), topic_.c_str(), answer.partition);
       answer.*offset = found->offset;

@@ -46,6 +46,9 @@ class EndOffsets {
   bool ask_now(std::vector<Answer>& group);
   void run();
 
+  static constexpr int timeout_ms_min = 1000;
+
+  int timeout_ms_ = timeout_ms_min;  // only the thread uses it
   KafkaClient client_;
   std::string topic_;
   Wake& wake_;

@@ -72,7 +72,8 @@ Attempt StateTopicSetup::fetch_metadata(Metadata& metadata, const std::atomic<bo
   for (int i = 0; i < metadata_attempts && error != RD_KAFKA_RESP_ERR_NO_ERROR; ++i) {
     if (is_stopping) return {Attempt::Kind::again, "stopped"};
     const rd_kafka_metadata_t* found = nullptr;
-    error = rd_kafka_metadata(client_.get(), 0, topic.get(), &found, static_cast<int>(slice.count()));
+    const auto timeout = i < 4 || !login_failure_.empty() ? slice : 3 * slice;  // a round trip can outlast one slice
+    error = rd_kafka_metadata(client_.get(), 0, topic.get(), &found, static_cast<int>(timeout.count()));
     metadata.reset(found);
     rd_kafka_poll(client_.get(), 0);
   }

@@ -38,7 +38,8 @@ std::string Advice::about(const Location& location) const {
     case Obstacle::none: break;
     case Obstacle::upgrading:
       return fmt::format(
-          "only some of the destination's brokers say that they reserve '{}': finish their upgrade or rollback",
+          "only some of the destination's brokers say that they reserve '{}': finish their upgrade or rollback, and "
+          "start those that are down",
           usual_name);
     case Obstacle::restoring:
       return fmt::format("the restore of the state topic '{}' has not finished: if it no longer runs, repeat {}",

@@ -32,14 +32,23 @@ Async<> require_permissions(kafka::Client& client, std::string target, bool is_m
   if (is_denied) throw std::runtime_error("the restore is not authorized: " + client.cluster().grant_advice(grant));
 }
 
-Async<std::int16_t> create_locked(kafka::Client& client, const std::string& name, const Snapshot& backup,
-                                  const config::StateTopic& config) {
-  const auto brokers = static_cast<int>(client.metadata().brokers.size());
-  const auto replicas = config.replication_factor.value_or(std::min(brokers, replicas_wanted));
-  auto configs = lock_settings(restoring_retention);
-  configs.merge(settings(backup.expiration, replicas));
-  return client.create_topic(name, {static_cast<std::int32_t>(backup.partitions.size()), replicas}, configs,
-                             kafka::AdminMode::apply);
+// The controller decides how many replicas there can be, because KRaft also places them on brokers that are down.
+Async<> create_locked(kafka::Client& client, const std::string& name, const Snapshot& backup,
+                      const config::StateTopic& config) {
+  kafka::TopicShape shape{static_cast<std::int32_t>(backup.partitions.size()),
+                          config.replication_factor.value_or(replicas_wanted)};
+  for (;; --shape.replication_factor) {
+    auto configs = lock_settings(restoring_retention);
+    configs.merge(settings(backup.expiration, shape.replication_factor));
+    try {
+      co_await client.create_topic(name, shape, configs, kafka::AdminMode::apply);
+      co_return;
+    } catch (const kafka::Error& error) {
+      if (error.code() != kafka::Code::invalid_replication_factor || config.replication_factor ||
+          shape.replication_factor == 1)
+        throw;
+    }
+  }
 }
 
 Async<> append(kafka::Client& client, const kafka::TopicPartition& partition, const mapping::Bytes& batch,

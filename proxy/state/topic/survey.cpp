@@ -65,6 +65,15 @@ kafka::TopicMetadata topic_in(const kafka::Metadata& metadata, const std::string
   return found == metadata.topics.end() ? kafka::TopicMetadata{kafka::Code::unknown_topic_or_partition} : found->second;
 }
 
+// A replica that is down counts, because it may return without the upgrade.
+std::size_t count_brokers(const kafka::Metadata& metadata) {
+  std::set<std::int32_t> nodes;
+  for (const auto& broker : metadata.brokers) nodes.insert(broker.first);
+  const auto usual = topic_in(metadata, usual_name);
+  for (const auto& replicas : usual.replicas) nodes.insert(replicas.begin(), replicas.end());
+  return nodes.size();
+}
+
 std::size_t count_reserving(const Answers& answers) {
   return static_cast<std::size_t>(std::ranges::count_if(
       answers, [](const auto& answer) { return topic_in(answer.second, usual_name).is_internal; }));
@@ -127,7 +136,7 @@ Async<std::optional<kafka::TopicMetadata>> find_topic(kafka::Client& client, std
 Async<Location> locate(kafka::Client& client, std::string configured) {
   // Brokers log a denied request for a named topic, so the fallback is named only where it can matter.
   co_await client.refresh_metadata();
-  const auto brokers = client.metadata().brokers.size();
+  const auto brokers = count_brokers(client.metadata());
   const bool has_fallback = topic_in(client.metadata(), fallback_name).partitions() > 0;
   std::set<std::string> names;
   names.insert(configured);
