@@ -23,6 +23,21 @@ Async<bool> has_commits(kafka::Client& source, kafka::Group group) {
   }
 }
 
+// Throws if there is no coordinator. That is checked only once the lookup stalls, because brokers log a denied request.
+Async<bool> has_run_before(kafka::Client& source, std::string group) {
+  auto& scheduler = source.scheduler();
+  auto committed = has_commits(source, {group});
+  for (const auto deadline = scheduler.now() + std::chrono::seconds(3);
+       !committed.is_done() && scheduler.now() < deadline;)
+    co_await scheduler.sleep(std::chrono::milliseconds(5));
+  if (!committed.is_done()) {
+    Report report;
+    const bool has_coordinator = co_await check_coordinator(source, group, report);
+    if (!has_coordinator) throw RetriableError(text_of(report));
+  }
+  co_return co_await committed;
+}
+
 // Returns at the first response, so that a broker that hangs delays no start.
 Async<bool> has_usable_broker(kafka::Client& client) {
   std::list<Async<kafka::Features>> probes;
@@ -67,11 +82,7 @@ Async<std::string> find_unusable_cluster(kafka::Client& client) {
 
 Async<> check_first_start(const config::Copy& config, std::string group, kafka::Client& source,
                           kafka::Client& destination, CheckCopy check) {
-  auto committed = has_commits(source, {group});
-  Report report;
-  const bool has_coordinator = co_await check_coordinator(source, group, report);
-  if (!has_coordinator) throw RetriableError(text_of(report));
-  const bool has_run = co_await committed;
+  const bool has_run = co_await has_run_before(source, group);
 
   const std::array clients{&source, &destination};
   for (auto* client : clients) {
