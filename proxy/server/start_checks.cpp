@@ -73,7 +73,7 @@ class ProxyStartCheck {
       } catch (const kafka::Error& error) {
         const bool is_awaited = (error.code() == kafka::Code::no_response && config_.state) ||
                                 (error.code() == kafka::Code::wrong_cluster && !config_.switching);
-        if (!is_awaited) throw;
+        if (!is_awaited || error.cause() == FailureCause::tls) throw;
         if (std::exchange(reason_, error.what()) != error.what())
           log::warn(config_.state ? "the state topic is not available yet, and no producer ID is mapped until it is"
                                   : "waiting for the destination",
@@ -117,7 +117,8 @@ Result<> check_proxy_start(const config::Config& config, const std::function<boo
   try {
     return ProxyStartCheck(config).run(is_cancelled);
   } catch (const kafka::Error& error) {
-    // The proxy connects through librdkafka, which supports more settings and brokers, and reports a refused login.
+    // The proxy connects through librdkafka, which supports more settings and brokers, and reports a refused login or
+    // handshake.
     log::debug("the destination was not checked", {{"reason", error.what()}});
     return {};
   }

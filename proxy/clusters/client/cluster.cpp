@@ -133,8 +133,10 @@ Async<Nothing> Cluster::send_refresh() {
   const bool may_be_protocol =
       metadata_.brokers.empty() &&
       (cause == FailureCause::closed || cause == FailureCause::tls || cause == FailureCause::not_kafka);
-  throw Error(last.code(), fmt::format("cannot fetch {} metadata: {}{}", role_, last.what(),
-                                       may_be_protocol ? " (check security.protocol and the port)" : ""));
+  throw Error(last.code(),
+              fmt::format("cannot fetch {} metadata: {}{}", role_, last.what(),
+                          may_be_protocol ? " (check security.protocol and the port)" : ""),
+              cause);
 }
 
 void Cluster::avoid_as_controller(std::int32_t node) {
