@@ -202,15 +202,16 @@ inline StreamStatus MessageWalk::read_entry(Bytes rest) {
   if (records_left_ >= sizeof(codec::RecordsEntryHead)) {
     if (rest.size() < sizeof(codec::RecordsEntryHead)) return StreamStatus::more;
     const auto& entry = codec::overlay<codec::RecordsEntryHead>(rest);
-    const bool is_well_formed = entry.is_well_formed();
+    const bool is_batch = entry.magic == 2 && entry.size() >= std::int64_t{sizeof(codec::RecordBatchHeader)};
+    const bool is_well_formed = is_batch || entry.is_well_formed();  // saves nearly every entry a call
     if (!is_well_formed && direction_ == Direction::request)
       return fail(fmt::format("{}: magic {}, length {}, topic {}, partition {}",
                               make_error_code(codec::Error::bad_record_batch).message(), entry.magic.value(),
                               entry.length.value(), place_.topic(), place_.key.partition));
     if (is_well_formed && static_cast<std::uint64_t>(entry.size()) <= records_left_) {
       size = static_cast<std::uint64_t>(entry.size());
-      if (entry.magic != 2) {
-        for (const auto& visitor : visitors_) visitor.rewriter->on_old_format(place_);
+      if (!is_batch) {
+        for (auto* rewriter : visitors_.of_batches()) rewriter->on_old_format(place_);
       } else if (rest.size() < sizeof(codec::RecordBatchHeader)) {
         return StreamStatus::more;
       } else if (!visit(codec::overlay<codec::RecordBatchHeader>(rest))) {
@@ -226,8 +227,8 @@ inline bool MessageWalk::visit(codec::RecordBatchHeader& batch) {
   // A copied batch has its offset at the source, and brokers accept only 0. This must come before the rewriters,
   // because they refuse a batch by giving it another offset.
   if (direction_ == Direction::request) batch.base_offset = 0;
-  for (const auto& [rewriter, roles] : visitors_) {
-    if (!roles.contain(codec::Role::records) || rewriter->on_batch(batch, place_)) continue;
+  for (auto* rewriter : visitors_.of_batches()) {
+    if (rewriter->on_batch(batch, place_)) continue;
     fail(rewriter->problem());
     return false;
   }

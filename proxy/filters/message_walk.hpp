@@ -39,15 +39,18 @@ class Visitors {
     if (roles.empty()) return;
     all_.at(count_++) = {&rewriter, roles};
     roles_ = roles_ | roles;
+    if (roles.contain(codec::Role::records)) of_batches_.at(batch_count_++) = &rewriter;
   }
 
   codec::Roles roles() const { return roles_; }
   const Visitor* begin() const { return all_.data(); }
   const Visitor* end() const { return all_.data() + count_; }
+  std::span<Rewriter* const> of_batches() const { return {of_batches_.data(), batch_count_}; }
 
  private:
   std::array<Visitor, 4> all_{};
-  std::size_t count_ = 0;
+  std::array<Rewriter*, 4> of_batches_{};  // those with Role::records
+  std::size_t count_ = 0, batch_count_ = 0;
   codec::Roles roles_;
 };
 
