@@ -33,7 +33,8 @@ class CopiedBatches:
     def fill(self, topic):
         for sequence in range(0, 20, 5):
             records = source_topics.records(5, f"{topic} {sequence}")
-            source_topics.produce(self.cluster, topic, records, producer_id=777, producer_epoch=0, base_sequence=sequence)
+            producer = {"producer_id": 777, "producer_epoch": 0, "base_sequence": sequence}
+            source_topics.produce(self.cluster, topic, records, **producer)
         return self.batches(topic)
 
     def batches(self, topic):
