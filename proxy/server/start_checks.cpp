@@ -77,7 +77,7 @@ class ProxyStartCheck {
         if (std::exchange(reason_, error.what()) != error.what())
           log::warn(config_.state ? "the state topic is not available yet, and no producer ID is mapped until it is"
                                   : "waiting for the destination",
-                    {{"reason", reason_}});
+                    {{"topic", config_.state ? config_.state->topic : ""}, {"reason", reason_}});
       }
       co_await loop_.sleep(500ms);
     }

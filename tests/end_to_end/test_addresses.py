@@ -80,7 +80,7 @@ class FirstStart(Case):
         service = Service(hub.relayed, [merge], "late-state", [Source("eu", source.cluster_id, first_node_id=100)])
         service.launch(fresh_ports=True)
         self.addCleanup(service.close)
-        peers.wait_for_log(service, "not available yet")
+        peers.wait_for_log(service, "not available yet", "topic=late-state")
         hub.relays[1].target = address
         service.wait_for(lambda: hub.end_offset("late", 0) == 10 and service.status()["destination_nodes"], "the copy")
         self.assertFalse(service.status()["ready"])
