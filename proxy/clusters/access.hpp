@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/broker_connection.hpp"
 #include "proxy/clusters/login.hpp"

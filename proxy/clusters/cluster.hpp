@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/source.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"

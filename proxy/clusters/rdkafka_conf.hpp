@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "proxy/base/result.hpp"
 
 // librdkafka's things with owners, and the configuration of the program's own connections.

@@ -1,6 +1,6 @@
 #pragma once
-#include "config/config.hpp"
 #include "config/topic_template.hpp"
+#include "config/types/merge.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/context.hpp"

@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/merge.hpp"
 #include "proxy/copy/model/job.hpp"
 #include "proxy/merge/id_mapper.hpp"
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "codec/batch_writer.hpp"
 #include "codec/record_reader.hpp"
+#include "config/types/merge.hpp"
 #include "proxy/copy/reading/committed_filter.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/reading/write.hpp"

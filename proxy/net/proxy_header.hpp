@@ -5,7 +5,7 @@
 #include <span>
 #include <string>
 
-#include "config/config.hpp"
+#include "config/types/source.hpp"
 
 namespace proxy {
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "config/config.hpp"
+#include "config/types/source.hpp"
 #include "proxy/base/result.hpp"
 
 namespace proxy {

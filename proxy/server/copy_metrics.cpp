@@ -6,6 +6,7 @@
 #include <cmath>
 #include <ranges>
 
+#include "config/types/merge.hpp"
 #include "proxy/copy/model/finding_json.hpp"
 #include "proxy/mirror/instance/instance_view.hpp"
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "config/config.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/copy/preflight/first_start.hpp"
 

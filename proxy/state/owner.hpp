@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
+#include "config/types/state_topic.hpp"
 #include "mapping/state/state.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/state/configs.hpp"

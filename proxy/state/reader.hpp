@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "mapping/state/records.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "proxy/clusters/wake.hpp"

@@ -2,7 +2,7 @@
 #include <string>
 #include <thread>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 
 namespace proxy {
 

@@ -5,7 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
+#include "config/types/state_topic.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "proxy/state/topic/advice.hpp"
 

@@ -12,7 +12,8 @@
 #include <thread>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
+#include "config/types/state_topic.hpp"
 #include "mapping/state/state.hpp"
 #include "proxy/base/result.hpp"
 #include "proxy/clusters/wake.hpp"

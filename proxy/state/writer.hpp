@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
+#include "config/types/state_topic.hpp"
 #include "mapping/state/state.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "proxy/clusters/wake.hpp"

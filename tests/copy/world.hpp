@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/merge.hpp"
 #include "proxy/copy/records/topic_record.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/cutover/report.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 #include "codec/records.hpp"
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "tests/memory/batch.hpp"
 #include "tests/memory/network.hpp"
 #include "tests/memory/options.hpp"

@@ -5,6 +5,7 @@
 #include <memory>
 #include <thread>
 
+#include "config/types/mirror.hpp"
 #include "proxy/demo/mock_cluster.hpp"
 #include "tests/support/catch.hpp"
 

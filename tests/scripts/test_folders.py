@@ -12,6 +12,7 @@ ROOMS = {  # a room includes itself and those behind it
     "proxy": ("commands", "demo", "server", "switching", "mirror", "merge", "copy", "session", "logins", "filters",
               "state", "clusters", "identity", "net", "base"),
     "mapping": ("state",),
+    "config": ("types",),
     "proxy/mirror": ("trial", "cutover", "preflight", "assessment", "instance", "access", "sync", "verify",
                      "lifecycle", "replication", "model"),
     "proxy/merge": ("inspect",),

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "proxy/clusters/login.hpp"
 #include "proxy/net/tls.hpp"
 

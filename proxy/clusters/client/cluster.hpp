@@ -1,5 +1,5 @@
 #pragma once
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "proxy/base/coalesced.hpp"
 #include "proxy/clusters/client/broker.hpp"
 #include "proxy/clusters/client/grant.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "config/config.hpp"
+#include "config/types/copy.hpp"
 #include "mapping/producer_id.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/base/scheduler.hpp"

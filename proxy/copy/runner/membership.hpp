@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/copy.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "proxy/copy/model/lease.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "config/config.hpp"
+#include "config/types/copy.hpp"
 #include "proxy/copy/topics/adjustments.hpp"
 
 // Creates and alters topics at a destination that may refuse or ignore settings. The wording of a refusal differs

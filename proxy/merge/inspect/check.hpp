@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/merge.hpp"
 #include "proxy/copy/preflight/checks.hpp"
 
 namespace proxy::preflight {

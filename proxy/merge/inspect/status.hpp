@@ -1,5 +1,5 @@
 #pragma once
-#include "config/config.hpp"
+#include "config/types/merge.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/finding.hpp"
 

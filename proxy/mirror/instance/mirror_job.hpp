@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/mirror.hpp"
 #include "proxy/copy/model/job.hpp"
 
 namespace proxy {

@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/mirror.hpp"
 #include "proxy/copy/model/selection.hpp"
 
 namespace proxy {

@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-#include "config/config.hpp"
+#include "config/types/copy.hpp"
 #include "proxy/copy/reading/context.hpp"
 
 // The remedies that name commands, flags or keys. A file with `switch` has other ones: its instances run the mirror,

@@ -4,6 +4,7 @@
 
 #include <variant>
 
+#include "config/config.hpp"
 #include "config/patterns.hpp"
 #include "proxy/clusters/client/security_types.hpp"
 #include "proxy/copy/model/errors.hpp"

@@ -3,6 +3,10 @@
 #include "proxy/mirror/model/mirror_selection.hpp"
 #include "proxy/mirror/preflight/estimate.hpp"
 
+namespace config {
+struct Config;
+}
+
 // Finds out what would keep a mirror or the proxy from working, without changing either cluster. A check that fails is
 // reported, and those that do not depend on it still run.
 namespace proxy::preflight {

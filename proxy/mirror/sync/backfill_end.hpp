@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/mirror.hpp"
 #include "proxy/mirror/lifecycle/topic_records.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/mirror.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/reading/context.hpp"
 

@@ -1,7 +1,8 @@
 #pragma once
 #include <string>
 
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
+#include "config/types/state_topic.hpp"
 #include "proxy/state/topic/location.hpp"
 
 namespace proxy::state_topic {

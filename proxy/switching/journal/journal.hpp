@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "config/config.hpp"
+#include "config/types/mirror.hpp"
 #include "proxy/base/coalesced.hpp"
 #include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/switching/journal/ownership.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "config/config.hpp"
+#include "config/types/cluster.hpp"
 #include "proxy/clusters/client/client.hpp"
 
 namespace contract {

@@ -1,0 +1,29 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "config/types/copy.hpp"
+
+namespace config {
+
+// What a merge does with the batches that were merged into its source. `automatic` leaves out those of its destination.
+enum class Chained { automatic, copy, skip };
+
+// Whether a merge sends small batches as they are, with their producers' IDs, or joins their records.
+enum class Batches { keep, join };
+
+// A copy with mapped producer IDs, into topics that have other writers.
+struct Merge final : Copy {
+  std::string into = {};                        // see topic_template.hpp; empty: each topic keeps its name
+  std::optional<std::int32_t> partitions = {};  // partition n goes to n modulo this; unset: to n
+  Chained chained = Chained::automatic;
+  Batches batches = Batches::keep;
+  std::string origin_header = {};            // the name of a header that records get; empty: none
+  std::optional<std::uint32_t> region = {};  // as a source's
+  std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
+
+  const char* kind() const override { return "merge"; }
+};
+
+}  // namespace config

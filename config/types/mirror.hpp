@@ -1,0 +1,31 @@
+#pragma once
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/types/copy.hpp"
+
+namespace config {
+
+// Whether the first copy of a compacted topic fills its holes with padding that the cleaner removes.
+enum class Seeding { automatic, always, never };
+// Whether the first copy of a partition with holes is written to one replica.
+enum class Backfill { automatic, always, never };
+
+// A copy with the same records at the same offsets.
+struct Mirror final : Copy {
+  std::vector<std::string> groups;            // whose offsets go along, as regular expressions; none: no group's
+  std::string topic_prefix;                   // of the names at the destination
+  std::optional<bool> follow_log_start = {};  // unset: on, except for adopted copies
+  std::optional<std::chrono::milliseconds> log_start_delay = {};  // up to 30 days; unset: as last given, or 0
+  Seeding seeding = Seeding::automatic;
+  Backfill backfill = Backfill::automatic;
+  bool holds_offsets = true;  // whether a group's offset waits for all that was written before its commit
+  bool acls = false;          // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;        // whether client quotas are synced
+
+  const char* kind() const override { return "mirror"; }
+};
+
+}  // namespace config
