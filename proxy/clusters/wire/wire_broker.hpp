@@ -1,5 +1,5 @@
 #pragma once
-#include <typeindex>
+#include <map>
 
 #include "proxy/clusters/access.hpp"
 #include "proxy/clusters/client/broker.hpp"
@@ -100,17 +100,15 @@ class WireBroker final : public Broker {
     return *slot;
   }
 
-  template <typename Api>
-  Batcher<Api>& batcher(std::size_t queue, std::size_t connection = 0) {
-    auto& slot = batchers_[{typeid(Api), queue}];
-    if (!slot) slot = std::make_shared<Batcher<Api>>(channel(Api::lane, connection));
-    return *static_cast<Batcher<Api>*>(slot.get());
+  RequestQueue& queue_for(const RequestQueue::Rules& rules, std::size_t queue, std::size_t connection = 0) {
+    return queues_.try_emplace({&rules, queue}, channel(rules.lane, connection), rules).first->second;
   }
 
   // Items share a request only within a `queue`, for APIs with a field that applies to the whole request.
   template <typename Api>
   Async<typename Api::Value> submit(typename Api::Key key, typename Api::Item item, int queue = 0) {
-    return batcher<Api>(static_cast<std::size_t>(queue)).submit(std::move(key), std::move(item));
+    return Batcher<Api>::submit(queue_for(Batcher<Api>::rules, static_cast<std::size_t>(queue)), std::move(key),
+                                std::move(item));
   }
 
   // Leases depend on the switch's journal, so its requests have connections of their own and wait for no others.
@@ -118,7 +116,8 @@ class WireBroker final : public Broker {
   Async<typename Api::Value> submit_for(const TopicPartition& partition, typename Api::Item item, int queue = 0) {
     constexpr std::size_t first_own_queue = 100;
     if (partition.topic != switch_journal_name) return submit<Api>(partition, std::move(item), queue);
-    return batcher<Api>(first_own_queue + static_cast<std::size_t>(queue), 1).submit(partition, std::move(item));
+    auto& own = queue_for(Batcher<Api>::rules, first_own_queue + static_cast<std::size_t>(queue), 1);
+    return Batcher<Api>::submit(own, partition, std::move(item));
   }
 
   Async<Fetched> submit_fetch(FetchItem item) {
@@ -146,7 +145,7 @@ class WireBroker final : public Broker {
   const Access& access_;
   FetchBudget& budget_;
   std::map<std::pair<Lane, std::size_t>, std::unique_ptr<Channel>> channels_;
-  std::map<std::pair<std::type_index, std::size_t>, std::shared_ptr<void>> batchers_;
+  std::map<std::pair<const RequestQueue::Rules*, std::size_t>, RequestQueue> queues_;
   std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
   std::size_t pipelined_turn_ = 0;  // the connection of the last pipelined write
   std::size_t run_turn_ = 0;        // and of the last run

@@ -265,12 +265,13 @@ Async<Produced> WireBroker::produce(const TopicPartition& partition, Leader lead
 Async<Produced> WireBroker::produce_run(const TopicPartition& partition, Leader leader, BatchRun batches,
                                         SendGuard guard) {
   auto& turn = run_turn_;
-  for (std::size_t tried = 0; tried < ProduceRun::connections && batcher<ProduceRun>(turn, turn).is_busy(); ++tried)
+  const auto& rules = Batcher<ProduceRun>::rules;
+  for (std::size_t tried = 0; tried < ProduceRun::connections && queue_for(rules, turn, turn).is_busy(); ++tried)
     turn = (turn + 1) % ProduceRun::connections;
   const auto last = batches.back();
   batches.pop_back();
-  return batcher<ProduceRun>(turn, turn)
-      .submit(partition, {{leader.topic_id, last, std::move(guard)}, std::move(batches)});
+  return Batcher<ProduceRun>::submit(queue_for(rules, turn, turn), partition,
+                                     {{leader.topic_id, last, std::move(guard)}, std::move(batches)});
 }
 
 Async<std::optional<std::int64_t>> WireBroker::stored_id(const TopicPartition& partition, Leader leader,
@@ -286,8 +287,10 @@ Async<Nothing> WireBroker::write_markers(const TopicPartition& partition, Marker
 Async<Nothing> WireBroker::write_pipelined(const TopicPartition& partition, Leader leader, PipelinedWrite write,
                                            SendGuard guard) {
   auto& turn = pipelined_turn_;
-  if (!batcher<Pipelined>(turn, turn).has_queue()) turn = (turn + 1) % pipelined_writes_max;
-  return batcher<Pipelined>(turn, turn).submit(partition, {std::move(write), leader.topic_id, std::move(guard)});
+  const auto& rules = Batcher<Pipelined>::rules;
+  if (!queue_for(rules, turn, turn).has_queue()) turn = (turn + 1) % pipelined_writes_max;
+  return Batcher<Pipelined>::submit(queue_for(rules, turn, turn), partition,
+                                    {std::move(write), leader.topic_id, std::move(guard)});
 }
 
 Async<Nothing> WireBroker::delete_records(const TopicPartition& partition, std::int64_t before, SendGuard guard) {
