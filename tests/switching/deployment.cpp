@@ -142,11 +142,11 @@ Outcome Deployment::finish(const SwitchProcess& command) {
 }
 
 switching::State Deployment::latest() {
-  switching::State highest;
+  const switching::State* highest = nullptr;
   for (const auto& instance : instances)
-    if (const auto known = instance ? instance->status().state : std::nullopt; known && known->rank > highest.rank)
-      highest = *known;
-  return highest;
+    if (instance && instance->state() && (highest == nullptr || instance->state()->rank > highest->rank))
+      highest = &*instance->state();
+  return highest != nullptr ? *highest : switching::State();
 }
 
 bool Deployment::reach(switching::Phase phase) {

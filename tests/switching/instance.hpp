@@ -23,6 +23,7 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
   Async<> stop();
   void retire() { instance_.retire(); }
   switching::InstanceStatus status() { return instance_.status(); }
+  const std::optional<switching::State>& state() { return instance_.state(); }
 
   std::array<std::vector<switching::RouteFault>, 2> route_faults;  // by site
   switching::LoginReport logins;

@@ -181,7 +181,7 @@ Async<> Instance::confirm() {
 }
 
 InstanceStatus Instance::status() {
-  InstanceStatus status{.state = journals_.state(),
+  InstanceStatus status{.state = state(),
                         .has_lease = orders_ && scheduler_.uptime() < orders_->lease_end,
                         .problem = !damage_.empty()            ? damage_
                                    : !standby_problem_.empty() ? standby_problem_

@@ -21,6 +21,7 @@ class Instance {
   Instance(const std::vector<Site>& sites, Host& host, ClientUsage& usage, std::string name);
 
   InstanceStatus status();
+  const std::optional<State>& state() { return journals_.state(); }
   // Called when a reload of the configuration has started another Instance in this process. This one then serves only
   // its existing connections, and no longer runs the Caretaker's work.
   void retire();

@@ -40,12 +40,6 @@ kafka::Configs journal_settings() {
   return settings;
 }
 
-// An instance that cannot be understood may still forward, so it has to keep a switch from going on.
-Member member_in(const std::string& key, const std::string& text) {
-  return parse_member(text).value_or(
-      Member{.id = key, .name = key, .problems = {"its heartbeat is damaged or from a later release"}});
-}
-
 Async<> notify_after(Async<> task, Signal& finished) {
   const Finally notify([&] { finished.notify(); });
   co_await task;
@@ -252,6 +246,14 @@ std::optional<std::string> Journal::find(const Blob& blob) const {
   return content;
 }
 
+// An instance that cannot be understood may still forward, so it has to keep a switch from going on.
+const Member& Journal::Heartbeat::member(const std::string& key) const {
+  if (!parsed)
+    parsed = std::make_unique<const Member>(parse_member(text).value_or(
+        Member{.id = key, .name = key, .problems = {"its heartbeat is damaged or from a later release"}}));
+  return *parsed;
+}
+
 Scheduler::Duration Journal::silence_of(const Heartbeat& heartbeat) const {
   return read_at_.value_or(heartbeat.read_at) - heartbeat.read_at;
 }
@@ -259,15 +261,15 @@ Scheduler::Duration Journal::silence_of(const Heartbeat& heartbeat) const {
 std::vector<Member> Journal::members(Scheduler::Duration silence) const {
   std::vector<Member> alive;
   for (const auto& [key, heartbeat] : content_.members)
-    if (silence_of(heartbeat) <= silence) alive.push_back(member_in(key, heartbeat.text));
+    if (silence_of(heartbeat) <= silence) alive.push_back(heartbeat.member(key));
   return alive;
 }
 
 std::vector<Member> Journal::lease_holders() const {
   std::vector<Member> holders;
   for (const auto& [key, heartbeat] : content_.members)
-    if (auto member = member_in(key, heartbeat.text); member.is_instance && silence_of(heartbeat) <= member.lease)
-      holders.push_back(std::move(member));
+    if (const auto& member = heartbeat.member(key); member.is_instance && silence_of(heartbeat) <= member.lease)
+      holders.push_back(member);
   return holders;
 }
 

@@ -81,6 +81,9 @@ class Journal {
   struct Heartbeat {
     std::string text;  // it is parsed when it is needed, because a journal that is not compacted has millions
     Scheduler::Duration read_at;
+    mutable std::unique_ptr<const Member> parsed = nullptr;
+
+    const Member& member(const std::string& key) const;
   };
   struct Chunk {
     std::string bytes;
