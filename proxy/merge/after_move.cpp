@@ -33,7 +33,7 @@ bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover&
   auto& marks = details.marks;
   for (auto& mark : marks) mark.epoch = -1;
   details.offset = std::min(details.offset, cutover);
-  if (marks.back().offset <= cutover) return false;
+  if (newest_mark(marks).offset <= cutover) return false;
   while (marks.size() > 1 && marks.back().offset > cutover) marks.pop_back();
   if (marks.back().offset > cutover) takeover.findings.push_back(unrepaired_truncation(route));
   marks.back().offset = details.offset = std::min(marks.back().offset, cutover);
@@ -159,7 +159,7 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
     co_await search(route, logs, evidence, source_end, takeover);
   }
-  if (cutover > 0 && takeover.details.marks.back().offset <= cutover)
+  if (cutover > 0 && newest_mark(takeover.details.marks).offset <= cutover)
     co_await mark_cutover(logs.destination, cutover, takeover);
   if (was_clean && !has_lost && takeover.recognized == 0) takeover.doubt.clear();
   // A position lags behind what was sent, so it does not show all that a failover has cut off.

@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "proxy/copy/model/invariant.hpp"
+
 namespace proxy {
 namespace {
 
@@ -22,11 +24,22 @@ bool take_number(std::string_view& text, Number& number) {
   return error == std::errc();
 }
 
+bool may_follow(const Mark& earlier, const Mark& later) {
+  return earlier.position <= later.position && earlier.offset <= later.offset;
+}
+
+// For marks from a commit, whose order earlier releases did not check. The later one counts.
+void add_stored_mark(Marks& marks, const Mark& mark) {
+  if (mark.position < 0) return;
+  while (!marks.empty() && !may_follow(marks.back(), mark)) marks.pop_back();
+  add_mark(marks, mark);
+}
+
 // POSITION:OFFSET:EPOCH,...
 Marks parse_marks(std::string_view text) {
   Marks marks;
   for (Mark mark; take_number(text, mark.position) && take_number(text, mark.offset) && take_number(text, mark.epoch);)
-    add_mark(marks, mark);
+    add_stored_mark(marks, mark);
   return marks;
 }
 
@@ -69,6 +82,7 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
 // newest position. So recent marks stay dense, and old ones become sparse.
 void add_mark(Marks& marks, const Mark& mark) {
   constexpr std::size_t marks_max = 10;
+  ensure(marks.empty() || may_follow(marks.back(), mark), "marks ascend");
   marks.push_back(mark);
   if (marks.size() <= marks_max) return;
   const auto age = [&](std::size_t index) {
@@ -78,6 +92,11 @@ void add_mark(Marks& marks, const Mark& mark) {
   for (std::size_t index = 2; index + 1 < marks.size(); ++index)
     if (age(index - 1) / age(index + 1) < age(closest - 1) / age(closest + 1)) closest = index;
   marks.erase(marks.begin() + static_cast<std::ptrdiff_t>(closest));
+}
+
+const Mark& newest_mark(const Marks& marks) {
+  ensure(!marks.empty(), "a partition with a position has a mark");
+  return marks.back();
 }
 
 bool MergeCommit::is_for(const TopicSettings& settings) const {

@@ -19,6 +19,7 @@ using Marks = std::vector<Mark>;
 
 // Keeps a few, which are the further apart the older they are. The oldest stays.
 void add_mark(Marks& marks, const Mark& mark);
+const Mark& newest_mark(const Marks& marks);
 
 // The batches from `position` on were sent again from `offset` on, although an earlier request may still be on its way.
 struct Watch {

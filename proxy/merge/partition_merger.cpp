@@ -5,6 +5,7 @@
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/model/invariant.hpp"
 #include "proxy/copy/reading/checkpoint.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/merge/groups.hpp"
@@ -315,7 +316,7 @@ Async<> PartitionMerger::note_destination_end(LogView destination) {
   const auto began_at = scheduler_.now();
   const auto end = co_await destination.log.list_offset(destination.leader, OffsetSpec::high_watermark);
   writer_.pace().note_round_trip(scheduler_.now() - began_at);
-  if (end < details_.marks.back().offset) throw RetriableError("the destination's log has become shorter");
+  if (end < newest_mark(details_.marks).offset) throw RetriableError("the destination's log has become shorter");
   details_.offset = end;
 }
 
@@ -419,6 +420,9 @@ Async<> PartitionMerger::await_commits() {
 // Retries with the batch at hand, because a listener refuses a producer's first batch until it has stored its salt.
 // After a second it gives up the fetched records, whose memory other partitions need.
 Async<> PartitionMerger::send(std::span<const Write> run, LogView destination) {
+  const auto position = progress_.status().position;
+  ensure(run.front().from >= position, "no record from before the position is sent");
+  ensure(newest_mark(details_.marks).position <= position, "no mark is ahead of the position");
   progress_.sending(run.front());
   const auto& last = run.back();
   for (Scheduler::Duration backoff = 10ms;; backoff *= 2) {
@@ -457,7 +461,7 @@ Async<> PartitionMerger::send(std::span<const Write> run, LogView destination) {
 
 // Throws unless the whole run is stored. The partition then goes on behind the part that is.
 void PartitionMerger::note_stored(std::span<const Write> run, const RunWriter::Stored& stored) {
-  if (stored.end <= details_.marks.back().offset) {
+  if ((stored.length > 0 ? stored.mark.offset : stored.end) <= newest_mark(details_.marks).offset) {
     note_doubt("the destination's topic was recreated or truncated during a write");
     throw RetriableError("the destination's log has become shorter");
   }

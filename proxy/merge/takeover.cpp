@@ -140,6 +140,8 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
     if (choice.outdated && may_have_unnoticed_duplicate(route, *choice.outdated, details.offset))
       takeover.doubt = "a topic was recreated while a request may have been in flight";
   }
+  // Another tool can lower a commit's offset and keep its metadata.
+  std::erase_if(details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
   if (details.marks.empty()) details.marks = {{takeover.position, details.offset}};
 
   if (position && (position->source || position->destination)) {
@@ -155,7 +157,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
 Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks marks) {
   auto end = co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
   // A new leader's high watermark lags.
-  if (end < marks.back().offset) end = co_await log_end_offset(destination);
+  if (end < newest_mark(marks).offset) end = co_await log_end_offset(destination);
   for (auto index = marks.size(); index-- > 0;) {
     const auto& mark = marks[index];
     if (mark.epoch >= 0 && mark.epoch < destination.leader.epoch) {

@@ -1,6 +1,7 @@
 #include "proxy/copy/reading/progress.hpp"
 
 #include "codec/frame.hpp"
+#include "proxy/copy/model/invariant.hpp"
 
 namespace proxy {
 
@@ -95,12 +96,14 @@ void PartitionProgress::measured(const std::optional<HoleRates>& rates) {
 }
 
 void PartitionProgress::advanced(std::int64_t position) {
+  ensure(position >= status_.position, "copying moves a position forward");
   status_.offsets += static_cast<std::uint64_t>(position - status_.position);
   status_.position = position;
   succeeded();
 }
 
 void PartitionProgress::rewound(std::int64_t position) {
+  ensure(position >= 0 && position <= status_.position, "a truncation moves a position back");
   status_.position = position;
 }
 

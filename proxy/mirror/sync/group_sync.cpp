@@ -151,6 +151,7 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
   const auto source = co_await clusters_.source.group_offsets(group);
   const auto now = clusters_.scheduler.timestamp();
   if (barrier_ != nullptr) co_await await_release(source, copied, memory);
+  const auto released = memory.released;
   States states;
   std::set<TopicPartition> unreleased;
   bool has_moved = false;
@@ -160,8 +161,8 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     auto partition = clusters_.at_destination(entry.first);
     if (!clusters_.records.may_change(partition.topic)) continue;
     OffsetState state{entry.second, copy->second.position};
-    if (const auto released = memory.released->find(entry.first); released != memory.released->end()) {
-      state.released = released->second;
+    if (const auto passed = released->find(entry.first); passed != released->end()) {
+      state.released = passed->second;
     } else if (barrier_ != nullptr) {
       // Without any offset, a failover could reset the group to the end.
       state.released = kafka::CommittedOffset{copy->second.settings->initial_offset(partition.partition)};
@@ -191,8 +192,22 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
       state.released.reset();
   }
   co_await consult_journal(group.id, states, memory);
+  ensure_safe(states, copied, *released);
   co_await apply(group, states, memory);
   memory.next_check = clusters_.scheduler.now() + check_interval;
+}
+
+// It reads the barrier's result itself, so that a mistake in preparing `states` shows.
+void GroupSync::ensure_safe(const States& states, const CopiedPartitions& copied,
+                            const kafka::GroupOffsets& released) const {
+  for (const auto& [copy, state] : states) {
+    const TopicPartition partition{copy.topic.substr(clusters_.config.topic_prefix.size()), copy.partition};
+    const auto passed = released.find(partition);
+    const auto limit = passed != released.end() ? passed->second.offset
+                                                : copied.at(partition).settings->initial_offset(partition.partition);
+    if (decide(state) == OffsetAction::commit)
+      ensure_skips_nothing(state, state.target(), barrier_ != nullptr ? limit : INT64_MAX);
+  }
 }
 
 // One wait at a time, so that a copy which lags still releases older offsets.

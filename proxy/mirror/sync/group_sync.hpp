@@ -69,6 +69,7 @@ class GroupSync {
                         Memory& memory);
   Async<> release(std::shared_ptr<const kafka::GroupOffsets> source, Memory& memory);
   Async<> consult_journal(const std::string& group, States& states, Memory& memory);
+  void ensure_safe(const States& states, const CopiedPartitions& copied, const kafka::GroupOffsets& released) const;
   Async<> apply(const kafka::Group& group, const States& states, Memory& memory);
   Async<std::shared_ptr<InternalTopic::Table>> read_journal();
   void warn_once(Memory& memory, const std::string& message) const;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "proxy/clusters/client/types.hpp"
+#include "proxy/copy/model/invariant.hpp"
 
 namespace proxy {
 
@@ -39,6 +40,14 @@ inline OffsetAction decide(const OffsetState& state) {
   if (current > state.target()) return state.is_mirrors_commit() ? commit : none;
   if (current < state.target()) return state.synced == state.target() ? leave_behind : commit;
   return state.destination->metadata != state.allowed().metadata && state.destination->leader_epoch < 0 ? commit : none;
+}
+
+// The last check before a commit at the destination. `released` is the highest offset whose output has arrived there.
+inline void ensure_skips_nothing(const OffsetState& state, std::int64_t offset, std::int64_t released) {
+  ensure(offset <= state.position, "a group's offset lies within the copy");
+  ensure(offset <= state.source.offset, "a group is not ahead of its offset at the source");
+  const bool advances = !state.destination || offset > state.destination->offset;
+  ensure(!advances || offset <= released, "a held offset is not committed");
 }
 
 }  // namespace proxy

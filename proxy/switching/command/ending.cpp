@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/model/invariant.hpp"
 #include "proxy/switching/handover/former_fence.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
 
@@ -53,6 +54,8 @@ Async<> Ending::conclude(std::string failure) {
       else
         co_await conclusion.step(state_, failure);
       continue;
+    } catch (const InternalError&) {
+      throw;
     } catch (const std::runtime_error& error) {
       if (std::exchange(last_error, error.what()) != error.what()) log::info("waiting: " + last_error);
     }

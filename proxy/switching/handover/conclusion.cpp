@@ -75,7 +75,9 @@ Async<bool> cancel_promotions(Journal& from, Journal& to, kafka::AdminMode mode)
 }
 
 Async<> Conclusion::step(State state, std::string reason) {
-  auto next = state.is_undecided() ? cancelled(state, std::move(reason)) : concluded(state);
+  const auto next = state.is_undecided()           ? cancelled(state, std::move(reason))
+                    : state.phase == Phase::commit ? opened(state)
+                                                   : concluded(state);
   if (state.phase == Phase::cancel) {
     co_await lift_fence(state);
   } else if (state.phase == Phase::cleanup) {
@@ -92,7 +94,6 @@ Async<> Conclusion::step(State state, std::string reason) {
     auto& to = journals_.of(state.attempt.to);
     if (!to.find(*state.attempt.tables)) throw RetriableError("the tables are missing at " + to.address());
     co_await promote_copies(*journals_.other_than(to), to, state.active);
-    next = opened(state);
   }
   co_await journals_.advance(next);
 }

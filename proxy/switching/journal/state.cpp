@@ -2,8 +2,28 @@
 
 #include <utility>
 
+#include "proxy/copy/model/invariant.hpp"
+
 namespace proxy::switching {
 namespace {
+
+// Within a term. Only opened() and failed_over() lead to `open`, and nothing else follows `commit`.
+bool may_follow(Phase from, Phase to) {
+  using enum Phase;
+  const bool is_undecided = from >= prepare && from <= hold;
+  switch (to) {
+    case idle: return from == open || from == cleanup;
+    case prepare: return from == idle || from == drain;
+    case settle: return from == prepare;
+    case drain: return from == settle || from == hold;
+    case hold: return from == drain;
+    case commit: return from == hold;
+    case cancel: return is_undecided;
+    case cleanup: return is_undecided || from == cancel;
+    case open: break;
+  }
+  return false;
+}
 
 State next_term(State state, mapping::Term term) {
   state.rank = {term, 0};
@@ -39,12 +59,15 @@ State successor(State state) {
 }
 
 State begun(const State& state, Attempt attempt) {
+  ensure(state.phase == Phase::idle, "one switch runs at a time");
   auto next = in_phase(state, Phase::prepare);
   next.attempt = std::move(attempt);
   return next;
 }
 
 State in_phase(const State& state, Phase phase) {
+  ensure(may_follow(state.phase, phase),
+         "phase " + std::string(to_string(phase)) + " can follow " + std::string(to_string(state.phase)));
   auto next = successor(state);
   next.phase = phase;
   return next;
@@ -60,12 +83,14 @@ State cancelled(const State& state, std::string reason) {
 }
 
 State opened(const State& state) {
+  ensure(state.phase == Phase::commit && state.attempt.tables, "clients move after the decision, with its tables");
   auto next = next_term(state, {state.rank.term.value + 1});
   next.is_former_fenced = false;
   return next;
 }
 
 State rejoined(const State& state, std::optional<GroupTally> handover, const std::set<std::uint64_t>& late_members) {
+  ensure(state.phase == Phase::open, "groups rejoin after the clients have moved");
   auto next = successor(state);
   next.attempt.late_members.insert(late_members.begin(), late_members.end());
   next.attempt.groups.reset();

@@ -204,7 +204,7 @@ struct FailoverNote {
   bool operator==(const FailoverNote&) const = default;
 };
 
-// ---- The transitions. Each returns the state to propose.
+// ---- The transitions. Each returns the state to propose, and throws FatalError in a phase that does not allow it.
 
 State first_state(std::string deployment, const std::string& active, std::optional<std::int16_t> transaction_version);
 // The next version of the same state, to be edited.
