@@ -201,10 +201,7 @@ int run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::
   end_at_once_when_asked_again(signals, "writes in flight are checked at the next start", is_asked_to_end ? 1 : 2);
   runner.stop();
   const auto status = runner.status();
-  const auto stopped = std::ranges::count_if(
-      status.partitions, [](const auto& entry) { return entry.second.state == PartitionStatus::State::stopped; });
-  const bool is_well =
-      status.outcome != MirrorOutcome::failed && stopped == 0 && status.refused_topics == 0 && !has_failed();
+  const bool is_well = !status.has_failed() && !has_failed();
   const bool was_interrupted = command.is_once && status.outcome == MirrorOutcome::running;
   if (status.total.returning > 0)
     log::info("left out records that were merged into the source; see --chained",
@@ -214,7 +211,7 @@ int run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::
   if (is_well && status.outcome == MirrorOutcome::copied_committed) how = "copied, except what the warnings name";
   log::info(how, {{"mirror", copy.name},
                   {"records", std::to_string(status.total.records)},
-                  {"stopped_partitions", std::to_string(stopped)},
+                  {"stopped_partitions", std::to_string(status.stopped_partitions())},
                   {"refused_topics", std::to_string(status.refused_topics)}});
   return is_well && !was_interrupted ? exit_done : exit_failed;
 }

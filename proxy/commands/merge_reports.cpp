@@ -56,7 +56,7 @@ MergeReport report_of(const inspect::MergeStatus& status) {
   const auto problems = status.findings.with(Severity::problem);
   text += list_text("Notes", texts_of(status.findings.with(Severity::warning))) +
           (problems.empty() ? "\nNo problems.\n" : list_text("Problems", texts_of(problems)));
-  return {text, {{"topics", std::move(topics)}, {"findings", findings_json(status.findings.all())}}, problems.empty()};
+  return {text, {{"topics", std::move(topics)}, {"findings", findings_json(status.findings.all())}}, status.is_ok()};
 }
 
 std::string difference_text(const inspect::Difference& one) {
@@ -139,7 +139,7 @@ MergeReport report_of(const std::vector<inspect::PartitionVerdict>& verdicts) {
   text += differences > 0 ? fmt::format("{} difference{}", differences, differences == 1 ? "" : "s")
                           : fmt::format("{} records once and in order", records);
   text += excused > 0 ? fmt::format(", {} not judged\n", excused) : "\n";
-  return {text, {{"partitions", std::move(partitions)}}, differences == 0};
+  return {text, {{"partitions", std::move(partitions)}}, inspect::is_ok(verdicts)};
 }
 
 // A merge that cannot be inspected does not hide the others.

@@ -13,6 +13,8 @@
 namespace proxy {
 namespace {
 
+using Date = std::chrono::system_clock::time_point;
+
 struct CopyCounter {
   const char* name;
   const char* help;
@@ -38,8 +40,7 @@ constexpr CopyCounter copy_counters[] = {
 };
 
 struct PartitionTotals {
-  explicit PartitionTotals(const MirrorStatus& status) {
-    const auto now = std::chrono::system_clock::now();
+  PartitionTotals(const MirrorStatus& status, Date now) {
     for (const auto& [partition, one] : status.partitions) {
       ++partitions[static_cast<std::size_t>(one.state)];
       lag += static_cast<std::uint64_t>(one.lag().value_or(0));
@@ -83,8 +84,8 @@ class CopySeries {
   const config::Copy& config_;
 };
 
-void add_progress(CopySeries& series, const MirrorStatus& status) {
-  const PartitionTotals totals(status);
+void add_progress(CopySeries& series, const MirrorStatus& status, Date now) {
+  const PartitionTotals totals(status, now);
   const bool is_lag_known = status.is_lag_known();
   const auto unless_unknown = [&](double value) { return value > 0 || is_lag_known ? value : std::nan(""); };
   for (std::size_t i = 0; i < totals.partitions.size(); ++i)
@@ -109,21 +110,22 @@ void add_topic_count(CopySeries& series, const MirrorStatus& status, TopicStatus
                {{"state", label}});
 }
 
-void add_mirror_series(CopySeries& series, const MirrorStatus& status) {
+void add_mirror_series(CopySeries& series, const MirrorStatus& status, Date now) {
   for (std::size_t i = 0; i < std::size(TopicStatus::state_names); ++i)
     add_topic_count(series, status, static_cast<TopicStatus::State>(i), TopicStatus::state_names[i]);
-  const GroupTotals groups(status);
+  const GroupTotals groups(status, now);
   series.gauge("groups", "Synced groups that have offsets for this instance's partitions.", status.groups.size());
   series.gauge("group_lag_offsets", "The sum of the differences between these groups' offsets in the two clusters.",
                groups.lag);
   series.gauge("group_behind_seconds",
                "The longest time that a commit seen at the source has not reached the destination.",
                groups.behind_seconds);
-  const std::chrono::duration<double> now = std::chrono::system_clock::now().time_since_epoch();
+  const std::chrono::duration<double> since_1970 = now.time_since_epoch();
   constexpr auto hold_help = "For how long group offsets have been waiting for a partition's copy.";
   if (status.offset_holds.empty()) series.gauge("offset_hold_seconds", hold_help, 0);
   for (const auto& hold : status.offset_holds)
-    series.gauge("offset_hold_seconds", hold_help, std::max(now.count() - static_cast<double>(hold.since) / 1000, 0.0),
+    series.gauge("offset_hold_seconds", hold_help,
+                 std::max(since_1970.count() - static_cast<double>(hold.since) / 1000, 0.0),
                  {{"topic", hold.partition.topic}, {"partition", std::to_string(hold.partition.partition)}});
   series.gauge("backfills_stuck", "Copies that do not get their replicas back after a backfill.",
                status.stuck_backfills.size());
@@ -132,7 +134,7 @@ void add_mirror_series(CopySeries& series, const MirrorStatus& status) {
   series.gauge("held_offsets", "Offsets that copies still have, although the source begins after them.",
                status.held_offsets);
   series.gauge("failover_ready", "1 while this instance knows of nothing against a failover.",
-               failover_obstacles(status).empty());
+               failover_obstacles(status, now).empty());
   series.gauge("promoted", "1 once every topic is promoted.", status.is_retired);
 }
 
@@ -175,8 +177,8 @@ void add_merge_fields(boost::json::object& object, const config::Merge& merge, c
                        {"salts", status.mapping->salts}};
 }
 
-boost::json::object copy_object(const config::Copy& config, const MirrorStatus& status) {
-  const PartitionTotals totals(status);
+boost::json::object copy_object(const config::Copy& config, const MirrorStatus& status, Date now) {
+  const PartitionTotals totals(status, now);
   boost::json::object object{{"name", status.name},
                              {"group", status.group},
                              {"problem", status.trouble()},
@@ -201,30 +203,28 @@ boost::json::object copy_object(const config::Copy& config, const MirrorStatus& 
   if (const auto* merge = dynamic_cast<const config::Merge*>(&config))
     add_merge_fields(object, *merge, status);
   else
-    add_readiness(object, status);
+    add_readiness(object, status, now);
   return object;
 }
 
 }  // namespace
 
-void add_copies(std::vector<prometheus::MetricFamily>& families, const Runners& copies) {
-  for (const auto& copy : copies) {
-    const auto& config = copy.configuration();
-    const auto status = copy.status();
-    CopySeries series(families, config);
-    add_progress(series, status);
-    (dynamic_cast<const config::Merge*>(&config) != nullptr ? add_merge_series : add_mirror_series)(series, status);
-    for (const auto& row : copy_counters)
-      if (row.is_for(config)) series.counter(row.name, row.help, status.total.*row.value);
-  }
+void add_copy(std::vector<prometheus::MetricFamily>& families, const config::Copy& config, const MirrorStatus& status,
+              Date now) {
+  CopySeries series(families, config);
+  add_progress(series, status, now);
+  if (dynamic_cast<const config::Merge*>(&config) != nullptr)
+    add_merge_series(series, status);
+  else
+    add_mirror_series(series, status, now);
+  for (const auto& row : copy_counters)
+    if (row.is_for(config)) series.counter(row.name, row.help, status.total.*row.value);
 }
 
-void add_copies(boost::json::object& status, const Runners& copies) {
-  for (const auto& copy : copies) {
-    auto& list = status[copy.configuration().kind() + std::string("s")];
-    if (list.is_null()) list.emplace_array();
-    list.as_array().push_back(copy_object(copy.configuration(), copy.status()));
-  }
+void add_copy(boost::json::object& all, const config::Copy& config, const MirrorStatus& status, Date now) {
+  auto& list = all[config.kind() + std::string("s")];
+  if (list.is_null()) list.emplace_array();
+  list.as_array().push_back(copy_object(config, status, now));
 }
 
 }  // namespace proxy

@@ -3,12 +3,15 @@
 
 #include <boost/json/object.hpp>
 
-#include "proxy/copy/runner/runner.hpp"
+#include "config/types/copy.hpp"
+#include "proxy/copy/model/status.hpp"
 
 // Mirrors and merges in /metrics and /status.
 namespace proxy {
 
-void add_copies(std::vector<prometheus::MetricFamily>& families, const Runners& copies);
-void add_copies(boost::json::object& status, const Runners& copies);
+void add_copy(std::vector<prometheus::MetricFamily>& families, const config::Copy& config, const MirrorStatus& status,
+              std::chrono::system_clock::time_point now);
+void add_copy(boost::json::object& all, const config::Copy& config, const MirrorStatus& status,
+              std::chrono::system_clock::time_point now);
 
 }  // namespace proxy

@@ -215,7 +215,8 @@ std::string metrics_text(const Service& service) {
       "batches_deferred", "Record batches whose client was told to try again.",
       store != nullptr ? mapping::is_deferred : +[](mapping::Outcome) { return false; });
   if (store != nullptr) add_state(families, store->status());
-  add_copies(families, service.copies());
+  for (const auto& copy : service.copies())
+    add_copy(families, copy.configuration(), copy.status(), std::chrono::system_clock::now());
   if (config::identifies_clients(service.config())) add_users(families, *service.users());
   if (const auto* instance = server.switch_instance()) add_switch(families, instance->status());
   return prometheus::TextSerializer().Serialize(families);
@@ -254,7 +255,8 @@ std::string status_json(const Service& service) {
                              {"certificates", std::move(certificates)}};
   add_moment(status, server);
   if (const auto store = service.store()) status["state"] = state_object(*store);
-  add_copies(status, service.copies());
+  for (const auto& copy : service.copies())
+    add_copy(status, copy.configuration(), copy.status(), std::chrono::system_clock::now());
   if (config::identifies_clients(service.config())) status["users"] = users_object(*service.users());
   if (const auto* instance = server.switch_instance()) status["switch"] = switch_object(instance->status());
   return boost::json::serialize(status);

@@ -165,6 +165,12 @@ struct MirrorStatus {
     return static_cast<std::size_t>(
         std::ranges::count_if(partitions, [](const auto& entry) { return entry.second.falls_behind(); }));
   }
+  std::size_t stopped_partitions() const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        partitions, [](const auto& entry) { return entry.second.state == PartitionStatus::State::stopped; }));
+  }
+  // Whether a command that ends now has failed.
+  bool has_failed() const { return outcome == MirrorOutcome::failed || stopped_partitions() > 0 || refused_topics > 0; }
   // False: the sum of the partitions' lags is only a lower bound.
   bool is_lag_known() const {
     return trouble().empty() && starting_topics == 0 &&

@@ -26,6 +26,8 @@ struct MergedTopicStatus {
 struct MergeStatus {
   std::vector<MergedTopicStatus> topics;
   Findings findings;
+
+  bool is_ok() const { return !findings.has(Severity::problem); }
 };
 
 // Asks only the clusters, so it works whether or not the merge runs. Throws std::runtime_error if one cannot be used.

@@ -253,6 +253,10 @@ Async<SurveyedPartition> await_merge(MergeClusters& clusters, SurveyedPartition 
 
 }  // namespace
 
+bool is_ok(const Verdicts& verdicts) {
+  return std::ranges::all_of(verdicts, [](const PartitionVerdict& one) { return one.counts.differences() == 0; });
+}
+
 Async<Verdicts> verify_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
                              std::size_t sought_max) {
   const auto clusters = co_await open_clusters(config, source, destination);

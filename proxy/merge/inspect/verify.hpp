@@ -15,6 +15,9 @@ struct PartitionVerdict {
   std::vector<std::string> remedies = {};
 };
 
+// Whether `verify` passes.
+bool is_ok(const std::vector<PartitionVerdict>& verdicts);
+
 // How many source records are held in memory for one search of a destination partition. Concurrent searches share a
 // budget of twice as many. A search can grow to twice its share while the records' timestamps are equal.
 inline constexpr std::size_t sought_records_max = 1 << 20;

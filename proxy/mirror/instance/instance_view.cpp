@@ -12,14 +12,12 @@ using std::chrono::system_clock;
 
 constexpr double behind_max = 30;  // seconds
 
-double seconds_behind(const GroupStatus& group) {
+double seconds_behind(const GroupStatus& group, system_clock::time_point now) {
   if (group.differs_since == 0) return 0;
-  return std::max(
-      0.0, Seconds(system_clock::now().time_since_epoch() - std::chrono::milliseconds(group.differs_since)).count());
+  return std::max(0.0, Seconds(now.time_since_epoch() - std::chrono::milliseconds(group.differs_since)).count());
 }
 
-boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status) {
-  const auto now = system_clock::now();
+boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status, system_clock::time_point now) {
   std::int64_t partitions = 0, blocked = 0, lag = 0;
   Seconds behind{};
   bool is_known = true;
@@ -42,16 +40,16 @@ boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status
 
 }  // namespace
 
-GroupTotals::GroupTotals(const MirrorStatus& status) {
+GroupTotals::GroupTotals(const MirrorStatus& status, system_clock::time_point now) {
   for (const auto& group : status.groups) {
-    const auto seconds = seconds_behind(group);
+    const auto seconds = seconds_behind(group, now);
     behind += seconds > behind_max ? 1 : 0;
     lag += static_cast<double>(group.lag);
     behind_seconds = std::max(behind_seconds, seconds);
   }
 }
 
-std::vector<std::string> failover_obstacles(const MirrorStatus& status) {
+std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_clock::time_point now) {
   if (status.is_retired) return {"all topics are promoted"};
   std::vector<std::string> obstacles;
   if (!status.trouble().empty()) obstacles.push_back(status.trouble());
@@ -66,7 +64,6 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status) {
   add(topics(TopicStatus::State::promoting), "topic", "being promoted");
   add(std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
       "not recorded in __mirrorpid_topics");
-  const auto now = system_clock::now();
   std::size_t blocked = 0, unknown = 0, behind = 0;
   for (const auto& [name, partition] : status.partitions) {
     if (!partition.reason.empty())
@@ -83,24 +80,24 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status) {
   const auto held_since = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch() - Seconds(behind_max));
   if (!status.offset_holds.empty() && status.offset_holds.front().since < held_since.count())
     obstacles.push_back("group offsets are held back by " + to_string(status.offset_holds.front().partition));
-  add(GroupTotals(status).behind, "group", late);
+  add(GroupTotals(status, now).behind, "group", late);
   if (!status.older_instances.empty())
     obstacles.push_back(fmt::format("an older release is running: {}", fmt::join(status.older_instances, ", ")));
   return obstacles;
 }
 
-void add_readiness(boost::json::object& mirror, const MirrorStatus& status) {
+void add_readiness(boost::json::object& mirror, const MirrorStatus& status, system_clock::time_point now) {
   boost::json::array topics, groups;
-  for (const auto& topic : status.topics) topics.push_back(to_json(topic, status));
+  for (const auto& topic : status.topics) topics.push_back(to_json(topic, status, now));
   for (const auto& group : status.groups)
     groups.push_back({{"name", group.name},
-                      {"state", seconds_behind(group) > behind_max ? "behind"
-                                : group.differs_since != 0         ? "syncing"
-                                                                   : "synced"},
+                      {"state", seconds_behind(group, now) > behind_max ? "behind"
+                                : group.differs_since != 0              ? "syncing"
+                                                                        : "synced"},
                       {"lag_offsets", group.lag},
-                      {"behind_seconds", seconds_behind(group)},
+                      {"behind_seconds", seconds_behind(group, now)},
                       {"problem", group.problem}});
-  const auto obstacles = failover_obstacles(status);
+  const auto obstacles = failover_obstacles(status, now);
   mirror["topics"] = std::move(topics);
   mirror["groups"] = std::move(groups);
   mirror["promoted"] = status.is_retired;

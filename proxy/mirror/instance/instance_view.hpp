@@ -7,7 +7,7 @@
 namespace proxy {
 
 struct GroupTotals {
-  explicit GroupTotals(const MirrorStatus& status);
+  GroupTotals(const MirrorStatus& status, std::chrono::system_clock::time_point now);
 
   std::size_t behind = 0;  // groups that have differed for longer than syncing takes
   double lag = 0;
@@ -15,9 +15,9 @@ struct GroupTotals {
 };
 
 // Why the instance's partitions should not be failed over now. Empty if they are ready.
-std::vector<std::string> failover_obstacles(const MirrorStatus& status);
+std::vector<std::string> failover_obstacles(const MirrorStatus& status, std::chrono::system_clock::time_point now);
 
 // Adds them to the mirror's entry in /api/v1/status.
-void add_readiness(boost::json::object& mirror, const MirrorStatus& status);
+void add_readiness(boost::json::object& mirror, const MirrorStatus& status, std::chrono::system_clock::time_point now);
 
 }  // namespace proxy
