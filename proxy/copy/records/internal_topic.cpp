@@ -46,7 +46,7 @@ Async<std::int16_t> default_replication_factor(kafka::Client& client, std::strin
 }  // namespace
 
 std::vector<std::byte> encode_entries(std::span<const codec::Record> records, const codec::BatchOptions& options) {
-  codec::BatchWriter writer(codec::Compression::gzip);
+  codec::BatchWriter writer(options.compression);
   for (const auto& record : records) {
     std::vector<std::byte> content;
     for (const auto* text : {&*record.key, &record.value}) {

@@ -60,7 +60,7 @@ class InternalTopic {
   Coalesced<bool> flush_;
 };
 
-// A gzip batch of records with keys. Empty values become tombstones, so that compaction removes their keys.
+// A batch of records with keys. Empty values become tombstones, so that compaction removes their keys.
 std::vector<std::byte> encode_entries(std::span<const codec::Record> records, const codec::BatchOptions& options);
 
 // The mirror's own topics at the destination; docs/internals/formats.md describes them.

@@ -313,7 +313,11 @@ Async<> Journal::append(std::vector<codec::Record> records) {
     if (!leader) throw RetriableError(std::string(switch_journal_name) + " is being created");
   }
   const auto partition = journal_partition();
-  const auto batch = encode_entries(records, {.compression = codec::Compression::gzip});
+  // Most records are heartbeats of some hundred bytes, which every reader would have to decompress.
+  constexpr std::size_t small_size = 1024;
+  const bool is_small = records.size() == 1 && records.front().value.size() < small_size;
+  const auto batch =
+      encode_entries(records, {.compression = is_small ? codec::Compression::none : codec::Compression::gzip});
   freshness_ = kafka::Freshness::refreshed;  // also if this is cancelled
   const auto produced = co_await site_.client.produce(partition, *leader, batch, nullptr);
   freshness_ = kafka::Freshness::cached;
