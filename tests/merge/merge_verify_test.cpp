@@ -47,6 +47,14 @@ TEST_CASE("verify finds a missing, a doubled and a swapped record in a million")
   CHECK(verdict.remedies.back().ends_with("--topic=orders:0 --to-offset 123456 --execute"));
 }
 
+TEST_CASE("verify's remedy begins at the first missing record, also behind more duplicates than it lists") {
+  Planted pair;
+  pair.write(pair.a, 0, 1000);
+  pair.write(pair.b, 0, 900);
+  for (int offset = 0; offset < 60; offset += 2) pair.write(pair.b, offset, offset + 1);
+  CHECK_THAT(pair.verify_merge().at(0).remedies.back(), mentions("--to-offset 900 "));
+}
+
 TEST_CASE("verify passes for folded partitions with equal records, among other writers' records") {
   Merging pair;
   pair.a.create_topic("orders", 3, 1);

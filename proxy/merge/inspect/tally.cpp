@@ -55,7 +55,8 @@ void Tally::add(const Sighting& sighting) {
 }
 
 Counts Tally::finish(std::int64_t holes) {
-  if (!found_ && !excuses_.position && all_) return {.missing = all_->records, .examples = {*all_}};
+  if (!found_ && !excuses_.position && all_)
+    return {.missing = all_->records, .examples = {*all_}, .first_missing = all_->from};
   close_gap(holes);
   return counts_;
 }
@@ -66,6 +67,7 @@ void Tally::close_gap(std::int64_t holes) {
   const auto compacted = std::min(gap_->records - unmerged_, static_cast<std::uint64_t>(room));
   counts_.compacted += compacted;
   gap_->records -= compacted;
+  if (counts_.missing == 0 && gap_->records > 0) counts_.first_missing = gap_->from;
   counts_.missing += gap_->records;
   if (gap_->records > 0) note(*gap_);
   gap_.reset();

@@ -26,6 +26,7 @@ struct Counts {
   // Absent for a reason, so not judged.
   std::uint64_t skipped = 0, expired = 0, compacted = 0;
   std::vector<Difference> examples = {};  // the first few
+  std::int64_t first_missing = -1;        // an offset at the source, which may lie behind the examples
 
   std::uint64_t differences() const { return missing + doubled + out_of_order; }
 };

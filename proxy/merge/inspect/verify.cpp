@@ -54,8 +54,7 @@ std::vector<std::string> remedies_for(const MergeRoute& route, const SurveyedPar
     remedies.push_back("The partition has no position. Stop the merge, and set it: " +
                        route.reset_command(fmt::format("--to-offset {}", partition.stable_end)));
   if (counts.missing == 0) return remedies;
-  const auto gap = std::ranges::find(counts.examples, Difference::Kind::missing, &Difference::kind);
-  const auto offset = gap == counts.examples.end() ? counts.examples.back().to + 1 : gap->from;
+  const auto offset = counts.first_missing;
   const bool is_unmerged = partition.position() ? offset >= *partition.position() : counts.records == 0;
   const auto* details = partition.details();
   if (details && details->partition != partition.to.partition) {
