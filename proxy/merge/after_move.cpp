@@ -45,13 +45,13 @@ bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover&
 // finish before the first commit: that commit replaces the position from before the move, so the next owner would
 // search by producer ID, find nothing and send the records again.
 Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
-               Takeover& takeover) {
+               std::int64_t destination_end, Takeover& takeover) {
   auto& details = takeover.details;
   const auto stable = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::last_stable);
   const auto start = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::log_start);
   const OffsetRange rest{std::max(takeover.position, start), std::min(stable, source_end.value_or(stable))};
   OutgoingBatches batches(route, details.is_shifted);
-  Recognition recognition(route, logs, batches, rest, details.offset, evidence);
+  Recognition recognition(route, logs, batches, rest, {details.offset, destination_end}, evidence);
   const Recognition::Found found = [&](std::int32_t records, std::int32_t source_epoch, const Mark& mark) {
     takeover.recognized += static_cast<std::uint64_t>(records);
     takeover.position = mark.position;
@@ -157,7 +157,9 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
   if (has_lost || (may_have_sent && !is_final)) {
     const auto source_end = position.source ? position.source->cutover : std::nullopt;
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
-    co_await search(route, logs, evidence, source_end, takeover);
+    // Behind the cutover there are only other writers' records, and an equal one would pass for this partition's.
+    const auto destination_end = position.destination ? cutover : INT64_MAX;
+    co_await search(route, logs, evidence, source_end, destination_end, takeover);
   }
   if (cutover > 0 && newest_mark(takeover.details.marks).offset <= cutover)
     co_await mark_cutover(logs.destination, cutover, takeover);

@@ -264,8 +264,8 @@ Async<> PartitionMerger::check_destination(LogView destination) {
 }
 
 Async<> PartitionMerger::recognize(LogPair logs, std::int64_t source_end) {
-  Recognition recognition(route_, logs, *batches_, {progress_.status().position, source_end}, details_.offset,
-                          Evidence::ids);
+  Recognition recognition(route_, logs, *batches_, {progress_.status().position, source_end},
+                          {details_.offset, INT64_MAX}, Evidence::ids);
   std::uint64_t records = 0;
   const Finally count([&] { note_recognized(records); });
   const Recognition::Found found = [&](std::int32_t count_found, std::int32_t source_epoch, const Mark& mark) {

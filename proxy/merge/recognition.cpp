@@ -19,7 +19,7 @@ Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration
   Scheduler::Duration pause = duration > 10s ? slow_pause : 1s;
   for (bool has_waited = false;; has_waited = true) {
     const auto end = co_await await_replication();
-    scan_.extend_to(end);
+    scan_.extend_to(std::min(end, destination_end_));
     bool has_found = false;
     if (rest_.from < rest_.to && !scan_.is_at_end()) {
       std::optional<TopicPartition> peer;

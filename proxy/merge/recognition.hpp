@@ -19,15 +19,16 @@ class Recognition {
     SourceBatches unseen = {};  // the first batches that may still be on their way
   };
 
-  // `source` has the offsets whose batches may have been sent. They were stored from `destination_offset` on.
+  // `source` has the offsets whose batches may have been sent. They were stored within `destination`.
   Recognition(const MergeRoute& route, LogPair logs, OutgoingBatches& batches, OffsetRange source,
-              std::int64_t destination_offset, Evidence evidence)
+              OffsetRange destination, Evidence evidence)
       : route_(route),
         logs_(logs),
         batches_(batches),
         evidence_(evidence),
         rest_(source),
-        scan_(logs.destination, destination_offset, evidence) {}
+        destination_end_(destination.to),
+        scan_(logs.destination, destination.from, evidence) {}
 
   // `duration`: how long the failed run was in flight.
   Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
@@ -45,6 +46,7 @@ class Recognition {
   OutgoingBatches& batches_;
   Evidence evidence_;
   OffsetRange rest_;
+  std::int64_t destination_end_;
   DestinationScan scan_;
   std::map<std::int64_t, std::optional<std::int64_t>> stored_ids_;  // of the slice at hand
 };
