@@ -27,6 +27,12 @@ Async<SurveyedPartition> measure(MergeClusters& clusters, SurveyedPartition part
     const auto kept = co_await last_kept_mark(destination, details->marks);
     if (kept != details->marks.size() - 1) partition.kept_to = details->marks[kept.value_or(0)].position;
   }
+  if (const auto& position = partition.choice.position; position && !position->source &&
+                                                        position->commit.leader_epoch >= 0 &&
+                                                        position->commit.leader_epoch < leader.epoch) {
+    const auto kept = co_await log.epoch_end(leader, position->commit.leader_epoch);
+    if (kept.offset >= 0) partition.kept_to = std::min(partition.kept_to, kept.offset);
+  }
   partition.log_start = co_await log.list_offset(leader, OffsetSpec::log_start);
   const LogView view{clusters.scheduler, log, leader, partition.settings->is_source_compacted, "source"};
   partition.first_offset = co_await start_offset(route, view, clusters.config.start);

@@ -13,7 +13,7 @@ struct SurveyedPartition {
   std::int64_t log_start = 0, stable_end = 0, end = 0;  // at the source
   std::int64_t first_offset = 0;                        // where `start` would begin it now
   PositionChoice choice = {};
-  std::int64_t kept_to = INT64_MAX;  // from there on, an unclean election has lost its records at the destination
+  std::int64_t kept_to = INT64_MAX;  // from there on, an unclean election has lost its records at either cluster
 
   MergeRoute route(MergeClusters& clusters) const { return {clusters, from, to, *settings}; }
   // Where its next owner would go on.
