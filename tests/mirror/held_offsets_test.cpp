@@ -78,6 +78,23 @@ TEST_CASE_METHOD(Piped, "no input is skipped at any moment while a mirror catche
   CHECK(b.committed(Pipeline::group, pipe_mid) >= committed);
 }
 
+TEST_CASE("a topic that is recreated while it holds offsets lets them go once it is copied again") {
+  Pair pair;
+  pair.create_orders();
+  pair.a.create_topic("scratch", 1, 1);
+  pair.fill(pair.a, {"scratch", 0}, 10);
+  pair.start();
+  pair.a.produce_in_transaction("User:admin", "open", {"scratch", 0}, {{pair.clock.timestamp(), "k", "v"}});
+  pair.a.commit("billing", orders, 10);
+  pair.run_for(10s);
+  REQUIRE(pair.b.committed("billing", orders) < 10);
+  pair.a.delete_topic("scratch");
+  pair.a.create_topic("scratch", 1, 1);
+  pair.fill(pair.a, {"scratch", 0}, 10);
+  pair.b.delete_topic("scratch");
+  CHECK(pair.run_until([&] { return pair.b.committed("billing", orders) == 10; }, 2min));
+}
+
 TEST_CASE("a group whose first offset is held back resumes at the start of the copy") {
   Pair pair;
   pair.create_orders();

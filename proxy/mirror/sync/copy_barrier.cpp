@@ -88,6 +88,8 @@ Async<bool> CopyBarrier::await_watermarks(Purged purged) {
   bool is_valid = true;
   for (auto pause = 50ms;; pause = std::min(2 * pause, 800ms)) {
     std::erase_if(awaited, [this](const Awaited& one) { return !is_mirrored(one.partition.topic); });
+    // Otherwise this wait would never end, even once the new topic has been copied.
+    if (std::ranges::any_of(awaited, [this](const Awaited& one) { return is_recreated(one); })) co_return false;
     // The copies are read before the source, because a copy's end also advances over records that the source has
     // purged. In this order, such records were purged before the watermarks are read, so their output lies below the
     // watermarks. look_at_source() detects a later purge.
@@ -110,6 +112,12 @@ bool CopyBarrier::is_mirrored(const std::string& topic) const {
   if (found == topics_.topics().end()) return clusters_.source.metadata().topics.contains(topic);
   const auto state = found->second.state();
   return state != MirroredTopic::State::promoted && state != MirroredTopic::State::left_out;
+}
+
+bool CopyBarrier::is_recreated(const Awaited& one) const {
+  const auto& listed = clusters_.source.metadata().topics;
+  const auto found = listed.find(one.partition.topic);
+  return found != listed.end() && found->second.id != mapping::TopicId() && found->second.id != one.source_id;
 }
 
 // A topic that is refused, or whose source was recreated, has nothing of the source, whatever its log end is.

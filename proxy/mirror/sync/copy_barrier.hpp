@@ -35,9 +35,10 @@ class CopyBarrier {
   };
 
   Async<kafka::Nothing> run(Purged purged);
-  // False: records were purged meanwhile, whose output may lie behind the watermarks.
+  // False: records were purged meanwhile, whose output may lie behind the watermarks, or a topic was recreated.
   Async<bool> await_watermarks(Purged purged);
   bool is_mirrored(const std::string& topic) const;
+  bool is_recreated(const Awaited& one) const;
   Async<std::optional<std::int64_t>> copy_end(const Awaited& one);
   Async<> look_at_copy(Awaited& one);
   Async<> look_at_source(Awaited& one);
