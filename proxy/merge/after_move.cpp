@@ -191,7 +191,7 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
          fmt::format("after the move, {} records before offset {} were found at the destination by their content "
                      "alone. If another writer has stored equal records, some are missing or doubled",
                      takeover.recognized, takeover.position),
-         "`mirrorpid verify` shows that"});
+         "`mirrorpid verify` shows doubled ones. It can miss the others, so compare how often both topics have them"});
 }
 
 }  // namespace proxy
