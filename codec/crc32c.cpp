@@ -67,7 +67,7 @@ std::uint32_t full(std::span<const std::byte> bytes) {
   return ~crc;
 }
 
-std::uint32_t patch(std::uint32_t crc, std::uint64_t difference, std::uint32_t bytes_after) {
+[[gnu::noinline]] std::uint32_t patch(std::uint32_t crc, std::uint64_t difference, std::uint32_t bytes_after) {
   std::uint32_t remainder = 0;
   for (int byte = 0; byte < 8; ++byte, difference >>= 8)
     remainder = step(remainder, static_cast<std::uint32_t>(difference & 0xff));

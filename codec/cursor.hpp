@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 
 namespace codec {
 
@@ -15,12 +16,13 @@ class Cursor {
  public:
   enum class Status { good, truncated, malformed };
 
-  explicit Cursor(std::span<std::byte> window) : window_(window) {}
+  explicit Cursor(std::span<std::byte> window)
+      : begin_(window.data()), next_(begin_), size_(window.size()), readable_(size_) {}
 
   Status status() const { return status_; }
   bool good() const { return status_ == Status::good; }
-  std::size_t position() const { return position_; }
-  std::size_t remaining() const { return window_.size() - position_; }
+  std::size_t position() const { return static_cast<std::size_t>(next_ - begin_); }
+  std::size_t remaining() const { return size_ - position(); }
 
   template <std::integral T>
   T integer() {
@@ -32,6 +34,7 @@ class Cursor {
 
   // At most five bytes; bits past the 32nd are dropped, as Kafka's own reader does.
   std::uint32_t unsigned_varint() {
+    if (readable_ > 0 && *next_ < std::byte{0x80}) return integer<std::uint8_t>();
     std::uint32_t value = 0;
     for (int shift = 0; shift < 35; shift += 7) {
       const auto byte = integer<std::uint8_t>();
@@ -44,32 +47,33 @@ class Cursor {
 
   // The next `size` bytes, still in the window, so that the caller may patch them in place.
   std::span<std::byte> take(std::size_t size) {
-    if (!good()) return {};
-    if (remaining() < size) {
+    if (readable_ < size) [[unlikely]] {
       fail(Status::truncated);
       return {};
     }
-    const auto bytes = window_.subspan(position_, size);
-    position_ += size;
-    return bytes;
+    readable_ -= size;
+    return {std::exchange(next_, next_ + size), size};
   }
 
   // What has been read since `position`.
-  std::span<std::byte> since(std::size_t position) const { return window_.subspan(position, position_ - position); }
+  std::span<std::byte> since(std::size_t position) const { return std::span(begin_, next_).subspan(position); }
 
   // Back to where it was good, as if nothing had been read since.
   void go_back(std::size_t position) {
-    position_ = position;
+    next_ = since(position).data();
+    readable_ = remaining();
     status_ = Status::good;
   }
 
   void fail(Status status) {
     if (good()) status_ = status;
+    readable_ = 0;
   }
 
  private:
-  std::span<std::byte> window_;
-  std::size_t position_ = 0;
+  std::byte *begin_, *next_;
+  std::size_t size_;
+  std::size_t readable_;  // 0 after an error, so that a read needs only one comparison
   Status status_ = Status::good;
 };
 

@@ -14,6 +14,14 @@ bool waits_for_others(std::int16_t api_key) {
          api_key == codec::api("ShareFetch");
 }
 
+[[gnu::noinline]] void warn_of_alias(const auto& source, const BatchEvent& event) {
+  if (!source.aliases->is_new(event.pid.value)) return;
+  log::warn("a producer id past 31 bits was mapped to what another producer of this source may have",
+            {{"source", source.name},
+             {"producer_id", std::to_string(event.pid.value)},
+             {"mapped", std::to_string(event.decision.pid.value)}});
+}
+
 }  // namespace
 
 void Session::on_request(std::int16_t api_key) {
@@ -62,7 +70,8 @@ void Session::on_state_topic_protected() {
                          {{"source", listener_.source.name}, {"peer", peer()}});
 }
 
-void Session::on_batch(const BatchEvent& event) {
+// It runs for every batch. What logs stays out of line, because its buffers would need a stack frame and its protector.
+[[gnu::flatten]] void Session::on_batch(const BatchEvent& event) {
   if (client_ids_ == ClientIds::marked && event.pid.value >= 0 && !mapping::mark::is_on(event.pid))
     warn_of_unmarked_id(event);
   switch (event.decision.outcome) {
@@ -74,14 +83,10 @@ void Session::on_batch(const BatchEvent& event) {
   }
   if (!event.decision.is_possible_alias) return;
   counters_.possible_aliases.add();
-  if (!listener_.source.aliases->is_new(event.pid.value)) return;
-  log::warn("a producer id past 31 bits was mapped to what another producer of this source may have",
-            {{"source", listener_.source.name},
-             {"producer_id", std::to_string(event.pid.value)},
-             {"mapped", std::to_string(event.decision.pid.value)}});
+  warn_of_alias(listener_.source, event);
 }
 
-void Session::warn_of_unmarked_id(const BatchEvent& event) {
+[[gnu::noinline]] void Session::warn_of_unmarked_id(const BatchEvent& event) {
   client_ids_ = ClientIds::both;
   counters_.connections_of_both_ids.add();
   thread_.unmarked_ids.write(log::Level::warn,
@@ -128,7 +133,7 @@ void Session::on_id(IdEvent event, mapping::ProducerId pid) {
   }
 }
 
-void Session::note_shared_id(const BatchEvent& event) {
+[[gnu::noinline]] void Session::note_shared_id(const BatchEvent& event) {
   counters_.batches_shared.add();
   if (!listener_.source.shared_regions->is_new(mapping::layout::region_of(event.pid).value)) return;
   log::info("a chained id is a source's own, seen by another route: they share it",
@@ -138,7 +143,7 @@ void Session::note_shared_id(const BatchEvent& event) {
              {"producer_id", std::to_string(event.pid.value)}});
 }
 
-void Session::note_kept_back(const BatchEvent& event) {
+[[gnu::noinline]] void Session::note_kept_back(const BatchEvent& event) {
   const auto outcome = event.decision.outcome;
   counters_.batches_kept_back[static_cast<std::size_t>(outcome)].add();
   const auto advice = advice_for(outcome);
