@@ -5,8 +5,9 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
 endif()
 
-include(cmake/dev.cmake)           # warnings and sanitizers: the `dev` target that every target of ours links
+include(cmake/dev.cmake)           # warnings, hardening and sanitizers: the `dev` target that all of ours link
 include(cmake/dependencies.cmake)  # what comes from the system, under one name on Debian 12 and 13
+include(cmake/build_time.cmake)
 
 option(BUILD_TESTING "Build the tests; needs Catch2" OFF)
 include(CTest)

@@ -1,19 +1,12 @@
-# What every target of ours links: warnings and, when SANITIZE names some, sanitizers.
+# What every target of ours links: warnings, hardening and, when SANITIZE names some, sanitizers.
 option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12, g++ 14 or clang 19" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers as -fsanitize takes them, e.g. address,undefined")
 option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
-option(UNITY "Compile the files of a target together, which makes a whole build faster" ON)
 
 # Functions and lines, which is what a stack trace needs; variables would take a quarter of the time to compile.
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
+# Without NDEBUG, so that our few calls of assert() stay.
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DBOOST_DISABLE_ASSERTS")
 set(CMAKE_CXX_FLAGS_DEBUG "-g1")
-
-find_program(CCACHE ccache)
-if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # ccache skips files with precompiled headers without this sloppiness. Depend mode saves preprocessing on a miss.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
-  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
-endif()
 
 add_library(dev INTERFACE)
 target_compile_features(dev INTERFACE cxx_std_20)
@@ -30,6 +23,19 @@ endif()
 # A new warning of an untested compiler must not stop a user's build.
 if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|GNU 14|Clang 19)")
   target_compile_options(dev INTERFACE -Werror)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+    # With the library's assertions, it reports plain insertions and assignments of std::vector.
+    target_compile_options(dev INTERFACE -Wno-error=array-bounds -Wno-error=stringop-overflow)
+  endif()
+endif()
+
+include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
+target_compile_options(dev INTERFACE -fPIE -D_GLIBCXX_ASSERTIONS)
+target_link_options(dev INTERFACE ${hardening_link_flags})
+# CMake would pad the library search path with an empty entry, which stands for the current directory.
+set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
+if(NOT SANITIZE)  # sanitizers do not see into fortified calls
+  target_compile_options(dev INTERFACE ${hardening_flags} ${fortify_flags})
 endif()
 
 if(SANITIZE)
@@ -51,19 +57,6 @@ endif()
 if(FUZZ)
   target_compile_options(dev INTERFACE -fsanitize=fuzzer-no-link)
 endif()
-
-# Compiles a target's files in groups of 16, so that they share the templates of Asio, fmt and the standard library.
-# Names in unnamed namespaces must then differ between them.
-function(compile_together)
-  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${UNITY} UNITY_BUILD_BATCH_SIZE 16)
-endfunction()
-
-# For targets that no record passes through: -O1 compiles a sixth faster than -O2.
-function(optimise_lightly)
-  foreach(target IN LISTS ARGN)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-  endforeach()
-endfunction()
 
 # Programs that use librdkafka and run under the thread sanitizer: see tests/support/tsan_threads.cpp.
 function(prepare_for_tsan program)

@@ -1,6 +1,7 @@
 # Builds a pinned, static librdkafka once per user and system release, and sets `librdkafka_prefix`.
 # `cmake -P cmake/librdkafka.cmake` fills the cache without configuring the project.
 cmake_minimum_required(VERSION 3.25)
+include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/librdkafka_fixes.cmake)
 
 set(LIBRDKAFKA_ARCHIVE "$ENV{LIBRDKAFKA_ARCHIVE}" CACHE FILEPATH "librdkafka's source archive, for an offline build")
@@ -16,8 +17,9 @@ set(librdkafka_other_urls
   https://snapshot.debian.org/file/c17925a33649621fbef639c995a3d98ec53ccfff
   https://api.github.com/repos/confluentinc/librdkafka/tarball/v${librdkafka_version})
 # Without curl, because mirrorpid fetches OAuth tokens itself. No copied record passes through it, so -O1 is enough.
+string(JOIN " " librdkafka_flags -O1 -g1 -std=gnu17 ${hardening_flags} ${fortify_flags})
 set(librdkafka_options
-  -DCMAKE_BUILD_TYPE=None "-DCMAKE_C_FLAGS=-O1 -g1 -std=gnu17 -fstack-protector-strong -D_FORTIFY_SOURCE=2"
+  -DCMAKE_BUILD_TYPE=None "-DCMAKE_C_FLAGS=${librdkafka_flags}"
   -DRDKAFKA_BUILD_STATIC=ON -DRDKAFKA_BUILD_EXAMPLES=OFF -DRDKAFKA_BUILD_TESTS=OFF
   -DWITH_SSL=ON -DWITH_SASL=ON -DWITH_ZLIB=ON -DWITH_ZSTD=ON -DENABLE_LZ4_EXT=ON -DWITH_CURL=OFF)
 if(CMAKE_CROSSCOMPILING)

@@ -197,7 +197,7 @@ Parsed<std::int16_t> parse_replication_factor(std::string_view text) {
 namespace {
 
 template <typename Choice>
-Parsed<Choice> parse_choice(std::string_view text, const std::string& key) {
+Parsed<Choice> parse_when(std::string_view text, const std::string& key) {
   if (boost::iequals(text, "auto")) return {Choice::automatic, {}};
   if (boost::iequals(text, "always")) return {Choice::always, {}};
   if (boost::iequals(text, "never")) return {Choice::never, {}};
@@ -207,11 +207,11 @@ Parsed<Choice> parse_choice(std::string_view text, const std::string& key) {
 }  // namespace
 
 Parsed<Seeding> parse_seeding(std::string_view text) {
-  return parse_choice<Seeding>(text, "seeding");
+  return parse_when<Seeding>(text, "seeding");
 }
 
 Parsed<Backfill> parse_backfill(std::string_view text) {
-  return parse_choice<Backfill>(text, "backfill");
+  return parse_when<Backfill>(text, "backfill");
 }
 
 void read_mirrors(Reader& reader, const Section& root, Config& config, std::set<std::string>& names) {

@@ -6,7 +6,7 @@ WORKDIR /src
 COPY scripts/install.sh scripts/jobs.sh scripts/packages-build.txt scripts/
 RUN scripts/install.sh build \
  && rm -rf /var/lib/apt/lists/*
-COPY cmake/librdkafka* cmake/
+COPY cmake/hardening.cmake cmake/librdkafka* cmake/
 RUN cmake -P cmake/librdkafka.cmake
 COPY . .
 RUN CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh) cmake --workflow --preset demo

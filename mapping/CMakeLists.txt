@@ -3,6 +3,4 @@ add_library(mapping
   state/impl.cpp state/ledger.cpp state/log_partition.cpp state/records.cpp state/salt.cpp state/situation.cpp
   state/state.cpp state/works.cpp)
 target_link_libraries(mapping PUBLIC dev Boost::headers)
-target_precompile_headers(mapping PUBLIC
-  <algorithm> <atomic> <map> <mutex> <optional> <string> <variant> <vector>)
 compile_together(mapping)

@@ -1,69 +1,65 @@
-# The Kafka client above its seam. It uses no sockets, so it compiles without Asio.
-file(GLOB client_sources CONFIGURE_DEPENDS clusters/client/*.cpp)
-add_library(kafka_client_lib base/log.cpp base/recent.cpp base/scheduler.cpp ${client_sources})
-target_link_libraries(kafka_client_lib PUBLIC dev codec mapping config Boost::json Threads::Threads OpenSSL::Crypto rdkafka
-                                              fmt::fmt)
-target_precompile_headers(kafka_client_lib PRIVATE
-  <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <fmt/format.h> <algorithm> <chrono> <coroutine> <functional> <list>
-  <map> <memory> <optional> <ranges> <set> <variant>)
+# ---- These use no sockets, so they compile without Asio and run on the in-memory cluster
 
-# Who a client is. It does no I/O.
-file(GLOB identity_sources CONFIGURE_DEPENDS identity/*.cpp)
-add_library(identity ${identity_sources})
-target_link_libraries(identity PUBLIC dev codec PRIVATE OpenSSL::Crypto)
+# The Kafka client above its seam.
+add_part(kafka_client_lib common_headers
+  SOURCES base/log.cpp base/recent.cpp clusters/client/*.cpp
+  HOT base/scheduler.cpp clusters/client/logs.cpp
+  LINKS dev codec mapping config Boost::json Threads::Threads OpenSSL::Crypto rdkafka fmt::fmt)
 
-# Connections to clusters.
-file(GLOB cluster_sources CONFIGURE_DEPENDS net/*.cpp clusters/*.cpp clusters/auth/*.cpp clusters/wire/*.cpp)
-add_library(clusters ${cluster_sources})
-target_link_libraries(clusters PUBLIC kafka_client_lib identity Boost::headers OpenSSL::SSL PkgConfig::cares PkgConfig::curl
-                                      PkgConfig::sasl PkgConfig::kerberos)
-target_compile_definitions(clusters PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
-# They are half of what a file with coroutines takes to compile.
-set(asio_headers
-  <boost/asio/awaitable.hpp> <boost/asio/co_spawn.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp>
-  <boost/asio/experimental/awaitable_operators.hpp> <boost/system/result.hpp> <fmt/format.h> <openssl/ssl.h>
-  <chrono> <condition_variable> <functional> <map> <string> <thread> <vector>)
-target_precompile_headers(clusters PRIVATE ${asio_headers})
+# Who a client is.
+add_part(identity common_headers SOURCES identity/*.cpp LINKS dev codec OpenSSL::Crypto fmt::fmt)
 
-# The request and response streams use no sockets either, so the switch's simulation runs them.
+# The request and response streams.
 file(GLOB_RECURSE filter_sources CONFIGURE_DEPENDS filters/*.cpp)
 add_library(filters ${filter_sources})
 target_link_libraries(filters PUBLIC kafka_client_lib)
-target_precompile_headers(filters REUSE_FROM kafka_client_lib)
+compile_together(filters)
 
-# Finding, backing up and restoring the state topic. The preflight needs it without the store's threads.
-file(GLOB state_topic_sources CONFIGURE_DEPENDS state/topic/*.cpp)
-add_library(state_topic ${state_topic_sources})
-target_link_libraries(state_topic PUBLIC kafka_client_lib)
-target_precompile_headers(state_topic REUSE_FROM kafka_client_lib)
+# What mirrors and merges share. Its preflight needs the state topic without the store's threads.
+add_part(copy common_headers
+  SOURCES state/topic/*.cpp copy/model/*.cpp copy/topics/*.cpp copy/preflight/*.cpp copy/records/*.cpp
+  HOT copy/reading/*.cpp
+  LINKS kafka_client_lib)
 
-add_subdirectory(copy)
-add_subdirectory(merge)
-add_subdirectory(mirror)
+# The mapper needs the state topic's threads, so it is in the library `proxy`.
+file(GLOB_RECURSE merge_sources CONFIGURE_DEPENDS merge/*.cpp)
+list(FILTER merge_sources EXCLUDE REGEX "/state_mapper.cpp$")
+add_part(merge common_headers
+  SOURCES ${merge_sources}
+  HOT merge/batch_queue.cpp merge/destination_scan.cpp merge/hashed_records.cpp merge/labels.cpp merge/merge_plan.cpp
+      merge/outgoing_batches.cpp merge/run_writer.cpp merge/inspect/destination_search.cpp
+      merge/inspect/sought_records.cpp merge/inspect/tally.cpp
+  LINKS copy)
 
-file(GLOB_RECURSE switching_sources CONFIGURE_DEPENDS switching/*.cpp)
-add_library(switching ${switching_sources})
-target_link_libraries(switching PUBLIC mirror_trial)
-target_precompile_headers(switching REUSE_FROM copy)
+add_part(mirror common_headers SOURCES mirror/*/*.cpp HOT mirror/replication/*.cpp mirror/verify/*.cpp LINKS copy)
+add_part(switching common_headers SOURCES switching/*/*.cpp LINKS mirror)
+add_part(job_metrics common_headers
+  SOURCES server/copy_metrics.cpp server/switch_metrics.cpp
+  LINKS switching prometheus-cpp::core)
 
-# The rooms that sessions, tests and commands share, from the lowest up.
-add_library(proxy
-  base/local_socket.cpp base/signals.cpp
-  state/configs.cpp state/end_offsets.cpp state/owner.cpp state/reader.cpp state/refusal.cpp state/store.cpp
-  state/enrolments.cpp state/reservation_watch.cpp state/setup.cpp state/writer.cpp merge/state_mapper.cpp
-  session/admission.cpp session/deadlines.cpp session/dial.cpp session/events.cpp session/gating.cpp
-  session/opening.cpp session/session.cpp session/broker_offers.cpp session/identifying.cpp session/logging_in.cpp
-  logins/broker_login.cpp logins/login_tests.cpp logins/user_folder.cpp logins/users.cpp
-  server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
-  server/forwarding_checks.cpp server/start_checks.cpp
-  server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp server/worker.cpp
-  demo/mock_cluster.cpp demo/mock_merge.cpp)
-target_link_libraries(proxy PUBLIC filters copy_runner merge switching)
-target_precompile_headers(proxy REUSE_FROM clusters)
+# ---- With sockets
+
+add_library(asio INTERFACE)
+target_link_libraries(asio INTERFACE Boost::headers OpenSSL::SSL)
+target_compile_definitions(asio INTERFACE BOOST_ASIO_SEPARATE_COMPILATION)
 # g++ inlines Asio's operator new for some coroutine frames but not its operator delete, and reports a mismatch.
-target_compile_options(proxy PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
-# For those that use it, above all its tests.
-target_precompile_headers(proxy INTERFACE ${asio_headers})
+target_compile_options(asio INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+
+# Connections to clusters.
+add_part(clusters asio_headers
+  SOURCES net/*.cpp clusters/*.cpp clusters/auth/*.cpp clusters/wire/*.cpp
+  HOT net/asio.cpp net/stream.cpp net/tls_wire.cpp clusters/wire/channel.cpp clusters/wire/fetch*.cpp
+      clusters/wire/request_queue.cpp clusters/wire/write_requests.cpp
+  LINKS kafka_client_lib identity asio PkgConfig::cares PkgConfig::curl PkgConfig::sasl PkgConfig::kerberos)
+
+# What sessions, tests and commands share.
+add_part(proxy asio_headers
+  SOURCES base/local_socket.cpp base/signals.cpp state/*.cpp merge/state_mapper.cpp copy/runner/*.cpp session/*.cpp
+          logins/*.cpp demo/*.cpp server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
+          server/*_checks.cpp server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp
+          server/worker.cpp
+  HOT session/deadlines.cpp session/events.cpp session/gating.cpp session/session.cpp
+  LINKS filters clusters merge switching)
 
 # What `check` prints where a file is empty.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/first.yaml)
@@ -73,18 +69,17 @@ configure_file(commands/first_configuration.cpp.in first_configuration.cpp @ONLY
 file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS commands/*.cpp)
 add_executable(mirrorpid main.cpp ${CMAKE_CURRENT_BINARY_DIR}/first_configuration.cpp
   ${command_sources}
-  server/admin.cpp server/copy_metrics.cpp server/login_metrics.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp
-  server/switch_metrics.cpp server/traffic_metrics.cpp)
+  server/admin.cpp server/login_metrics.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp
+  server/traffic_metrics.cpp)
 # The status page as a string literal.
 file(READ server/page.html PAGE)
 file(CONFIGURE OUTPUT page_html.inc CONTENT "R\"html(@PAGE@)html\"\n" @ONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/page.html)
 target_include_directories(mirrorpid PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(mirrorpid PRIVATE proxy CLI11::CLI11 prometheus-cpp::core)
+target_link_libraries(mirrorpid PRIVATE proxy job_metrics CLI11::CLI11)
 target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSION}")
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)
 
-compile_together(identity kafka_client_lib clusters filters state_topic switching proxy mirrorpid)
-optimise_lightly(switching mirrorpid)
+compile_quickly(mirrorpid asio_headers)
 set_source_files_properties(state/end_offsets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # store.cpp has a `pause` too

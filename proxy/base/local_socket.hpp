@@ -1,4 +1,5 @@
 #pragma once
+#include <sys/socket.h>
 #include <sys/un.h>
 
 #include <optional>

@@ -14,6 +14,8 @@ Async<> notify_after(Async<> task, Signal& finished) {
 
 }  // namespace
 
+Scheduler::Waiter::~Waiter() = default;
+
 void Scheduler::Waiter::await_suspend(std::coroutine_handle<> coroutine) {
   coroutine_ = coroutine;
   if (deadline_ != Time::max()) scheduler_->queue_.insert(*this);

@@ -27,6 +27,7 @@ class Scheduler {
    public:
     Waiter(Scheduler& scheduler, Time deadline, Signal* signal)
         : scheduler_(&scheduler), deadline_(deadline), signal_(signal) {}
+    ~Waiter();  // not inline, because every co_await would get its code several times
     bool await_ready() const { return false; }
     void await_suspend(std::coroutine_handle<> coroutine);
     void await_resume() const {}

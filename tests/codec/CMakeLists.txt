@@ -7,4 +7,3 @@ add_folder_tests(codec
   ../support/encoder.cpp ../support/json.cpp ../support/trace.cpp ../support/vectors.cpp)
 target_compile_definitions(codec_tests PRIVATE FUZZ_CORPUS="${PROJECT_SOURCE_DIR}/tests/fuzz/corpus")
 target_link_libraries(codec_tests PRIVATE Boost::json PkgConfig::zstd)
-compile_together(codec_tests)

@@ -1,5 +1,2 @@
 # The world in which mirrors, merges and commands run between clusters in memory.
-add_library(standby OBJECT command.cpp mirror_process.cpp oracle.cpp world.cpp)
-target_link_libraries(standby PUBLIC memory_cluster merge mirror_trial)
-target_precompile_headers(standby REUSE_FROM kafka_client_lib)
-compile_together(standby)
+add_part(standby common_headers SOURCES *.cpp LINKS memory_cluster merge job_metrics)

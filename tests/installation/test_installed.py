@@ -15,6 +15,7 @@ from tests.end_to_end import copying, kafka
 from tests.end_to_end.merge import merge_service, merging
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import kafka_batch, mirrorpid
+from tests.support.hardening import missing_protections
 from tests.support.process import temporary_directory, wait_until
 
 SOURCE = kafka.Cluster("4.4.0")
@@ -43,6 +44,7 @@ class Installed(unittest.TestCase):
         self.build = mirrorpid.program().resolve().parent
 
     def assert_works(self, prefix, topic):
+        self.assertEqual(missing_protections(prefix / "bin/mirrorpid"), [])
         self.assert_merges(prefix, f"merged-{topic}")
         self.assert_mirrors(prefix, topic)
 

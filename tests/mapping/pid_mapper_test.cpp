@@ -8,7 +8,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/vectors.hpp"
 
-namespace mapping {
+namespace mapping::pid_mapper_test {
 namespace {
 
 constexpr auto int64_min = std::numeric_limits<std::int64_t>::min();
@@ -265,4 +265,4 @@ TEST_CASE("a marker never keeps a source's id, and the destination's own becomes
   CHECK(PidMapper({UINT32_MAX}).decide_marker({layout::producer_max}) == no_producer_id);
 }
 
-}  // namespace mapping
+}  // namespace mapping::pid_mapper_test

@@ -21,7 +21,7 @@ std::int64_t draw_scarce_salt_otherwise(const SaltKey& identity, int attempt) {
   return draw_scarce_salt(identity, attempt + 1);
 }
 
-std::string milliseconds(Time time) {
+std::string time_text(Time time) {
   return std::to_string(time.time_since_epoch().count() % 100'000'000);
 }
 
@@ -57,7 +57,7 @@ Simulation::Simulation(const SimulationOptions& options)
 Simulation::~Simulation() = default;
 
 void Simulation::trace(const std::string& what) const {
-  if (options_.is_traced) std::cout << milliseconds(now_) << " " << what << "\n";
+  if (options_.is_traced) std::cout << time_text(now_) << " " << what << "\n";
 }
 
 void Simulation::fail(const std::string& what) {
@@ -209,7 +209,7 @@ void Simulation::land(const Write& write) {
   if (const auto* salt = std::get_if<SaltRecord>(&decoded)) {
     trace("lands " + std::to_string(log.end - 1) + ": record " + salt->key.source_cluster_id + "/" +
           std::to_string(salt->key.original_pid.value) + "@" + std::to_string(salt->key.partition) + " " +
-          (salt->value ? "salt " + std::to_string(salt->value->salt) + " of " + milliseconds(salt->value->timestamp)
+          (salt->value ? "salt " + std::to_string(salt->value->salt) + " of " + time_text(salt->value->timestamp)
                        : "deleted"));
     if (salt->value)
       salts_written_[salt->key].insert(salt->value->salt);

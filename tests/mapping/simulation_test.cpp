@@ -4,7 +4,7 @@
 #include "tests/mapping/simulation.hpp"
 #include "tests/support/catch.hpp"
 
-namespace mapping {
+namespace mapping::simulation_test {
 namespace {
 
 // MIRRORPID_SIMULATION_SEEDS: how many; the default is for a test run of seconds. MIRRORPID_SIMULATION_SEED: that one
@@ -57,4 +57,4 @@ TEST_CASE("the simulation catches the protocol's simpler relatives") {
   CHECK(failure);
 }
 
-}  // namespace mapping
+}  // namespace mapping::simulation_test

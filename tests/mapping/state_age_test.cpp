@@ -2,7 +2,7 @@
 #include "tests/mapping/identities.hpp"
 #include "tests/support/catch.hpp"
 
-namespace mapping {
+namespace mapping::state_age_test {
 namespace {
 
 const Identity second = identity(1, 5);  // of {a, b}: not the owner's
@@ -224,4 +224,4 @@ TEST_CASE("a clock that is ahead or behind by W changes no slot") {
   CHECK(behind.decide(second).needs_work);
 }
 
-}  // namespace mapping
+}  // namespace mapping::state_age_test

@@ -2,7 +2,7 @@
 #include "tests/mapping/identities.hpp"
 #include "tests/support/catch.hpp"
 
-namespace mapping {
+namespace mapping::state_claims_test {
 namespace {
 
 // The one command there is.
@@ -265,4 +265,4 @@ TEST_CASE("an owner's claim is void while its natural slot is free") {
   CHECK(proxy.state().see_chained(topic(1), 0, slot(7, 5)) == Outcome::passed);
 }
 
-}  // namespace mapping
+}  // namespace mapping::state_claims_test

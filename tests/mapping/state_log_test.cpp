@@ -6,7 +6,7 @@
 #include "tests/mapping/identities.hpp"
 #include "tests/support/catch.hpp"
 
-namespace mapping {
+namespace mapping::state_log_test {
 namespace {
 
 Applied::Kind apply_bytes(State& state, const Bytes& key, const std::optional<Bytes>& value,
@@ -316,4 +316,4 @@ TEST_CASE("sessions decide on many threads while the log is applied") {
   CHECK(wrong == 0);
 }
 
-}  // namespace mapping
+}  // namespace mapping::state_log_test

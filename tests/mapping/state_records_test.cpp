@@ -10,7 +10,7 @@
 #include "tests/support/hex.hpp"
 #include "tests/support/json.hpp"
 
-namespace mapping {
+namespace mapping::state_records_test {
 namespace {
 
 using boost::json::object;
@@ -210,4 +210,4 @@ TEST_CASE("salts are those that every implementation draws") {
   CHECK(checked > 0);
 }
 
-}  // namespace mapping
+}  // namespace mapping::state_records_test

@@ -3,7 +3,7 @@
 #include "mapping/next_translation.hpp"
 #include "tests/support/catch.hpp"
 
-namespace mapping {
+namespace mapping::translation_test {
 namespace {
 
 constexpr Translation::Partition first_partition{0, 0};
@@ -125,4 +125,4 @@ TEST_CASE("a row takes less than 200 bytes") {
   CHECK(sizeof(Translation::Topic) + 2 * sizeof(std::uint32_t) <= 72);  // and a long name
 }
 
-}  // namespace mapping
+}  // namespace mapping::translation_test

@@ -4,7 +4,7 @@ add_library(memory_cluster STATIC
   security_requests.cpp settings.cpp state.cpp subscription.cpp
   wire/front.cpp wire/group_front.cpp wire/group_messages.cpp wire/messages.cpp wire/socket.cpp)
 target_link_libraries(memory_cluster PUBLIC kafka_client_lib)
-target_precompile_headers(memory_cluster REUSE_FROM kafka_client_lib)
+compile_quickly(memory_cluster common_headers)
 
 add_executable(contract_tests
   model_test.cpp
@@ -12,7 +12,4 @@ add_executable(contract_tests
   contract/groups_test.cpp contract/logs_test.cpp contract/security_test.cpp contract/stopped_broker_test.cpp
   contract/producers_test.cpp contract/topics_test.cpp)
 target_link_libraries(contract_tests PRIVATE memory_cluster clusters)
-target_precompile_headers(contract_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests/support/catch.hpp
-  <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <boost/endian/arithmetic.hpp> <coroutine> <map> <set>)
 discover_tests(contract_tests contract)
-compile_together(memory_cluster contract_tests)

@@ -1,9 +1,9 @@
-add_executable(merge_simulation merge_main.cpp merge_run.cpp)
+file(GLOB sources CONFIGURE_DEPENDS merge_main.cpp merge_run.cpp)
+add_executable(merge_simulation ${sources})
 target_link_libraries(merge_simulation PRIVATE standby)
-target_precompile_headers(merge_simulation REUSE_FROM kafka_client_lib)
+compile_quickly(merge_simulation common_headers)
 
 add_folder_tests(merge merge_plan_test.cpp merge_test.cpp merge_recovery_test.cpp merge_position_test.cpp
   merge_run_test.cpp merge_topics_test.cpp merge_verify_test.cpp merge_join_test.cpp merge_renaming_test.cpp
   merge_pace_test.cpp merge_released_test.cpp)
 target_link_libraries(merge_tests PRIVATE standby)
-compile_together(merge_tests)

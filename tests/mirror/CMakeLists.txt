@@ -1,6 +1,6 @@
 add_library(standby_run OBJECT operator_walk.cpp walk_events.cpp pipeline.cpp random_run.cpp)
 target_link_libraries(standby_run PUBLIC standby)
-target_precompile_headers(standby_run REUSE_FROM kafka_client_lib)
+compile_quickly(standby_run common_headers)
 
 add_executable(standby_simulation main.cpp)
 target_link_libraries(standby_simulation PRIVATE standby_run standby)
@@ -11,6 +11,5 @@ add_folder_tests(standby backfill_test.cpp lineage_test.cpp
   internal_topics_test.cpp own_settings_test.cpp recreation_test.cpp late_start_test.cpp held_records_test.cpp
   held_offsets_test.cpp release_test.cpp)
 target_link_libraries(standby_tests PRIVATE standby_run)
-compile_together(standby_tests)
 
 add_subdirectory(replication)

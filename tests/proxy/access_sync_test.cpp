@@ -6,7 +6,7 @@
 #include "proxy/mirror/access/translation.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::access_sync_test {
 namespace {
 
 using Op = Acl::Operation;
@@ -294,4 +294,4 @@ TEST_CASE("access sync: a stored claim is read, unless it is damaged or from a l
 }
 
 }  // namespace
-}  // namespace proxy
+}  // namespace proxy::access_sync_test

@@ -7,7 +7,7 @@
 #include "proxy/clusters/auth/settings.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy::auth {
+namespace proxy::auth::authentication_test {
 namespace {
 
 const std::string plain = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n";
@@ -175,4 +175,4 @@ TEST_CASE("logins wait only for the first failures of a source of credentials") 
   }
 }
 
-}  // namespace proxy::auth
+}  // namespace proxy::auth::authentication_test

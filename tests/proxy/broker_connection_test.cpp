@@ -9,7 +9,7 @@
 #include "proxy/net/run.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::broker_connection_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -144,4 +144,4 @@ TEST_CASE("a broker's error is told by its code") {
   CHECK(refusal(head(10).integer(std::int16_t{41}).array(0).data()) == "the broker answers with error 41");
 }
 
-}  // namespace proxy
+}  // namespace proxy::broker_connection_test

@@ -8,7 +8,7 @@
 #include "tests/support/catch.hpp"
 
 // Two sources of one region at a state topic in memory: the first owns it, the second one's producers take salts.
-namespace proxy {
+namespace proxy::collisions_test {
 namespace {
 
 using mapping::Outcome;
@@ -449,4 +449,4 @@ TEST_CASE("an owner's producer past 31 bits, and one that would be -1, are salte
   CHECK(seen.pid_after != session.send(5, by_id).pid_after);
 }
 
-}  // namespace proxy
+}  // namespace proxy::collisions_test

@@ -3,7 +3,7 @@
 
 #include "tests/mapping/identities.hpp"
 
-namespace proxy {
+namespace proxy::enrolments_test {
 namespace {
 
 // The owner's loop of a store that begins without sources.
@@ -99,4 +99,4 @@ TEST_CASE("a source is not registered before the topic was read again, nor after
   CHECK(log.size() == 0);
 }
 
-}  // namespace proxy
+}  // namespace proxy::enrolments_test

@@ -6,7 +6,7 @@
 #include "proxy/mirror/model/remedies.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::finding_test {
 namespace {
 
 constexpr FindingType plain{"plain"};
@@ -57,4 +57,4 @@ TEST_CASE("no remedy for a switch names a command or flag that its file lacks") 
   CHECK_THAT(text_of(Remedy::start_mirror, config::Origin::mirrors), mentions("mirrorpid mirror"));
 }
 
-}  // namespace proxy
+}  // namespace proxy::finding_test

@@ -5,6 +5,7 @@
 
 #include "tests/support/catch.hpp"
 
+namespace history_test {
 namespace {
 
 proxy::Sample sample(int number) {
@@ -42,3 +43,5 @@ TEST_CASE("after a reload each source keeps its own history, wherever it stands 
   CHECK(told.at("sources").at(1).at("sessions").as_array() == boost::json::array{7});
   CHECK(told.at("mirrors").as_array().empty());
 }
+
+}  // namespace history_test

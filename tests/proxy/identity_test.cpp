@@ -5,7 +5,7 @@
 #include "proxy/logins/user_folder.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::identity_test {
 namespace {
 
 using identity::SaslServer;
@@ -91,4 +91,4 @@ TEST_CASE("after a broker has limited the logins, fewer than 100 a second begin 
   }
 }
 
-}  // namespace proxy
+}  // namespace proxy::identity_test

@@ -8,6 +8,7 @@
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "tests/support/catch.hpp"
 
+namespace librdkafka_test {
 namespace {
 
 // Sums how often the client's broker threads have woken up.
@@ -130,3 +131,5 @@ TEST_CASE("an error code has the number that librdkafka gives it") {
 }
 
 }  // namespace
+
+}  // namespace librdkafka_test

@@ -9,7 +9,7 @@
 #include "proxy/demo/mock_cluster.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::membership_test {
 namespace {
 
 constexpr std::chrono::seconds patience{60};
@@ -21,6 +21,8 @@ TEST_CASE("a group whose coordinator is gone is left without waiting for it") {
   cluster.create_topic("orders", 1);
   config::Mirror mirror;
   mirror.source.bootstrap_servers = {cluster.address()};
+  mirror.source.client = {{"reconnect.backoff.max.ms", "100"}};
+  mirror.source.client_places = {{}};
   mirror.session_timeout = std::chrono::minutes(5);
   Lease lease(mirror.session_timeout);
   std::promise<void> assigned, revoked;
@@ -52,4 +54,4 @@ TEST_CASE("a group whose coordinator is gone is left without waiting for it") {
   CHECK_FALSE(Membership::is_any_leaving());
 }
 
-}  // namespace proxy
+}  // namespace proxy::membership_test

@@ -8,7 +8,7 @@
 #include "proxy/mirror/sync/seeding.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::mirror_sync_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -265,4 +265,4 @@ TEST_CASE("a topic record of a later release, or a damaged one, is not understoo
   CHECK_FALSE(parse_topic_record("[]"));
 }
 
-}  // namespace proxy
+}  // namespace proxy::mirror_sync_test

@@ -5,7 +5,7 @@
 #include "proxy/clusters/client/grant.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy::auth {
+namespace proxy::auth::msk_iam_test {
 namespace {
 
 constexpr std::int64_t noon = 1'772'366'405'000;  // 2026-03-01T12:00:05Z
@@ -300,4 +300,4 @@ TEST_CASE("missing permissions are named as IAM actions") {
   CHECK_THAT(kafka::iam_advice({{"Read"}, {"--group=-a"}}), mentions("AlterGroup") && mentions("on the group -a"));
 }
 
-}  // namespace proxy::auth
+}  // namespace proxy::auth::msk_iam_test

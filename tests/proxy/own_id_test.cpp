@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::own_id_test {
 namespace {
 
 constexpr mapping::Region region{42};
@@ -111,4 +111,4 @@ TEST_CASE("an id whose epochs are used up is left for the next one, by all alike
   CHECK(other.epoch() == 3);
 }
 
-}  // namespace proxy
+}  // namespace proxy::own_id_test

@@ -9,7 +9,7 @@
 #include "proxy/commands/output.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::printable_test {
 namespace {
 
 std::string standard_error_of(const std::function<void()>& action) {
@@ -71,4 +71,4 @@ TEST_CASE("a complaint has only the lines that the program composed") {
   CHECK(standard_error_of([] { complain(raw_message, {"one\r", "two"}); }) == first_line + "  one\\x0d\n  two\n");
 }
 
-}  // namespace proxy
+}  // namespace proxy::printable_test

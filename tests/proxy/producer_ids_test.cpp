@@ -8,7 +8,7 @@
 
 // Producer ids outside of record batches: the destination's own are marked on their way to a client and unmarked where
 // the client uses them, in every version of every message that has them.
-namespace proxy {
+namespace proxy::producer_ids_test {
 namespace {
 
 using boost::endian::big_int16_t;
@@ -310,4 +310,4 @@ TEST_CASE("a long answer with ids streams, and every id in it is marked") {
   CHECK(connection.observer.ids.size() == producers);
 }
 
-}  // namespace proxy
+}  // namespace proxy::producer_ids_test

@@ -6,7 +6,7 @@
 
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::proxy_header_test {
 namespace {
 
 using Version = config::ProxyProtocol::Version;
@@ -96,4 +96,4 @@ TEST_CASE("what is no PROXY header ends as soon as that shows") {
   CHECK_FALSE(read("PROXY TCP4 " + std::string(200, '1')).fault.empty());
 }
 
-}  // namespace proxy
+}  // namespace proxy::proxy_header_test

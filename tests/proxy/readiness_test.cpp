@@ -3,7 +3,7 @@
 #include "proxy/mirror/model/group_lag.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::readiness_test {
 namespace {
 
 GroupStatus status_of(const OffsetLag& lag) {
@@ -86,4 +86,4 @@ TEST_CASE("text is wrapped at spaces or between characters, and is printable") {
 }
 
 }  // namespace
-}  // namespace proxy
+}  // namespace proxy::readiness_test

@@ -2,6 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
+namespace recent_test {
 using proxy::log::Event;
 using proxy::log::Level;
 using proxy::log::Recent;
@@ -33,3 +34,5 @@ TEST_CASE("what is said over and over keeps its last ten, and drives nothing els
   CHECK(events[1]->fields.front().second == "990");
   CHECK(events.back()->fields.front().second == "999");
 }
+
+}  // namespace recent_test

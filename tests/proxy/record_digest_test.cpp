@@ -4,7 +4,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/hex.hpp"
 
-namespace proxy {
+namespace proxy::record_digest_test {
 namespace {
 
 RecordDigest first_digest(const support::Bytes& batch) {
@@ -70,4 +70,4 @@ TEST_CASE("a truncated record has no digest") {
   CHECK(reader.failed());
 }
 
-}  // namespace proxy
+}  // namespace proxy::record_digest_test

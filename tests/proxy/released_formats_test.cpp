@@ -20,7 +20,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/hex.hpp"
 
-namespace proxy {
+namespace proxy::released_formats_test {
 namespace {
 
 constexpr std::string_view released_commit_state =
@@ -377,4 +377,4 @@ TEST_CASE("a progress report of 0.3 or 0.5 keeps its values when it is written a
   CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released)));
 }
 
-}  // namespace proxy
+}  // namespace proxy::released_formats_test

@@ -10,7 +10,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/vectors.hpp"
 
-namespace proxy {
+namespace proxy::request_filter_test {
 namespace {
 
 using codec::Writer;
@@ -697,4 +697,4 @@ TEST_CASE("a broken-off request that was answered already takes nothing else out
   }
 }
 
-}  // namespace proxy
+}  // namespace proxy::request_filter_test

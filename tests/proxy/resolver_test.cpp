@@ -16,6 +16,7 @@
 
 #include "tests/support/catch.hpp"
 
+namespace resolver_test {
 namespace {
 
 namespace asio = boost::asio;
@@ -144,3 +145,5 @@ TEST_CASE("a name without an address is a failure that says so") {
   REQUIRE_FALSE(found.has_value());
   CHECK_FALSE(found.error().reason.empty());
 }
+
+}  // namespace resolver_test

@@ -10,7 +10,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/vectors.hpp"
 
-namespace proxy {
+namespace proxy::response_filter_test {
 namespace {
 
 using codec::Writer;
@@ -459,4 +459,4 @@ TEST_CASE("a response that ends early is never taken for a whole one") {
   }
 }
 
-}  // namespace proxy
+}  // namespace proxy::response_filter_test

@@ -5,7 +5,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/vectors.hpp"
 
-namespace proxy {
+namespace proxy::sasl_tokens_test {
 namespace {
 
 using codec::Writer;
@@ -337,4 +337,4 @@ TEST_CASE("a handshake whose answer cannot be read is a fault") {
   CHECK(connection.receive(response(1)).status == Status::fault);
 }
 
-}  // namespace proxy
+}  // namespace proxy::sasl_tokens_test

@@ -10,7 +10,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/hex.hpp"
 
-namespace proxy::state_topic {
+namespace proxy::state_topic::state_topic_test {
 namespace {
 
 std::string text_of(const mapping::Bytes& bytes) {
@@ -143,4 +143,4 @@ TEST_CASE("a backup must fit the settings of its restore") {
 }
 
 }  // namespace
-}  // namespace proxy::state_topic
+}  // namespace proxy::state_topic::state_topic_test

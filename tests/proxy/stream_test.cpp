@@ -14,6 +14,7 @@
 #include "proxy/net/tls.hpp"
 #include "tests/support/catch.hpp"
 
+namespace stream_test {
 namespace {
 
 namespace asio = boost::asio;
@@ -155,3 +156,5 @@ TEST_CASE("records that were received with others can be read without a word fro
   while (!stream.has_peer_ended()) std::this_thread::yield();
   CHECK(stream.read(connection.buffer).error == asio::error::eof);
 }
+
+}  // namespace stream_test

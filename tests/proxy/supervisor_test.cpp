@@ -10,6 +10,7 @@
 
 #include "tests/support/catch.hpp"
 
+namespace supervisor_test {
 namespace {
 
 // A service manager's socket, named by a number of the kernel's choice; the environment names it while this lives.
@@ -77,3 +78,5 @@ TEST_CASE("another process's watchdog is not fed") {
   }
   CHECK_FALSE(is_asked);
 }
+
+}  // namespace supervisor_test

@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::tally_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -66,4 +66,4 @@ TEST_CASE("threads' histograms add up to one, the last minutes included") {
 }
 
 }  // namespace
-}  // namespace proxy
+}  // namespace proxy::tally_test

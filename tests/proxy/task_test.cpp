@@ -7,7 +7,7 @@
 
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::task_test {
 namespace {
 
 // An operation that ends when the test says so.
@@ -85,4 +85,4 @@ TEST_CASE("a task that still waits ends with its owner, and so do those that it 
 }
 
 }  // namespace
-}  // namespace proxy
+}  // namespace proxy::task_test

@@ -4,7 +4,7 @@
 
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::topics_test {
 namespace {
 
 TEST_CASE("a pattern stands for whole names") {
@@ -19,4 +19,4 @@ TEST_CASE("a pattern that would take for ever matches nothing") {
 }
 
 }  // namespace
-}  // namespace proxy
+}  // namespace proxy::topics_test

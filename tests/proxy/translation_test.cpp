@@ -11,7 +11,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/encoder.hpp"
 
-namespace proxy {
+namespace proxy::translation_test {
 namespace {
 
 using boost::endian::big_int32_t;
@@ -283,4 +283,4 @@ TEST_CASE("only a first AddOffsetsToTxn of version 0 without an EndTxn counts as
   CHECK_FALSE(is_stalled_after({{25, 0}, {26, 1}, {25, 0}}));
 }
 
-}  // namespace proxy
+}  // namespace proxy::translation_test

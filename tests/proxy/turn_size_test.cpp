@@ -2,7 +2,7 @@
 
 #include "tests/support/catch.hpp"
 
-namespace proxy {
+namespace proxy::turn_size_test {
 namespace {
 
 TEST_CASE("streams among themselves take long turns") {
@@ -39,4 +39,4 @@ TEST_CASE("turns are short while peers leave much untaken") {
 }
 
 }  // namespace
-}  // namespace proxy
+}  // namespace proxy::turn_size_test

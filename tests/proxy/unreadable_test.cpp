@@ -10,7 +10,7 @@
 #include "tests/support/encoder.hpp"
 #include "tests/support/vectors.hpp"
 
-namespace proxy {
+namespace proxy::unreadable_test {
 namespace {
 
 using codec::Api;
@@ -181,4 +181,4 @@ TEST_CASE("a response of any API that is read, with any byte changed, goes on to
   });
 }
 
-}  // namespace proxy
+}  // namespace proxy::unreadable_test

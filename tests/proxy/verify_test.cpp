@@ -3,7 +3,7 @@
 #include "proxy/mirror/verify/comparison.hpp"
 #include "tests/support/catch.hpp"
 
-namespace proxy::verification {
+namespace proxy::verification::verify_test {
 namespace {
 
 constexpr std::int64_t now = 10'000, old = 1'000, recent = 9'999;
@@ -201,4 +201,4 @@ TEST_CASE("the cost model counts neither aborted records nor long-deleted paddin
 }
 
 }  // namespace
-}  // namespace proxy::verification
+}  // namespace proxy::verification::verify_test

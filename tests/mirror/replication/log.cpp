@@ -13,9 +13,8 @@ namespace {
 
 using Header = codec::RecordBatchHeader;
 
-constexpr int offset_out_of_range = 1, corrupt_message = 2, not_leader = 6, out_of_order_sequence = 45,
-              invalid_producer_epoch = 47, coordinator_fenced = 52, fenced_leader_epoch = 74, unknown_leader_epoch = 75,
-              invalid_record = 87;
+constexpr int offset_out_of_range = 1, corrupt_message = 2, out_of_order_sequence = 45, invalid_producer_epoch = 47,
+              coordinator_fenced = 52, fenced_leader_epoch = 74, unknown_leader_epoch = 75;
 
 std::string varint(std::int64_t value) {
   std::array<std::byte, codec::varint_size_max> bytes{};

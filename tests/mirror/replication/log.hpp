@@ -5,6 +5,8 @@
 
 namespace simulation {
 
+inline constexpr int not_leader = 6, invalid_record = 87;
+
 namespace kafka = proxy::kafka;
 using Bytes = std::vector<std::byte>;
 using Offset = std::int64_t;

@@ -11,9 +11,8 @@ using kafka::Leader;
 using proxy::Async;
 using Response = proxy::Promise<std::any>;
 
-constexpr int no_response = -2, unknown_topic = 3, not_leader = 6, request_timed_out = 7, message_too_large = 10,
-              not_enough_replicas = 19, offset_not_available = 78, invalid_record = 87, unknown_topic_id = 100,
-              error_code_max = 133;
+constexpr int no_response = -2, unknown_topic = 3, request_timed_out = 7, message_too_large = 10,
+              not_enough_replicas = 19, offset_not_available = 78, unknown_topic_id = 100, error_code_max = 133;
 
 struct Request {
   const char* api;

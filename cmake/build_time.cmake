@@ -1,0 +1,73 @@
+# What keeps a build short.
+option(UNITY "Compile the files of a target together, which makes a whole build faster" ON)
+
+find_program(CCACHE ccache)
+if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  # ccache skips files with precompiled headers without this sloppiness. Depend mode saves preprocessing on a miss.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+endif()
+
+# g++ spends a tenth of its time collecting garbage, unless it may use 1 GB first. scripts/jobs.sh allows for that.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
+
+# Compiles a target's files in groups, so that they share the templates of Asio, fmt and the standard library. Names in
+# unnamed namespaces must then differ between them.
+function(compile_together)
+  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${UNITY} UNITY_BUILD_BATCH_SIZE 30)
+endfunction()
+
+# -O1, without the passes that take longest on coroutines.
+function(optimise_lightly target)
+  set(skipped -fno-tree-pta -fno-ipa-modref -fno-thread-jumps -fno-tree-dominator-opts -fno-tree-dse -fno-dse
+              -fno-inline-functions-called-once)
+  target_compile_options(${target} PRIVATE "$<$<CONFIG:RelWithDebInfo>:-O1;$<$<CXX_COMPILER_ID:GNU>:${skipped}>>")
+endfunction()
+
+# Precompiles headers once for all targets that have the same level of optimisation.
+function(add_shared_headers name)
+  file(CONFIGURE OUTPUT ${name}.cpp CONTENT "")
+  add_library(${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
+  target_link_libraries(${name} PRIVATE dev Boost::headers fmt::fmt)
+  target_precompile_headers(${name} PRIVATE ${ARGN})
+endfunction()
+
+set(common_includes
+  <boost/endian/arithmetic.hpp> <boost/intrusive/list.hpp> <boost/intrusive/set.hpp> <boost/system/result.hpp>
+  <fmt/format.h> <algorithm> <chrono> <coroutine> <deque> <functional> <list> <map> <memory> <optional> <ranges> <set>
+  <span> <variant>)
+set(asio_includes
+  <boost/asio/awaitable.hpp> <boost/asio/co_spawn.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp>
+  <boost/json/value.hpp> <openssl/ssl.h> <condition_variable> <filesystem> <thread>)
+add_shared_headers(common_headers ${common_includes})
+add_shared_headers(asio_headers ${common_includes} ${asio_includes})
+target_compile_definitions(asio_headers PRIVATE BOOST_ASIO_SEPARATE_COMPILATION)
+target_link_libraries(asio_headers PRIVATE Boost::json)
+optimise_lightly(common_headers)
+optimise_lightly(asio_headers)
+
+# For code that no record passes through.
+function(compile_quickly target headers)
+  compile_together(${target})
+  optimise_lightly(${target})
+  target_precompile_headers(${target} REUSE_FROM ${headers})
+endfunction()
+
+# add_part(NAME HEADERS SOURCES pattern... [HOT pattern...] LINKS library...)
+# A library of the program. Records pass through the HOT files, which are therefore optimised fully.
+function(add_part name headers)
+  cmake_parse_arguments(PARSE_ARGV 2 part "" "" "SOURCES;HOT;LINKS")
+  file(GLOB sources CONFIGURE_DEPENDS ${part_SOURCES})
+  if(part_HOT)
+    file(GLOB hot_sources CONFIGURE_DEPENDS ${part_HOT})
+    add_library(${name}_hot OBJECT ${hot_sources})
+    target_link_libraries(${name}_hot PRIVATE ${part_LINKS})
+    compile_together(${name}_hot)
+    list(REMOVE_ITEM sources ${hot_sources})
+    # First, so that the linker takes their copies of inline functions.
+    list(PREPEND sources $<TARGET_OBJECTS:${name}_hot>)
+  endif()
+  add_library(${name} STATIC ${sources})
+  target_link_libraries(${name} PUBLIC ${part_LINKS})
+  compile_quickly(${name} ${headers})
+endfunction()
