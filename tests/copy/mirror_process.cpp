@@ -4,6 +4,7 @@
 #include "proxy/copy/reading/checkpoint.hpp"
 #include "proxy/merge/merge_job.hpp"
 #include "proxy/mirror/instance/mirror_job.hpp"
+#include "proxy/server/copy_metrics.hpp"
 #include "tests/copy/proxy_model.hpp"
 #include "tests/copy/world.hpp"
 
@@ -174,7 +175,8 @@ class Instance {
   void commit_positions() {
     for (const auto& [partition, one] : engine_->status("").partitions)
       if (const auto checkpoint = checkpoint_of(one); checkpoint && route_.from->has_topic(partition.topic))
-        route_.from->commit(group_name_, partition, checkpoint->offset, metadata_of(*checkpoint));
+        route_.from->commit(group_name_, partition, checkpoint->offset, metadata_of(*checkpoint),
+                            checkpoint->leader_epoch);
   }
 
   World& world_;
@@ -196,9 +198,14 @@ class Instance {
 
 class Service final : public MirrorProcess {
  public:
-  Service(World& world, Route route, bool is_once) : route_(std::move(route)), task_(run(world, is_once)) {}
+  Service(World& world, Route route, bool is_once)
+      : route_(std::move(route)), clock_(world.network.clock(route_.skew)), task_(run(world, is_once)) {}
 
   proxy::MirrorStatus status() const override { return instance_->status(); }
+  void add_metrics(Metrics& metrics) const override {
+    const std::chrono::system_clock::time_point now(std::chrono::milliseconds(clock_.timestamp()));
+    proxy::add_copy(metrics.families, route_.copy(), status(), now);
+  }
 
  private:
   Async<> run(World& world, bool is_once) {
@@ -210,6 +217,7 @@ class Service final : public MirrorProcess {
   }
 
   Route route_;
+  proxy::Scheduler& clock_;
   std::optional<Instance> instance_;
   Async<> task_;
 };

@@ -17,30 +17,6 @@ Oracle::Oracle(World& world, std::vector<Cluster*> clusters, std::vector<std::st
   }
 }
 
-std::set<std::string> Oracle::keys_in(const Cluster& cluster) const {
-  std::set<std::string> keys;
-  for (const auto& topic : topics_)
-    for (std::int32_t index = 0; cluster.has_topic(topic) && index < cluster.partitions(topic); ++index)
-      for (auto& record : cluster.read({topic, index}))
-        if (record.key) keys.insert(std::move(*record.key));
-  return keys;
-}
-
-void Oracle::give_up_records_of(const std::set<const Cluster*>& clusters) {
-  check_records();
-  std::set<std::string> kept;
-  for (const auto* cluster : clusters_)
-    if (!clusters.contains(cluster)) kept.merge(keys_in(*cluster));
-  std::erase_if(acknowledged_, [&](const std::string& key) { return !kept.contains(key); });
-}
-
-void Oracle::check_records() const {
-  std::set<std::string> kept;
-  for (const auto* cluster : clusters_) kept.merge(keys_in(*cluster));
-  for (const auto& key : acknowledged_)
-    if (!kept.contains(key)) throw Violation("the last copy of record " + key + " is gone");
-}
-
 void Oracle::check_access() const {
   for (const auto* cluster : clusters_)
     for (const auto& [principal, operation, topic] : forbidden_)
@@ -63,9 +39,12 @@ std::vector<Cluster*> Oracle::writable(const std::string& topic) const {
 }
 
 void Oracle::check_writers() const {
-  for (const auto& topic : has_failed_over ? std::vector<std::string>() : topics_)
-    if (const auto sides = writable(topic); sides.size() > 1)
+  for (const auto& topic : topics_) {
+    auto sides = writable(topic);
+    std::erase(sides, unfenced);
+    if (sides.size() > 1)
       throw Violation(fmt::format("{} and {} both take writes to {}", sides[0]->id(), sides[1]->id(), topic));
+  }
 }
 
 }  // namespace standby

@@ -1,8 +1,6 @@
 #pragma once
-#include <cstdint>
-#include <map>
-#include <string>
-#include <vector>
+#include "tests/copy/excuses.hpp"
+#include "tests/copy/known_failures.hpp"
 
 namespace standby {
 
@@ -10,6 +8,8 @@ struct RunResult {
   std::string violation;  // empty: none
   std::vector<std::string> log;
   std::map<std::string, int> counts;  // of what happened
+  std::map<std::string, Excuses::Usage> excuses;
+  std::set<const known::Failure*> known_failures;
 };
 
 // Moves applications between three clusters several times, under the faults that the seed stands for.

@@ -121,7 +121,7 @@ int World::copy_once(const Route& route) {
   const auto mirror = start_mirror(*this, route, true);
   proxy::MirrorStatus status;
   run_until([&] { return (status = mirror->status()).outcome != proxy::MirrorOutcome::running; }, 1h);
-  return status.outcome == proxy::MirrorOutcome::copied && status.refused_topics == 0 ? 0 : 1;
+  return status.outcome == proxy::MirrorOutcome::running || status.has_failed() ? 1 : 0;
 }
 
 Readiness World::status(const Route& route) {
@@ -137,6 +137,7 @@ Readiness World::status(const Route& route) {
   try {
     const auto findings =
         assess(clock.run(survey({route.config, Purpose::status}, clients.source, clients.destination, probe)));
+    result.problems = findings.with(proxy::Severity::problem);
     for (const auto& finding : findings.all()) {
       (finding.severity == proxy::Severity::problem ? result.reasons : result.notes).insert(finding.type->code);
       result.text += finding.text() + "\n";
@@ -164,6 +165,9 @@ int World::verify(const Route& route) {
   } catch (const std::runtime_error& error) {
     note(std::string("verify: ") + error.what());
     return 1;
+  } catch (const std::invalid_argument& error) {
+    note(std::string("verify: ") + error.what());
+    return 2;
   }
 }
 
@@ -197,6 +201,49 @@ std::optional<State> World::state(const Cluster& cluster, const std::string& top
 
 bool World::has_logged(std::string_view text) const {
   return std::ranges::any_of(log_, [&](const std::string& line) { return line.find(text) != std::string::npos; });
+}
+
+void World::happen(const std::string& event) {
+  ++counts[event];
+  note("-- " + event);
+}
+
+void World::tolerate(const known::Failure& failure, bool holds, const std::string& otherwise) {
+  if (holds) return;
+  known_failures_.insert(&failure);
+  note(fmt::format("known failure: {}: {}", failure.text, otherwise));
+}
+
+RunResult World::play(const std::function<void()>& story) {
+  std::string violation;
+  try {
+    story();
+  } catch (const std::exception& error) {
+    violation = error.what();
+  }
+  const auto internal = std::ranges::find_if(log_, [](const auto& line) { return has_words(line, "internal error"); });
+  if (internal != log_.end()) violation = *internal;
+  return {violation, log_, counts, excuses.usage(), known_failures_};
+}
+
+void World::with_localhost(Cluster& cluster, const std::function<void()>& meanwhile) {
+  for (const auto node : cluster.nodes()) cluster.advertise(node, {"localhost", 9092});
+  meanwhile();
+  for (const auto node : cluster.nodes()) cluster.advertise(node, cluster.address(node));
+}
+
+void World::with_stranger_at(Cluster& cluster, const std::function<void()>& meanwhile) {
+  const auto& stranger = add({.name = fmt::format("stranger{}", ++processes)});
+  std::map<std::int32_t, memory::Network::Listener> own;
+  cluster.stop();
+  for (const auto node : cluster.nodes()) {
+    own[node] = network.find(cluster.address(node));
+    network.listen(cluster.address(node), network.find(stranger.address(1)));
+  }
+  meanwhile();
+  require(stranger.topics().empty(), "another cluster at an old address has got topics");
+  for (const auto& [node, listener] : own) network.listen(cluster.address(node), listener);
+  cluster.start();
 }
 
 void World::note(const std::string& line) {

@@ -3,6 +3,8 @@
 #include "proxy/copy/records/topic_record.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/cutover/report.hpp"
+#include "tests/copy/metrics.hpp"
+#include "tests/copy/random_run.hpp"
 #include "tests/memory/cluster.hpp"
 
 // Mirrors and commands, as the program has them, between clusters in memory.
@@ -19,6 +21,18 @@ using State = TopicRecord::State;
 inline constexpr const char* mirror_user = "User:mirror";
 
 class World;
+
+struct Violation : std::logic_error {
+  using logic_error::logic_error;
+};
+
+inline void require(bool holds, const std::string& otherwise) {
+  if (!holds) throw Violation(otherwise);
+}
+
+inline bool has_words(std::string_view text, std::string_view words) {
+  return text.find(words) != std::string_view::npos;
+}
 
 // What a command line says about a mirror.
 struct Route {
@@ -55,6 +69,7 @@ struct Outcome {
 struct Readiness {
   std::set<std::string> reasons, notes;  // the codes
   std::string text;
+  std::vector<proxy::Finding> problems = {};
 
   bool is_ready() const { return reasons.empty(); }
 };
@@ -70,6 +85,7 @@ class Process {
 class MirrorProcess : public Process {
  public:
   virtual proxy::MirrorStatus status() const = 0;
+  virtual void add_metrics(Metrics& metrics) const = 0;
 };
 
 class CommandProcess : public Process {
@@ -121,6 +137,22 @@ class World {
   bool has_logged(std::string_view text) const;
   void note(const std::string& line);
 
+  // ---- For random runs
+  std::int32_t draw(std::size_t bound) { return static_cast<std::int32_t>(clock.random() % bound); }
+  bool one_in(std::size_t count) { return draw(count) == 0; }
+  // Counts and logs it.
+  void happen(const std::string& event);
+  // Like require(), for a check that the program is known to fail.
+  void tolerate(const known::Failure& failure, bool holds, const std::string& otherwise);
+  // An exception from `story` is the violation, and so is an internal error in the log.
+  RunResult play(const std::function<void()>& story);
+  // For as long as `meanwhile` runs, all brokers advertise localhost.
+  static void with_localhost(Cluster& cluster, const std::function<void()>& meanwhile);
+  // The same while the cluster is down, and its addresses lead to a new one, which must get no topic.
+  void with_stranger_at(Cluster& cluster, const std::function<void()>& meanwhile);
+
+  Excuses excuses{std::bind_front(&World::note, this)};
+  std::map<std::string, int> counts;  // of what has happened, to show what the runs cover
   memory::Clock clock;
   memory::Network network{clock};
   std::map<std::pair<std::string, std::string>, MirrorGroup> groups;  // by cluster id and name
@@ -135,6 +167,7 @@ class World {
   std::list<Cluster> clusters_;
   std::map<const Cluster*, RecordCache> records_;
   std::vector<std::string> log_;
+  std::set<const known::Failure*> known_failures_;
 };
 
 // The two clients of a process.

@@ -315,15 +315,21 @@ std::set<std::string> Cluster::hanging_transactions() const {
 
 // ---- Groups
 
-void Cluster::commit(const std::string& group, const Partition& partition, std::int64_t offset, std::string metadata) {
+void Cluster::commit(const std::string& group, const Partition& partition, std::int64_t offset, std::string metadata,
+                     std::int32_t leader_epoch) {
   state_->locate(partition);
   state_->create_internal_topic(offsets_topic);
-  state_->groups.by_id[group].offsets[partition] = {offset, std::move(metadata)};
+  state_->groups.by_id[group].offsets[partition] = {offset, std::move(metadata), leader_epoch};
 }
 
 std::int64_t Cluster::committed(const std::string& group, const Partition& partition) const {
   const auto* found = state_->groups.find(group);
   return found != nullptr && found->offsets.contains(partition) ? found->offsets.at(partition).offset : -1;
+}
+
+kafka::GroupOffsets Cluster::commits(const std::string& group) const {
+  const auto* found = state_->groups.find(group);
+  return found != nullptr ? found->offsets : kafka::GroupOffsets();
 }
 
 void Cluster::delete_group(const std::string& group) {

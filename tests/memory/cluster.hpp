@@ -104,9 +104,11 @@ class Cluster : public Policies {
   // ---- Groups
 
   // As a member of the group.
-  void commit(const std::string& group, const Partition& partition, std::int64_t offset, std::string metadata = {});
+  void commit(const std::string& group, const Partition& partition, std::int64_t offset, std::string metadata = {},
+              std::int32_t leader_epoch = -1);
   // -1 if there is none.
   std::int64_t committed(const std::string& group, const Partition& partition) const;
+  kafka::GroupOffsets commits(const std::string& group) const;
   void delete_group(const std::string& group);
   // Members that never rebalance or expire. While a group has them, it refuses OffsetCommit requests.
   void set_members(const std::string& group, std::vector<kafka::GroupMember> members,

@@ -97,7 +97,11 @@ kafka::Produced Handler::append(const TopicPartition& partition, kafka::Leader l
                                 MinIsr min_isr) const {
   if (batch.size() >= sizeof(Header) && codec::load<Header>(batch).is_transactional())
     refuse(kafka::Code::transactional_id_authorization_failed);  // the request names no transactional id
-  return write(writable(partition, leader), batch, min_isr);
+  const auto at = writable(partition, leader);
+  const auto produced = write(at, batch, min_isr);
+  if (cluster_.policies.on_misdirected && leader.topic_id != at.topic->id)
+    cluster_.policies.on_misdirected(partition, batch);
+  return produced;
 }
 
 kafka::Produced Handler::produce_in_transaction(const std::string& id, const TopicPartition& partition,

@@ -62,6 +62,8 @@ struct Policies {
   bool demands_default_factor = false;  // POLICY_VIOLATION for any other replication factor
   std::function<bool(const kafka::Acl&)> refuses_acl;
   bool are_followers_stalled = false;  // they stay in the ISR, so no high watermark advances
+  // Gets each batch that was meant for a deleted topic, and that a broker before Kafka 4.1 has stored in its successor.
+  std::function<void(const kafka::TopicPartition&, std::span<const std::byte> batch)> on_misdirected;
   // The rest is what other platforms do, and Apache Kafka does not.
   std::function<bool(const kafka::Configs& before, const kafka::Configs& changes)> refuses_change;
   std::set<std::string> ignored_settings;

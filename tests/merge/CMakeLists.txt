@@ -1,4 +1,4 @@
-file(GLOB sources CONFIGURE_DEPENDS merge_main.cpp merge_run.cpp)
+file(GLOB sources CONFIGURE_DEPENDS simulation/*.cpp)
 add_executable(merge_simulation ${sources})
 target_link_libraries(merge_simulation PRIVATE standby)
 compile_quickly(merge_simulation common_headers)

@@ -30,6 +30,34 @@ struct Moving : Merging {
 
 }  // namespace
 
+TEST_CASE("an equal record that another writer stores after the destination's move does not pass for the merge's") {
+  Moving pair;
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(10s);
+  pair.mirror.reset();
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.b));
+  for (auto* cluster : {&pair.a, &pair.c})
+    REQUIRE(cluster->produce("User:admin", orders, {{pair.clock.timestamp(), "equal", "v"}}));
+  pair.aim(pair.a, pair.c);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(std::ranges::count(merged_keys(pair.c, orders), "equal") == 2);
+}
+
+TEST_CASE("status counts the records that a truncated source has got at merged offsets") {
+  Moving pair;
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.run_for(10s);
+  pair.mirror.reset();
+  pair.a.elect_unclean(orders, 15);
+  pair.write_batches(pair.a, orders, 5);
+  pair.run_for(15s);
+  const auto status = pair.merge_status();
+  CHECK(status.topics.at(0).lag() == 5);
+  CHECK_FALSE(status.is_ok());
+}
+
 TEST_CASE("a merge goes on where it was after its group has expired") {
   Merging pair;
   pair.a.create_topic("orders", 1, 1);

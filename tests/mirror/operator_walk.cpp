@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "tests/copy/copy_audit.hpp"
+
 namespace standby {
 
 using namespace std::chrono_literals;
 
-OperatorWalk::OperatorWalk(World& world, std::vector<Cluster*> clusters, std::map<std::string, int>& counts)
-    : world_(world), clusters_(std::move(clusters)), counts_(counts), live_(&any_cluster()) {}
+OperatorWalk::OperatorWalk(World& world, std::vector<Cluster*> clusters)
+    : world_(world), clusters_(std::move(clusters)), counts_(world.counts), live_(&any_cluster()) {}
 
 Cluster& OperatorWalk::any_cluster(const Cluster* other_than) {
   for (;;)
@@ -82,7 +84,7 @@ void OperatorWalk::step() {
 void OperatorWalk::write(Cluster& cluster) {
   const auto key = "s" + std::to_string(++records_);
   if (const auto offset = cluster.produce(user, side(), {{world_.clock.timestamp(), key, "v"}})) {
-    written_[key] = {*offset};
+    written_.add(cluster, side(), *offset, key);
     if (&cluster == live_) cluster.append_aborted(side(), one_in(20) ? 11'000 : 1);
   }
   if (&cluster == live_ || originals_.contains(cluster.options().name))
@@ -124,9 +126,11 @@ void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
   const bool was_copy = to.has_topic(side_topic) && proxy::is_a_copy(world_.record(to, side_topic));
   auto path = route_between(from, to);
   path.config.topics = {"sid[e]"};
-  counts_["commands of the walk that succeed"] += world_.run(verb, path).exit_code == 0 ? 1 : 0;
+  const auto last_copies = written_.only_at(to);
+  const auto outcome = world_.run(verb, path);
+  counts_["commands of the walk that succeed"] += outcome.exit_code == 0 ? 1 : 0;
   world_.run_for(2s);
-  if (verb == Verb::recopy) accept_change(to);
+  if (verb == Verb::recopy) excuse_recopy(written_, last_copies, outcome);
   for (auto* cluster : {&from, &to}) {
     const auto record = cluster->has_topic(side_topic) ? world_.record(*cluster, side_topic) : std::nullopt;
     const auto& name = cluster->options().name;
@@ -137,7 +141,7 @@ void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
   }
   if (was_copy && verb != Verb::release && originals_.contains(to.options().name)) {
     live_ = &to;
-    for (auto& entry : written_) entry.second.is_lost_at_live = false;
+    lost_at_live_.clear();
   }
 }
 
@@ -145,7 +149,9 @@ void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
 void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
   auto path = route_between(from, to);
   path.config.topics = {"sid[e]"};
-  const auto text = world_.status(path).text;
+  const CopyAudit audit(world_, path, {side_topic});
+  if (world_.state(to, side_topic) == State::mirroring) audit.verify();
+  const auto text = audit.status().text;
   std::vector<std::function<void()>> remedies;
   const auto offer = [&](std::string_view words, std::function<void()> remedy) {
     if (text.find(words) != std::string::npos) remedies.push_back(std::move(remedy));
@@ -153,9 +159,9 @@ void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
   const auto remove = [&](bool was_warned) {
     if (&to == live_ || !to.has_topic(side_topic)) return;
     world_.note("the operator deletes the topic at " + to.id());
+    if (was_warned) truncate(to, 0, because::warned_deletion);
     to.delete_topic(side_topic);
     originals_.erase(to.options().name);
-    if (was_warned) accept_change(to);
   };
   offer("delete it at the destination", [&] { remove(false); });
   offer("delete the topic at the destination", [&] { remove(text.find("Only if nobody needs") != std::string::npos); });
@@ -177,29 +183,25 @@ OperatorWalk::Original OperatorWalk::look_at(const Cluster& cluster) {
   return {cluster.topic_config(side_topic).values, cluster.log_start(side()), cluster.log_end(side())};
 }
 
-std::set<std::string> OperatorWalk::kept_keys() const {
-  std::set<std::string> kept;
-  for (const auto* cluster : clusters_)
-    if (cluster->has_topic(side_topic))
-      for (const auto& record : cluster->read(side())) kept.insert(record.key.value_or(""));
-  return kept;
-}
-
 void OperatorWalk::check() {
   for (const auto* cluster : clusters_) {
     if (!cluster->has_topic(side_topic)) continue;
     // A promotion may restore the operator's short retention, which was the last that the mirror saw.
     if (cluster->topic_config(side_topic).value("retention.ms") == short_retention_ms &&
-        originals_.contains(cluster->options().name))
+        originals_.contains(cluster->options().name)) {
+      const auto start = cluster->log_start(side());
+      written_.excuse(because::expired, [&](const auto& record) { return record.offset < start; });
       accept_change(*cluster);
+    }
     const auto original = originals_.find(cluster->options().name);
     if (original == originals_.end()) continue;
-    require(original->second == look_at(*cluster) && !proxy::is_a_copy(world_.record(*cluster, side_topic)),
-            "a mirror has changed the original at " + cluster->id());
+    if (original->second == look_at(*cluster) && !proxy::is_a_copy(world_.record(*cluster, side_topic))) continue;
+    const auto text = "a mirror has changed the original at " + cluster->id();
+    require(original->second.start == original->second.end, text);
+    world_.tolerate(known::emptied_original, false, text);
+    originals_.erase(original);
   }
-  const auto kept = kept_keys();
-  for (const auto& entry : written_)
-    require(kept.contains(entry.first), "the last copy of " + entry.first + " is gone");
+  written_.check();
 }
 
 // One mirror to each cluster is left, and it selects nothing.

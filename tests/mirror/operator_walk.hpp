@@ -1,5 +1,5 @@
 #pragma once
-#include "tests/copy/oracle.hpp"
+#include "tests/copy/acknowledged.hpp"
 
 namespace standby {
 
@@ -10,7 +10,7 @@ class OperatorWalk {
  public:
   static constexpr const char* topics = "side.*";
 
-  OperatorWalk(World& world, std::vector<Cluster*> clusters, std::map<std::string, int>& counts);
+  OperatorWalk(World& world, std::vector<Cluster*> clusters);
 
   // Random steps seldom get as far as a move to a late copy, while no third cluster has the history.
   enum class Opening : std::uint8_t { any_copies, move_to_late_copy };
@@ -24,14 +24,6 @@ class OperatorWalk {
     kafka::Configs settings;
     std::int64_t start = 0, end = 0;
     bool operator==(const Original&) const = default;
-  };
-
-  // A record that some cluster must have.
-  struct Written {
-    std::int64_t offset;
-    // The cluster that applications write to has lost it in an unclean election or a recreation. Deleting its offset
-    // there then deletes another record, and does not allow the copies to lose this one.
-    bool is_lost_at_live = false;
   };
 
   static constexpr const char *user = "User:admin", *side_topic = "side", *short_retention_ms = "1000";
@@ -58,10 +50,13 @@ class OperatorWalk {
   void recreate_live_topic();
   void lower_retention_for_a_while();
   void reassign(Cluster& cluster);
-  // After a change that was no mirror's, or a deletion that the operator was warned of.
+  // Before the cluster loses its offsets from `from` on.
+  void truncate(const Cluster& cluster, std::int64_t from, const Cause& cause);
+  // Before the live cluster deletes the offsets before `end`. Copies may follow that.
+  void delete_at_live(std::int64_t end, const Cause& cause);
+  // After a change of an original that was no mirror's.
   void accept_change(const Cluster& cluster);
 
-  std::set<std::string> kept_keys() const;
   static Original look_at(const Cluster& cluster);
   void check();
   void check_backfills_end();
@@ -71,7 +66,10 @@ class OperatorWalk {
   std::map<std::string, int>& counts_;
   Cluster* live_;
   std::map<std::string, Original> originals_;  // by the cluster's name
-  std::map<std::string, Written> written_;     // by key
+  Acknowledged written_{world_, clusters_};
+  // The keys that the live cluster has lost in an unclean election or a recreation. Deleting such an offset there
+  // deletes another record, and does not allow the copies to lose this one.
+  std::set<std::string> lost_at_live_;
   std::vector<std::unique_ptr<MirrorProcess>> mirrors_;
   int records_ = 0;
 };

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "tests/copy/copy_audit.hpp"
 #include "tests/copy/oracle.hpp"
+#include "tests/mirror/drill.hpp"
 #include "tests/mirror/operator_walk.hpp"
 #include "tests/mirror/pipeline.hpp"
 
@@ -27,9 +29,9 @@ Route main_route(Cluster& from, Cluster& to) {
 // Plays the operator, the applications and the faults.
 class RandomRun {
  public:
-  RandomRun(World& world, std::map<std::string, int>& counts) : world_(world), counts_(counts) {}
+  explicit RandomRun(World& world) : world_(world), counts_(world.counts) {}
 
-  void run() {
+  void run(std::uint64_t seed) {
     set_up();
     for (int episode = 0; episode < 4; ++episode) {
       write();
@@ -38,14 +40,15 @@ class RandomRun {
         fail_over();
       else
         promote();
-      oracle_->check_records();
-      require(!world_.has_logged("internal error"), "an internal error was logged");
+      acknowledged_->check();
     }
     if (one_in(2))
-      OperatorWalk(world_, clusters_, counts_).run(OperatorWalk::Opening::any_copies);
+      OperatorWalk(world_, clusters_).run(OperatorWalk::Opening::any_copies);
     else if (one_in(6))
-      OperatorWalk(world_, clusters_, counts_).run(OperatorWalk::Opening::move_to_late_copy);
-    oracle_->check_records();
+      OperatorWalk(world_, clusters_).run(OperatorWalk::Opening::move_to_late_copy);
+    acknowledged_->check();
+    mirrors_.clear();
+    run_drill(world_, *live_, *pick_standby(), seed);
   }
 
  private:
@@ -70,6 +73,7 @@ class RandomRun {
     for (int i = one_in(3) ? 2 : 1; i > 0; --i) create_topic("orders-" + std::to_string(i));
     if (one_in(3)) pipeline_.emplace(world_, *live_);
     if (has_acls_) create_acls();
+    acknowledged_.emplace(world_, clusters_);
     oracle_.emplace(world_, clusters_, topics_);
     parents_[clusters_[1]] = live_;
     if (!one_in(3)) parents_[clusters_[2]] = one_in(3) ? clusters_[1] : live_;
@@ -171,7 +175,7 @@ class RandomRun {
       const auto record = next_record();
       const auto offset = live_->produce(application, partition, {record});
       require(offset.has_value(), "the application cannot write to " + topic + " at " + live_->id());
-      oracle_->acknowledge(*record.key);
+      acknowledged_->add(*live_, partition, *offset, *record.key);
       live_->commit(group, partition, *offset);
       if (one_in(2)) live_->append_aborted(partition, size_limited_.contains(topic) && records_ < 4 ? 400 : 3);
     }
@@ -181,9 +185,9 @@ class RandomRun {
   Async<> transact(Cluster& cluster, TopicPartition partition) {
     for (;;) {
       const auto record = next_record();
-      const bool is_written = cluster.produce_in_transaction(application, "pay", partition, {record}).has_value();
+      const auto offset = cluster.produce_in_transaction(application, "pay", partition, {record});
       co_await world_.clock.sleep(world_.clock.between(100ms, 2s));
-      if (cluster.end_transaction("pay", is_written) && is_written) transacted_.push_back(*record.key);
+      if (cluster.end_transaction("pay", offset.has_value()) && offset) transacted_[*offset] = *record.key;
       co_await world_.clock.sleep(300ms);
     }
   }
@@ -193,7 +197,8 @@ class RandomRun {
     cluster.end_transaction("pay", false);
     pass(200ms);
     require(cluster.hanging_transactions().empty(), "a transactional id hangs");
-    for (auto& key : std::exchange(transacted_, {})) oracle_->acknowledge(std::move(key));
+    for (const auto& [offset, key] : std::exchange(transacted_, {}))
+      acknowledged_->add(cluster, {topics_[0], 0}, offset, key);
   }
 
   // ---- Commands
@@ -264,14 +269,33 @@ class RandomRun {
               cluster.id() + " is not the one side that takes writes");
   }
 
-  void require_copied(const Cluster& source, const Cluster& copy, const char* claim) {
-    for (const auto& topic : topics_) {
-      require(has_all_records(source, copy, topic),
-              fmt::format("{}, but {} lacks records of {}", claim, copy.id(), topic));
-      for (TopicPartition partition{topic, 0}; partition.partition < source.partitions(topic); ++partition.partition)
-        require(source.committed(group, partition) <= copy.committed(group, partition),
-                fmt::format("{}, but the group is behind at {}", claim, copy.id()));
+  CopyAudit audit(Cluster& source, Cluster& copy) { return {world_, main_route(source, copy), topics_, group}; }
+
+  // A former source can have commits that its failover has lost.
+  void delete_groups_ahead(Cluster& copy) {
+    for (const auto* name : {group, Pipeline::group}) {
+      const auto is_ahead = [&](const auto& entry) {
+        const auto offset = live_->committed(name, entry.first);
+        return offset >= 0 && entry.second.offset > offset;
+      };
+      if (std::ranges::none_of(copy.commits(name), is_ahead)) continue;
+      const auto text = audit(*live_, copy).status().text;
+      if (std::ranges::none_of(copy.commits(name), is_ahead)) continue;
+      require(has_words(text, "delete the group there"), "status overlooks a group that is ahead");
+      copy.delete_group(name);
     }
+  }
+
+  void require_healthy(Cluster& copy) {
+    delete_groups_ahead(copy);
+    audit(*live_, copy).require_healthy([&](Metrics& metrics) {
+      for (const auto& instance : mirrors_[&copy]) instance->add_metrics(metrics);
+    });
+  }
+
+  void rebuild(Cluster& cluster) {
+    acknowledged_->excuse(because::rebuilt, acknowledged_->only_at(cluster));
+    world_.rebuild(cluster, cluster.id() + "'");
   }
 
   // ---- Episodes
@@ -315,7 +339,8 @@ class RandomRun {
     require_only_writer(*standby);
     stop_transacting(*source);
     pass(2s);  // a retention check
-    require_copied(*source, *standby, "promote has succeeded");
+    const auto difference = audit(*source, *standby).difference();
+    require(difference.empty(), "promote has succeeded, but " + difference);
     move_to(*standby, false);
   }
 
@@ -328,16 +353,14 @@ class RandomRun {
       await_readiness(*source, *standby);
     if (down > 0) standby->stop_broker(down);
     if (one_in(2)) pass(4s);
-    const bool is_ready = world_.status(main_route(*source, *standby)).is_ready();
-    ++counts_[is_ready ? "ready" : "not ready"];
-    if (is_ready) require_copied(*source, *standby, "status says ready");
+    const bool is_ready = audit(*source, *standby).status().is_ready();
     // The ACLs are all that a failover cannot do without.
     if (!is_ready && down > 0) standby->start_broker(down);
     if (!is_ready) await_readiness(*source, *standby);
     if (!is_ready || one_in(2)) write();
     if (pipeline_) run_pipeline(*standby);
     source->stop();
-    oracle_->has_failed_over = true;
+    oracle_->unfenced = source;
     if (!is_ready || down == 0) run_badly({{Verb::failover, source, standby}});
     require_exit(run(Verb::failover, *source, *standby), 0, "failover after ready");
     ++counts_["failovers"];
@@ -348,15 +371,14 @@ class RandomRun {
 
     const bool is_rebuilt = one_in(3);
     if (is_rebuilt) {
-      oracle_->give_up_records_of({source});
-      world_.rebuild(*source, source->id() + "'");
+      rebuild(*source);
       ++counts_["rebuilt sources"];
     } else {
       source->start();
       if (pipeline_) Pipeline::resume(*source);
     }
     pass(world_.clock.between(0s, 8s));
-    oracle_->check_records();
+    acknowledged_->check();
     move_to(*standby, true);
   }
 
@@ -384,7 +406,7 @@ class RandomRun {
   }
 
   void await_readiness(Cluster& source, Cluster& standby) {
-    for (int attempt = 0; !world_.status(main_route(source, standby)).is_ready(); ++attempt) {
+    for (int attempt = 0; !audit(source, standby).status().is_ready(); ++attempt) {
       if (attempt == 10)
         throw Violation("the standby does not become ready: " + world_.status(main_route(source, standby)).text);
       pass(10s);
@@ -403,7 +425,7 @@ class RandomRun {
     if (one_in(2)) run_badly({{Verb::reverse, &promoted, former}});
     auto outcome = run(Verb::reverse, promoted, *former);
     if (may_have_diverged && outcome.exit_code == 3 && !outcome.report.is_refused()) {
-      oracle_->give_up_records_of({former});
+      excuse_recopy(*acknowledged_, acknowledged_->only_at(*former), outcome);
       run_badly({{Verb::recopy, &promoted, former}});
       outcome = run(Verb::recopy, promoted, *former);
       ++counts_["recopies"];
@@ -411,20 +433,18 @@ class RandomRun {
     require_exit(outcome, 0, "reverse");
     ++counts_["reversals"];
     require(may_have_diverged || topic_ids(*former) == ids, "a failback after a promotion has recopied");
-    oracle_->has_failed_over = false;
+    oracle_->unfenced = nullptr;
     start_mirror_to(former);
     // The other copy of a source that was copied anew is of no use, and its operator removes it.
     for (auto* copy : clusters_) {
       if (!may_have_diverged || !parents_.contains(copy) || parents_.at(copy) != former) continue;
       pass(5s);
-      oracle_->give_up_records_of({copy});
-      world_.rebuild(*copy, copy->id() + "'");
+      rebuild(*copy);
     }
     await_copies();
     mirrors_[&promoted].clear();
     require_only_writer(promoted);
-    if (one_in(3) && world_.verify(main_route(promoted, *former)) == 0)
-      require_copied(promoted, *former, "verify says the same");
+    if (one_in(2)) require_healthy(*former);
   }
 
   std::vector<mapping::TopicId> topic_ids(const Cluster& cluster) const {
@@ -450,12 +470,12 @@ class RandomRun {
     require(!world_.status(path).is_ready(), "status says ready for a copy that lacks records");
     require(world_.verify(path) != 0, "verify says the same for a copy that lacks records");
     require_exit(run(Verb::promote, *live_, *standby), 3, "promoting a copy that lacks records");
-    oracle_->give_up_records_of({standby});
     if (one_in(2))
-      world_.rebuild(*standby, standby->id() + "'");
+      rebuild(*standby);
     else
       standby->delete_topic(topics_[0]);
     await_copies();
+    require_healthy(*standby);
   }
 
   World& world_;
@@ -471,25 +491,19 @@ class RandomRun {
   std::map<Cluster*, std::vector<std::unique_ptr<MirrorProcess>>, ByName> mirrors_;  // by destination
   std::vector<std::string> topics_;
   std::set<std::string> size_limited_;
+  std::optional<Acknowledged> acknowledged_;
   std::optional<Oracle> oracle_;
   std::optional<Pipeline> pipeline_;
   int records_ = 0;
-  std::vector<std::string> transacted_;
+  std::map<std::int64_t, std::string> transacted_;  // keys by offset
   Async<> producer_;
 };
 
 }  // namespace
 
 RunResult run_random(std::uint64_t seed) {
-  RunResult result;
   World world(seed);
-  try {
-    RandomRun(world, result.counts).run();
-  } catch (const std::exception& error) {
-    result.violation = error.what();
-  }
-  result.log = world.log();
-  return result;
+  return world.play([&] { RandomRun(world).run(seed); });
 }
 
 }  // namespace standby

@@ -26,13 +26,11 @@ void OperatorWalk::event() {
   }
 }
 
-// Copies may follow that, and lose all earlier offsets.
 void OperatorWalk::delete_oldest_records() {
   const auto before = std::min(live_->log_start(side()) + 4, live_->high_watermark(side()));
   world_.note("the operator deletes the records before " + std::to_string(before));
+  delete_at_live(before, because::deleted);
   live_->delete_records(side(), before);
-  std::erase_if(written_,
-                [before](const auto& one) { return !one.second.is_lost_at_live && one.second.offset < before; });
   accept_change(*live_);
 }
 
@@ -53,32 +51,31 @@ void OperatorWalk::disturb_links(Process& process) {
 void OperatorWalk::elect_unclean(Cluster& cluster) {
   const auto end = std::max(cluster.log_start(side()), cluster.log_end(side()) - 4);
   world_.note("an unclean election at " + cluster.id() + " keeps the offsets before " + std::to_string(end));
+  truncate(cluster, end, because::election);
   cluster.elect_unclean(side(), end);
-  if (&cluster == live_)
-    for (auto& [key, record] : written_) record.is_lost_at_live = record.is_lost_at_live || record.offset >= end;
   accept_change(cluster);
 }
 
 void OperatorWalk::recreate_live_topic() {
   world_.note("the topic is recreated at " + live_->id());
+  truncate(*live_, 0, because::deleted);
   live_->delete_topic(side_topic);
   live_->create_topic(side_topic, 1, live_->options().default_replication_factor);
-  for (auto& entry : written_) entry.second.is_lost_at_live = true;
   accept_change(*live_);
   for (int i = one_in(2) ? 30 : 3; i > 0; --i) write(*live_);
 }
 
 void OperatorWalk::lower_retention_for_a_while() {
   world_.note("the retention is lowered at " + live_->id());
-  const auto former_end = live_->log_end(side());
+  const auto end = live_->log_end(side());
+  delete_at_live(end, because::expired);
   live_->alter_config(side_topic, {{{"retention.ms", short_retention_ms}}});
   world_.run_for(world_.clock.between(1s, 40s));
   live_->alter_config(side_topic, {{{"retention.ms", "604800000"}}});
   world_.run_for(5s);
-  // A mirror uses an existing topic that is empty, so this one is no longer safe as an original.
-  if (live_->log_start(side()) >= former_end) originals_.erase(live_->options().name);
-  const auto end = live_->log_end(side());
-  std::erase_if(written_, [end](const auto& one) { return !one.second.is_lost_at_live && one.second.offset < end; });
+  const bool has_become_copy = proxy::is_a_copy(world_.record(*live_, side_topic));
+  if (has_become_copy && live_->log_start(side()) >= end && originals_.erase(live_->options().name) > 0)
+    world_.tolerate(known::emptied_original, false, "the live topic has become a copy");
   accept_change(*live_);
 }
 
@@ -93,9 +90,21 @@ void OperatorWalk::reassign(Cluster& cluster) {
   cluster.reassign(side(), nodes);
 }
 
+void OperatorWalk::truncate(const Cluster& cluster, std::int64_t from, const Cause& cause) {
+  const auto is_last_copy = written_.only_at(cluster);
+  written_.excuse(cause, [&](const auto& record) { return record.offset >= from && is_last_copy(record); });
+  for (const auto& record : written_.records())
+    if (&cluster == live_ && record.offset >= from) lost_at_live_.insert(record.key);
+}
+
+void OperatorWalk::delete_at_live(std::int64_t end, const Cause& cause) {
+  const auto is_last_copy = written_.only_at(*live_);
+  written_.excuse(cause, [&](const auto& record) {
+    return record.offset < end && (!lost_at_live_.contains(record.key) || is_last_copy(record));
+  });
+}
+
 void OperatorWalk::accept_change(const Cluster& cluster) {
-  const auto kept = kept_keys();
-  std::erase_if(written_, [&](const auto& entry) { return !kept.contains(entry.first); });
   const auto original = originals_.find(cluster.options().name);
   if (original != originals_.end() && cluster.has_topic(side_topic)) original->second = look_at(cluster);
 }

@@ -1,4 +1,4 @@
-add_library(switch_deployment OBJECT applications.cpp classic_member.cpp client.cpp command.cpp
+add_library(switch_deployment OBJECT applications.cpp audit.cpp classic_member.cpp client.cpp command.cpp
   consumer.cpp consumer_protocol_member.cpp deployment.cpp group_application.cpp group_ledger.cpp incidents.cpp
   instance.cpp oracle.cpp process.cpp random_run.cpp sender.cpp session.cpp transactional_producer.cpp)
 target_link_libraries(switch_deployment PUBLIC standby switching filters)

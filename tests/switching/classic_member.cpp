@@ -55,13 +55,15 @@ class ClassicMember final : public Consumer {
     if (sender_.member.generation >= 0) co_await commit_and_handle();
     own({});
     environment_.world.note(name_ + " leaves");
-    co_await finishes_within(clock_, 5s, send_leave());
+    const bool has_ended = co_await finishes_within(clock_, 5s, send_leave());
+    if (!has_ended) ledger_.has_unanswered_leave = true;
     is_closed_ = true;
   }
 
   Async<> send_leave() {
     auto calling = to_coordinator(wire::leave_group_request(sender_));
-    co_await calling;
+    const auto response = co_await calling;
+    if (!response) ledger_.has_unanswered_leave = true;
   }
 
   Async<> heartbeat() {
@@ -103,7 +105,7 @@ class ClassicMember final : public Consumer {
     const auto joined = co_await to_coordinator(wire::join_group_request(sender_, protocol));
     // If the connection breaks and the member stalls before it can retry, the next generation forms without its
     // knowing. That costs its partitions without any switch too.
-    if (!joined && !polls()) ledger_.excuse();
+    if (!joined && !polls()) expose(because::missed_generation);
     if (!joined) co_return;
     if (joined->error() == Code::none || joined->error() == Code::member_id_required)
       sender_.member = {std::string((*joined)["MemberId"].text()),

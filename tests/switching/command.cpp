@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/cutover/operations.hpp"
-#include "proxy/switching/command/overview.hpp"
 
 namespace switch_simulation {
 
@@ -55,7 +54,7 @@ std::unique_ptr<proxy::cutover::Operation> SwitchProcess::make_operation(SwitchV
 }
 
 Async<> SwitchProcess::show_status() {
-  const auto overview = co_await look_at_switch(command_);
+  overview = co_await look_at_switch(command_);
   run_.report.findings = overview.problems;
   for (const auto& note : overview.notes) run_.report.findings.add(note);
 }

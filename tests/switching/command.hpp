@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/switching/command/commands.hpp"
+#include "proxy/switching/command/overview.hpp"
 #include "tests/switching/process.hpp"
 
 namespace switch_simulation {
@@ -14,6 +15,8 @@ class SwitchProcess final : public SiteProcess {
   SwitchProcess(World& world, SwitchFile file, SwitchVerb verb, std::size_t target, switching::SwitchOptions options);
 
   const std::optional<Outcome>& outcome() const;
+
+  switching::Overview overview;  // what `switch status` has shown
 
  private:
   std::unique_ptr<proxy::cutover::Operation> make_operation(SwitchVerb verb, std::size_t target,

@@ -65,9 +65,11 @@ Async<Code> Consumer::commit() {
     const auto error = co_await sending;
     if (!error) continue;
     if (error == Code::none && is_zombie)
-      environment_.oracle.report_unless_failed_over(name_ + " has committed a partition that has a later owner");
-    for (const auto& [partition, offset] : offsets)
+      environment_.oracle.report(name_ + " has committed a partition that has a later owner");
+    for (const auto& [partition, offset] : offsets) {
       positions_.at(partition).is_committed = error == Code::none && positions_.at(partition).offset == offset;
+      if (error == Code::none) ledger_.commit(partition, offset);
+    }
     co_return *error;
   }
 }
@@ -124,13 +126,18 @@ void Consumer::own(const memory::Partitions& partitions) {
 
 void Consumer::die() {
   environment_.world.note(name_ + " dies");
+  ledger_.expose(because::member_killed);
   for (const auto partition : owned()) ledger_.orphan(partition);
   own({});
 }
 
 void Consumer::lose_partitions() {
-  if (!positions_.empty()) ledger_.disturb(name_ + " has lost its partitions");
+  for (const auto partition : owned()) ledger_.disturb(partition, name_ + " has lost its partitions");
   own({});
+}
+
+void Consumer::expose(const standby::Cause& cause) {
+  for (const auto partition : owned()) ledger_.expose(cause, partition);
 }
 
 void Consumer::note_stable() {
@@ -146,7 +153,8 @@ void Consumer::report(const wire::Message& response) {
 Async<> Consumer::keep_polling() {
   for (;;) {
     co_await clock_.sleep(clock_.between(200ms, poll_interval_max));
-    if (clock_.now() + poll_interval_max >= renewed_at_ + wire::session_timeout) ledger_.excuse();
+    if (clock_.now() + poll_interval_max >= renewed_at_ + wire::session_timeout) expose(because::silent);
+    if (!polls()) ledger_.expose(because::stalled);
     const auto service = environment_.service();
     if (!polls() || !service || service->gate >= proxy::Gate::holding) continue;
     for (auto& [partition, position] : positions_)

@@ -40,6 +40,8 @@ class Consumer : public Application {
   void pause_all_but(const memory::Partitions& kept);
   void own(const memory::Partitions& partitions);
   void lose_partitions();
+  // See GroupLedger, for the partitions that it owns.
+  void expose(const standby::Cause& cause);
   // After a heartbeat that leaves nothing to do.
   void note_stable();
   void report(const wire::Message& response);

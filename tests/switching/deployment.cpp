@@ -68,6 +68,10 @@ SwitchFile Deployment::file_of_host() {
   return own;
 }
 
+void Deployment::expose_groups(const standby::Cause& cause) {
+  for (auto& entry : environment_.ledgers) entry.second.expose(cause);
+}
+
 void Deployment::crash_members() {
   for (const auto& application : applications_) application->crash();
 }
@@ -133,6 +137,10 @@ std::optional<Service> Deployment::service() {
 }
 
 std::unique_ptr<SwitchProcess> Deployment::begin(SwitchVerb verb, std::size_t target) {
+  if (verb == SwitchVerb::failover) {
+    oracle.begin_failover(*sites.at(target), term_);
+    for (auto& entry : environment_.ledgers) entry.second.fail_over(*sites.at(target));
+  }
   return std::make_unique<SwitchProcess>(*this, file_of_host(), verb, target, options);
 }
 
@@ -208,9 +216,10 @@ void Deployment::check_groups() {
   const auto& tally = state.attempt.handover;
   for (auto& [group, ledger] : environment_.ledgers) {
     const bool is_clean = tally && !tally->unclean_names.contains(group);
-    if (has_moved && !is_clean) ledger.excuse();
+    if (has_moved && !is_clean && !ledger.is_exposed() && !ledger.has_unanswered_leave)
+      oracle.report(fmt::format("group {} is not called clean, although it has met no fault", group));
     if (has_moved) ++oracle.counts[is_clean ? "groups handed over cleanly" : "groups not handed over cleanly"];
-    ledger.judge();
+    ledger.judge(has_moved && !is_clean);
     for (const auto* cluster : sites)
       if (std::ranges::any_of(cluster->members(group), kafka::is_placeholder))
         oracle.report(fmt::format("group {} still has a placeholder at {}", group, cluster->options().name));

@@ -41,6 +41,8 @@ class Deployment : public World {
   // See Environment::stalled.
   std::set<std::string>& stalled() { return environment_.stalled; }
 
+  // The simulation has caused a fault that can keep any group from being handed over cleanly.
+  void expose_groups(const standby::Cause& cause);
   // Kills the members that come and go.
   void crash_members();
   Environment& environment() { return environment_; }

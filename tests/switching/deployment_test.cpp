@@ -147,7 +147,6 @@ TEST_CASE("after switch end, a new deployment has to begin at the active cluster
 
 TEST_CASE("a copy of the journal that release 0.3 has made gets the deployment's id, so that a failover is followed") {
   Deployment world;
-  world.oracle.has_failed_over = true;
   auto copy = world.latest();
   stop_instances(world);
   copy.deployment.clear();

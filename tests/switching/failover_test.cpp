@@ -10,7 +10,6 @@ using standby::orders;
 
 TEST_CASE("a failover needs only the standby, and the former cluster is fenced when it returns") {
   Deployment world;
-  world.oracle.has_failed_over = true;
   world.a.stop();
   CHECK_THAT(expect_command(world, 1, SwitchVerb::move, 1), mentions("use --failover"));
   expect_command(world, 0, SwitchVerb::failover, 1);
@@ -56,7 +55,6 @@ TEST_CASE("a failover to the former cluster is possible until reverse, and resto
   Deployment world(1, standby::secured, standby::secured);
   world.a.alter_config(topic_name, {{{"max.message.bytes", "5000000"}}});
   world.run_for(30s);
-  world.oracle.has_failed_over = true;
   if (GENERATE(false, true)) {
     expect_command(world, 0, SwitchVerb::move, 1);
   } else {
@@ -79,7 +77,6 @@ TEST_CASE("a failover to the former cluster is possible until reverse, and resto
 
 TEST_CASE("a failover names the topics that were not copied again after a failover back") {
   Deployment world;
-  world.oracle.has_failed_over = true;
   expect_command(world, 0, SwitchVerb::move, 1);
   world.b.stop();
   expect_command(world, 0, SwitchVerb::failover, 0);
@@ -95,7 +92,6 @@ TEST_CASE("a failover names the copies that its file does not select, and a repe
   Deployment world;
   world.a.create_topic("events", 1, 3);
   world.run_for(1min);
-  world.oracle.has_failed_over = true;
   world.a.stop();
   world.file.exclude = {"events"};
   CHECK_THAT(expect_problem(world, "unselected", SwitchVerb::failover, 1), mentions("topic events:"));
@@ -112,7 +108,6 @@ TEST_CASE("a failover names the copies that its file does not select, and a repe
 
 TEST_CASE("a failover works although the lost cluster has been rebuilt") {
   Deployment world;
-  world.oracle.has_failed_over = true;
   world.rebuild(world.a, "a2");
   world.run_for(10s);
   expect_command(world, 0, SwitchVerb::failover, 1);
@@ -124,7 +119,6 @@ TEST_CASE("a partition without a leader holds up only its own promotion, which t
   world.a.create_topic("single", 1, 1);
   append(world, world.a, "single", "key", "value");
   world.run_for(30s);
-  world.oracle.has_failed_over = true;
   const auto node = world.b.leader({"single", 0});
   world.a.stop();
   world.b.stop_broker(node);
@@ -143,7 +137,6 @@ TEST_CASE("a partition without a leader holds up only its own promotion, which t
 
 TEST_CASE("an instance that returns together with the lost cluster waits for the standby's journal") {
   Deployment world;
-  world.oracle.has_failed_over = true;
   world.kill_instance(0);
   world.kill_instance(1);
   world.a.stop();
@@ -161,7 +154,6 @@ TEST_CASE("a failover names a topic that reverse has left diverged, and switch c
   Deployment world;
   world.a.create_topic("events", 1, 3);
   world.run_for(30s);
-  world.oracle.has_failed_over = true;
   if (GENERATE(false, true))  // then its record says that it was promoted
     for (const std::size_t target : {1U, 0U}) {
       expect_command(world, 0, SwitchVerb::move, target);

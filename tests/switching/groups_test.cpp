@@ -28,7 +28,7 @@ class GroupDeployment : public Deployment {
 
   void expect_undisturbed_at(std::size_t site) {
     expect_clients_at(*this, site);
-    CHECK(oracle.counts["groups disturbed with an excuse"] == 0);
+    for (const auto& entry : environment().ledgers) CHECK(entry.second.disturbances == 0);
   }
 };
 
@@ -134,6 +134,7 @@ TEST_CASE_METHOD(GroupDeployment, "members whose sessions expire while the clien
   moving->faults->decide = [](const auto&, std::string_view api) {
     return api == "DescribeGroups" ? memory::Fault::lose_request : memory::Fault::none;
   };
+  expose_groups(because::command_fault);
   run_for(50s);
   moving->cut_off({});
   REQUIRE(finish(*moving).exit_code == 0);
@@ -178,6 +179,7 @@ TEST_CASE_METHOD(GroupDeployment, "the instances end the groups' rebalance if th
   auto moving = begin(SwitchVerb::move, 1);
   REQUIRE(reach(phase));
   moving.reset();
+  expose_groups(because::command_fault);
   expect_undisturbed_at(phase == SwitchPhase::open ? 1 : 0);
 }
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "proxy/server/switch_metrics.hpp"
+
 namespace switch_simulation {
 
 using namespace std::chrono_literals;
@@ -27,6 +29,11 @@ std::unique_ptr<wire::Socket> SimulatedInstance::accept(std::uint16_t port) {
 
 const switching::Orders* SimulatedInstance::forwarding() const {
   return !context_.is_frozen && context_.has_lease() ? &*context_.orders : nullptr;
+}
+
+void SimulatedInstance::add_metrics(standby::Metrics& metrics) {
+  proxy::add_switch(metrics.families, status());
+  if (mirror_) mirror_->add_metrics(metrics);
 }
 
 void SimulatedInstance::set_frozen(bool is_frozen) {

@@ -24,6 +24,7 @@ class SimulatedInstance final : public SiteProcess, private switching::Host {
   void retire() { instance_.retire(); }
   switching::InstanceStatus status() { return instance_.status(); }
   const std::optional<switching::State>& state() { return instance_.state(); }
+  void add_metrics(standby::Metrics& metrics);
 
   std::array<std::vector<switching::RouteFault>, 2> route_faults;  // by site
   switching::LoginReport logins;

@@ -5,6 +5,22 @@
 namespace switch_simulation {
 
 using proxy::kafka::Code;
+using standby::Harm;
+
+namespace {
+
+constexpr standby::Cause not_copied{"a failover has left records behind"};
+constexpr standby::Cause retried{"producers have retried after a failover"};
+
+standby::LogId log_in(mapping::Term term, std::int32_t partition) {
+  return {fmt::format("term {}", term.value), {topic_name, partition}};
+}
+
+standby::LogId active_log(std::int32_t partition) {
+  return {"active", {topic_name, partition}};
+}
+
+}  // namespace
 
 ProducerIndex Oracle::add_producer(std::string name, std::string transactional_id) {
   producers_.push_back({std::move(name), std::move(transactional_id)});
@@ -25,8 +41,9 @@ void Oracle::acknowledge(RecordId id, std::int64_t offset) {
   auto& record = records_.at(id);
   record.is_promised = producers_.at(record.producer).transactional_id.empty();
   record.offset = offset;
+  record.term = last_term_;
   ++counts[offset < 0 ? "retries recognised after a switch" : "records acknowledged"];
-  if (record.is_from_zombie) report(id, "was acknowledged to a zombie");
+  if (record.is_from_zombie) report_unless_failed_over("a record was acknowledged to a zombie");
 }
 
 // A transactional producer recovers from a wrong sequence by aborting. An idempotent one has lost the record.
@@ -40,21 +57,42 @@ void Oracle::fail(RecordId id, Code error) {
 
 void Oracle::note_error(Code error) {
   if (error == Code::message_too_large || error == Code::topic_authorization_failed)
-    report_unless_failed_over("a client has met the fence");
+    report("a client has met the fence");
   if (error == Code::invalid_record || error == Code::corrupt_message) report("a broker has found a batch invalid");
 }
 
 void Oracle::note_produce_response(mapping::Term term) {
   if (term < newest_term_) report_unless_failed_over("a write was acknowledged at the former cluster");
+  last_term_ = term;
   newest_term_ = std::max(newest_term_, term);
 }
 
-void Oracle::end_failover() {
-  has_failed_over = false;
-  first_checked_ = records_.size();
+void Oracle::begin_failover(const memory::Cluster& target, mapping::Term term) {
+  const bool is_copy =
+      proxy::is_a_copy(world_.record(target, topic_name));  // a former cluster has nothing of this term
+  failover_ends_.clear();
+  for (std::int32_t index = 0; target.has_topic(topic_name) && index < target.partitions(topic_name); ++index) {
+    failover_ends_.push_back(target.log_end({topic_name, index}));
+    world_.excuses.grant(log_in(term, index), {Harm::lost, is_copy ? failover_ends_.back() : 0, INT64_MAX, not_copied});
+  }
+}
+
+void Oracle::excuse_retries(const memory::Cluster& target) {
+  for (std::int32_t index = 0; auto& end : failover_ends_) {
+    const auto from = std::exchange(end, target.log_end({topic_name, index}));
+    for (const auto harm : {Harm::doubled, Harm::reordered})
+      world_.excuses.grant(active_log(index), {harm, from, end, retried});
+    ++index;
+  }
+}
+
+void Oracle::end_failover(const memory::Cluster& target) {
+  excuse_retries(target);
+  failover_ends_.clear();
 }
 
 void Oracle::check_records(const memory::Cluster& cluster) {
+  excuse_retries(cluster);
   for (std::int32_t index = 0; index < cluster.partitions(topic_name); ++index) check_partition(cluster, index);
 }
 
@@ -65,11 +103,11 @@ void Oracle::check_partition(const memory::Cluster& cluster, std::int32_t index)
   for (const auto& stored : cluster.read(partition)) {
     const RecordId id = std::stoull(stored.key.value());
     const auto& record = records_.at(id);
-    if (record.is_from_zombie) report(id, "was committed by a zombie");
+    if (record.is_from_zombie) judge_stored(id, Harm::doubled, stored.offset, "was committed by a zombie");
     if (is_stored[id])
-      report(id, "is in the log twice");
+      judge_stored(id, Harm::doubled, stored.offset, "is in the log twice");
     else if (id < newest[record.producer])
-      report(id, "follows a later record of its producer");
+      judge_stored(id, Harm::reordered, stored.offset, "follows a later record of its producer");
     newest[record.producer] = std::max(newest[record.producer], id);
     is_stored[id] = true;
     if (record.offset < 0 || record.offset == stored.offset) is_in_place[id] = true;
@@ -78,20 +116,27 @@ void Oracle::check_partition(const memory::Cluster& cluster, std::int32_t index)
   for (RecordId id = 0; id < records_.size(); ++id) {
     const auto& record = records_[id];
     const bool is_behind_open_transaction = record.offset >= stable && record.offset < end;
-    if (record.partition == index && record.is_promised && !is_in_place[id] && !is_behind_open_transaction)
+    if (record.partition == index && record.is_promised && !is_in_place[id] && !is_behind_open_transaction &&
+        !world_.excuses.use(Harm::lost, log_in(record.term, index), record.offset))
       report(id, "was acknowledged, and is not at its offset");
   }
 }
 
 void Oracle::report_unless_failed_over(const std::string& text) {
-  if (!has_failed_over) report(text);
+  if (failover_ends_.empty())
+    report(text);
+  else
+    ++counts["during a failover, " + text];
+}
+
+void Oracle::judge_stored(RecordId id, Harm harm, std::int64_t offset, std::string_view what) {
+  if (!world_.excuses.use(harm, active_log(records_.at(id).partition), offset)) report(id, what);
 }
 
 void Oracle::report(RecordId id, std::string_view what) {
-  if (id < first_checked_) return;
   const auto& record = records_.at(id);
-  report_unless_failed_over(fmt::format("record {} of {} in partition {} {}", id, producers_.at(record.producer).name,
-                                        record.partition, what));
+  report(fmt::format("record {} of {} in partition {} {}", id, producers_.at(record.producer).name, record.partition,
+                     what));
 }
 
 void Oracle::report(const std::string& text) {

@@ -22,9 +22,10 @@ class Oracle {
     bool is_from_zombie;       // it was sent after a successor had initialised
     bool is_promised = false;  // it was acknowledged, and its transaction committed
     std::int64_t offset = -1;  // DUPLICATE_SEQUENCE_NUMBER acknowledges without one
+    mapping::Term term = {};   // in which it was acknowledged
   };
 
-  explicit Oracle(standby::World& world) : world_(world) {}
+  explicit Oracle(standby::World& world) : counts(world.counts), world_(world) {}
 
   ProducerIndex add_producer(std::string name, std::string transactional_id);
   // The producer has initialised, so all earlier ones with its transactional id are zombies.
@@ -39,29 +40,33 @@ class Oracle {
   // An instance passes a Produce response on.
   void note_produce_response(mapping::Term term);
 
-  // Checks all that happens from now on again.
-  void end_failover();
+  // The clients are to leave `term` for this cluster. They lose what it lacks now.
+  void begin_failover(const memory::Cluster& target, mapping::Term term);
+  // All producers have recovered at that cluster. Until then, its records may be retries or those of zombies.
+  void end_failover(const memory::Cluster& target);
 
   // Compares the active cluster's log with what the producers were told.
   void check_records(const memory::Cluster& cluster);
   void report(const std::string& text);
+  // For the promises that are not about records, and that a failover does not keep.
   void report_unless_failed_over(const std::string& text);
 
   const std::vector<std::string>& violations() const { return violations_; }
 
-  bool has_failed_over = false;       // a failover promises nothing about records
-  std::map<std::string, int> counts;  // of what has happened, to show what the runs cover
+  std::map<std::string, int>& counts;
 
  private:
   void check_partition(const memory::Cluster& cluster, std::int32_t index);
   void report(RecordId id, std::string_view what);
+  void judge_stored(RecordId id, standby::Harm harm, std::int64_t offset, std::string_view what);
+  void excuse_retries(const memory::Cluster& target);
 
   standby::World& world_;
   std::vector<Producer> producers_;
   std::vector<Record> records_;
   std::vector<std::string> violations_;
-  mapping::Term newest_term_;
-  RecordId first_checked_ = 0;
+  mapping::Term newest_term_, last_term_;    // of the Produce responses
+  std::vector<std::int64_t> failover_ends_;  // by partition, up to which retries are excused. Empty: no failover
 };
 
 }  // namespace switch_simulation

@@ -28,11 +28,11 @@ class SiteProcess : public standby::Process {
  public:
   // It can no longer reach these clusters.
   void cut_off(std::vector<const Cluster*> clusters);
+  standby::Route route_from(std::size_t site) const;
 
  protected:
   SiteProcess(World& world, SwitchFile file);
   switching::Site connect(std::size_t site);
-  standby::Route route_from(std::size_t site) const;
 
   World& world_;
   SwitchFile file_;

@@ -1,5 +1,6 @@
 #include "tests/switching/random_run.hpp"
 
+#include "tests/switching/audit.hpp"
 #include "tests/switching/incidents.hpp"
 
 namespace switch_simulation {
@@ -9,18 +10,19 @@ using namespace std::chrono_literals;
 
 class RandomSwitches {
  public:
-  RandomSwitches(Deployment& world, std::map<std::string, int>& counts) : world_(world), counts_(counts) {}
+  explicit RandomSwitches(Deployment& world) : world_(world), counts_(world.counts) {}
 
-  void run() {
+  void run(std::uint64_t mishap) {
     const auto quiet_episode = below(3);
     for (std::uint32_t episode = 0; episode < 3; ++episode) {
       if (episode == quiet_episode) cause(world_, static_cast<Incident>(below(incident_kinds)));
       attempt();
     }
-    switch_without_faults();
+    switch_without_faults([&] { cause_mishap(world_, mishap); });
     if (below(3) > 0) return;
+    if (below(2) == 0) cancel_switch();
     fail_over();
-    switch_without_faults();
+    switch_without_faults([] {});
   }
 
  private:
@@ -30,21 +32,51 @@ class RandomSwitches {
 
   std::uint32_t below(std::uint32_t count) { return world_.clock.random() % count; }
 
-  // Whatever has happened, it succeeds.
-  void switch_without_faults() {
-    world_.run_for(2min);  // the quiet topic's own producer bypasses the proxy, soon after a switch
+  void check_invariants() {
+    const auto violation = world_.violation();
+    expect(violation.empty(), violation);
+  }
+
+  int disturbances() {
+    int sum = 0;
+    for (const auto& entry : world_.environment().ledgers) sum += entry.second.disturbances;
+    return sum;
+  }
+
+  // Whatever has happened, it succeeds, and no group notices more than a rebalance.
+  void switch_without_faults(const std::function<void()>& before) {
+    // The quiet topic's own producer bypasses the proxy, soon after a switch.
+    const auto earliest = world_.clock.now() + 2min;
+    before();
+    audit_standby(world_);
+    world_.run_for(std::max<memory::Duration>(earliest - world_.clock.now(), 0s));
+    check_invariants();  // which ends the excuses
+    const auto earlier = disturbances();
     const auto target = 1 - world_.active();
     const auto outcome = world_.command(SwitchVerb::move, target);
     expect(outcome.exit_code == 0, "a switch without faults has failed: " + outcome.text());
     check_end(outcome, target);
+    expect(disturbances() == earlier, "a switch without faults has disturbed a group");
   }
 
-  // It promises nothing about the records before it.
+  void cancel_switch() {
+    const auto target = 1 - world_.active();
+    const auto command = world_.begin(SwitchVerb::move, target);
+    while (world_.latest().phase == switching::Phase::idle && !command->outcome()) world_.run_for(20ms);
+    world_.command(SwitchVerb::cancel);
+    check_end(world_.finish(*command), target);
+  }
+
   void fail_over() {
-    world_.oracle.has_failed_over = true;
     const auto target = 1 - world_.active();
     auto& lost = *world_.sites.at(1 - target);
     const bool loses_instances = below(2) == 0;
+    if (below(2) == 0) {  // the standby falls behind
+      for (const auto& instance : world_.instances) instance->cut_off({world_.sites.at(target)});
+      world_.environment().pace.hurry();
+      world_.run_for(world_.clock.between(100ms, 1s));
+      for (const auto& instance : world_.instances) instance->cut_off({});
+    }
     lost.stop();
     for (std::size_t index = 0; loses_instances && index < world_.instances.size(); ++index)
       world_.kill_instance(index);
@@ -59,7 +91,8 @@ class RandomSwitches {
     ++counts_["failovers"];
     world_.run_for(90s);
     make_standby(lost);
-    world_.oracle.end_failover();
+    world_.oracle.end_failover(*world_.sites.at(target));
+    check_invariants();
   }
 
   void attempt() {
@@ -90,6 +123,10 @@ class RandomSwitches {
     auto* cluster = world_.sites.at(below(2));
     const auto kind = below(12);
     world_.note("fault " + std::to_string(kind) + (victim == instance ? " at an instance" : " at the command"));
+    const bool is_cut_off = kind >= 5 && kind <= 7 && victim != nullptr;
+    if (kind <= 1 || (is_cut_off && victim != instance)) world_.expose_groups(because::command_fault);
+    if ((kind >= 2 && kind <= 4) || (is_cut_off && victim == instance)) world_.expose_groups(because::instance_fault);
+    if (kind == 8) world_.expose_groups(because::broker_fault);
     if (kind <= 1) command_.reset();
     if (kind == 2) world_.kill_instance(index);
     if (kind == 3) world_.start_instance(index);
@@ -131,12 +168,16 @@ class RandomSwitches {
     ++counts_[has_moved ? "switches done" : "switches cancelled"];
     expect(has_moved || outcome.exit_code != 0, "the command has reported a switch that did not happen");
     expect(!has_moved || outcome.error.find("cancelled") == std::string::npos, "a cancelled switch has happened");
-    const auto violation = world_.violation();
-    expect(violation.empty(), violation);
+    const auto printed = outcome.report.group_handover;
+    if (const auto tally = world_.latest().attempt.handover; has_moved && printed && tally)
+      expect(printed->clean == tally->clean && printed->unclean == tally->unclean,
+             "the command and the journal differ about the groups");
+    check_invariants();
     if (!has_moved) return;
     const auto is_fenced = [&] { return !world_.sites.at(1 - target)->accepts_writes(proxied_user, {topic_name, 0}); };
     expect(is_fenced() || (outcome.exit_code != 0 && world_.run_until(is_fenced, 1min)),
            "the former cluster takes writes");
+    expect(audit_switch(world_) == "former", "switch status does not advise `reverse`");
     make_standby(*world_.sites.at(1 - target));
   }
 
@@ -152,7 +193,7 @@ class RandomSwitches {
       former.delete_topic(topic_name);
       world_.run_for(2min);
     }
-    world_.run_for(30s);
+    world_.run_for(20s);
   }
 
   Deployment& world_;
@@ -184,15 +225,7 @@ standby::RunResult run_random(std::uint64_t seed) {
                     .has_groups = true,
                     .has_churn = true,
                     .has_skew = true});
-  standby::RunResult result;
-  try {
-    RandomSwitches(world, result.counts).run();
-  } catch (const std::runtime_error& error) {
-    result.violation = error.what();
-  }
-  result.counts.insert(world.oracle.counts.begin(), world.oracle.counts.end());
-  result.log = world.log();
-  return result;
+  return world.play([&] { RandomSwitches(world).run(seed); });
 }
 
 }  // namespace switch_simulation

@@ -52,7 +52,6 @@ TEST_CASE_METHOD(AgingDeployment, "an instance with the file of an ended deploym
 
 TEST_CASE_METHOD(AgingDeployment, "after a failover, the copy of a deleted topic is not served until it is replaced") {
   delete_gone(GENERATE(false, true));
-  oracle.has_failed_over = true;
   a.stop();
   CHECK_THAT(expect_problem(*this, "obsolete", SwitchVerb::failover, 1), mentions("topic gone:"));
   expect_clients_at(*this, 1);
@@ -95,7 +94,6 @@ TEST_CASE_METHOD(AgingDeployment,
   run_for(1min);
   CHECK(a.has_topic("gone") != has_consent);
   if (has_consent) return;
-  oracle.has_failed_over = true;
   b.stop();
   expect_problem(*this, "obsolete", SwitchVerb::failover, 0);
   expect_clients_at(*this, 0);

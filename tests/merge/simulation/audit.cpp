@@ -1,0 +1,297 @@
+#include "tests/merge/simulation/audit.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/merge/findings.hpp"
+
+namespace standby {
+
+using namespace std::chrono_literals;
+using proxy::Finding;
+using proxy::inspect::MergeStatus;
+using proxy::inspect::PartitionVerdict;
+namespace found = proxy::merge_found;
+
+namespace {
+
+std::int64_t number_after(const std::string& text, std::string_view words) {
+  return std::stoll(text.substr(text.find(words) + words.size()));
+}
+
+TopicPartition partition_of(const Finding& finding) {
+  return {*finding.subjects.begin(), static_cast<std::int32_t>(number_after(finding.message, "partition "))};
+}
+
+// `verify` goes by content or by any mapped ID then.
+bool may_mistake_twins(const Hub& hub) {
+  return hub.moves() > 0 || hub.has(Event::source_compacted) || (hub.are_sites_twins && hub.has_chained);
+}
+
+}  // namespace
+
+MergeStatus ask_status(World& world, const Route& route) {
+  Clients clients(world, route);
+  auto status = world.clock.run(proxy::inspect::merge_status(*route.merge, clients.source, clients.destination));
+  for (const auto& finding : status.findings.all())
+    world.note(fmt::format("status {}: {}", route.merge->name, finding.text()));
+  return status;
+}
+
+std::vector<PartitionVerdict> ask_verify(World& world, const Route& route) {
+  Clients clients(world, route);
+  return world.clock.run(proxy::inspect::verify_merge(*route.merge, clients.source, clients.destination));
+}
+
+void audit_all(Hub& hub) {
+  for (auto& site : hub.sites) hub.kill_instances(site);
+  for (auto& site : hub.sites) MergeAudit(hub, site).consult();
+  hub.ledger.check("no remedy is left", [](const auto&) { return true; });
+  const bool lacks_record = hub.ledger.has([](const Ledger::Record& record) {
+    const auto& copies = record.copies;
+    return !copies.has_expired &&
+           std::ranges::count(copies.originals, true, &Ledger::Record::is_at_source) > std::ssize(copies.offsets);
+  });
+  constexpr auto overlooked = "verify overlooks a missing twin that its source still has";
+  require(!lacks_record || may_mistake_twins(hub), overlooked);
+  hub.world.tolerate(known::equal_records, !lacks_record, overlooked);
+}
+
+void MergeAudit::drain() {
+  hub_.kill_instances(site_);
+  if (!merge_once()) consult();
+}
+
+void MergeAudit::consult() {
+  hub_.kill_instances(site_);
+  std::optional<bool> has_succeeded;  // the last run
+  for (int round = 0; round < 6; ++round) {
+    world_.run_for(site_.route.merge->session_timeout + 2s);
+    const auto status = ask_status(world_, site_.route);
+    const auto verdicts = verify();
+    hub_.ledger.count(*hub_.destination);
+    judge(status, has_succeeded == true);
+    require(has_succeeded != false || status.findings.has(found::position_missing), "a merge fails without a reason");
+    require(verdicts.size() == hub_.partitions_of(site_).size(), "verify leaves out partitions");
+    for (const auto& verdict : verdicts) judge(verdict, is_ok(verdicts));
+    require(is_ok(verdicts) || std::ranges::any_of(verdicts, [](const auto& one) { return !one.remedies.empty(); }),
+            "verify fails without a remedy");
+    ++world_.counts[is_ok(verdicts) ? "verify passes" : "verify fails"];
+    ++world_.counts[status.is_ok() ? "status passes" : "status fails"];
+
+    bool must_run = false;
+    for (const auto& finding : status.findings.all()) must_run |= follow(finding);
+    for (const auto& verdict : verdicts)
+      for (const auto& remedy : verdict.remedies) must_run |= follow(remedy, verdict.source);
+    for (const auto& partition : std::exchange(without_position_, {}))
+      hub_.reset(site_, partition, site_.cluster().log_start(partition));  // --to-earliest
+    if (!must_run) return;
+    // One site recovers as a service, which has metrics, and the other with `--once`.
+    has_succeeded = ((&site_ != &hub_.sites.front() && round == 0) || merge_as_service()) && merge_once();
+  }
+  throw Violation("the remedies do not help");
+}
+
+// ---- Running the merge
+
+bool MergeAudit::merge_once() {
+  if (world_.copy_once(hub_.in_some_form(site_.route)) != 0) return false;
+  hub_.ledger.count(*hub_.destination);
+  check_merged("--once exits with 0");
+  return true;
+}
+
+bool MergeAudit::merge_as_service() {
+  const auto size = [this] {
+    std::int64_t offsets = 0;
+    for (std::int32_t index = 0; index < hub_.folded_to; ++index) offsets += hub_.destination->log_end({merged, index});
+    return static_cast<double>(offsets);
+  };
+  const auto size_before = size();
+  const auto partitions = static_cast<double>(hub_.partitions_of(site_).size());
+  site_.instances[0] = start_mirror(world_, hub_.in_some_form(site_.route));
+  Metrics metrics;
+  site_.instances[0]->add_metrics(metrics);
+  const auto is_level = [&] {
+    return metrics.sum("merge_lag_offsets") == 0 && metrics.sum("merge_partitions", "copying") == partitions;
+  };
+  for (int seconds = 0; !is_level() && metrics.sum_if_any("merge_findings", "position_missing") == 0; ++seconds) {
+    require(seconds < 300, "the metrics show a lag for ever");
+    world_.run_for(1s);
+    site_.instances[0]->add_metrics(metrics = {});
+  }
+  ++world_.counts["metrics compared"];
+  if (is_level()) {
+    require(metrics.sum("merge_problem") + metrics.sum_if_any("merge_findings", "problem") == 0,
+            "the metrics show a problem");
+    const bool is_alone = hub_.happened.empty();
+    const auto unexplained = size() - size_before - metrics.sum("merge_records_total");
+    require(is_alone ? unexplained == 0 : unexplained >= 0, "the metrics miscount the copied records");
+    hub_.ledger.count(*hub_.destination);
+    check_merged("the metrics show no lag");
+  }
+  hub_.kill_instances(site_);
+  return is_level();
+}
+
+void MergeAudit::check_merged(const std::string& claim) {
+  hub_.ledger.check(claim, [this](const Ledger::Record& record) { return record.site == site_.name; });
+  world_.tolerate(known::expiry_is_success,
+                  !site_.happened.contains(Event::source_deletes) ||
+                      !world_.excuses.has_used(Harm::lost, because::source_retention),
+                  claim + ", although records have expired");
+}
+
+// ---- status
+
+// Whether the simulation has done what the finding tells of.
+bool MergeAudit::is_true(const Finding& finding) const {
+  using enum Event;
+  const auto has = [this](auto... events) { return (site_.happened.contains(events) || ...); };
+  if (finding.is(found::position_inferred)) return has(source_moves, destination_moves);
+  if (finding.is(found::source_truncated)) return has(source_moves, source_election);
+  if (finding.is(found::destination_truncated)) return has(destination_moves, unclean_election, destination_recreated);
+  if (finding.is(found::position_reset) || finding.is(found::foreign_group)) return hub_.has_resets(site_);
+  if (finding.is(found::records_deleted)) return has(source_deletes) || (has(source_compacted) && has(long_outage));
+  if (finding.is(found::run_damaged)) return has(gateway, unclean_election, destination_recreated);
+  if (finding.is(found::runs_unchecked))
+    return hub_.handicap == &because::no_read || has(unclean_election, destination_recreated);
+  if (finding.is(found::topics_differ)) {
+    const auto settings = hub_.destination->topic_config(merged).overrides;
+    return settings.contains("compression.type") || settings.contains("message.timestamp.type") ||
+           has(source_compacted, source_grows);
+  }
+  // A listener cannot tell a salt that it has not stored yet from one that has expired.
+  const bool may_lack_salt = !site_.route.maps_ids && hub_.are_sites_twins;
+  if (finding.is(found::doubts))
+    return may_lack_salt || hub_.destination->log_start({merged, 0}) > 0 || hub_.handicap != nullptr ||
+           has(source_moves, destination_moves) || hub_.has_resets(site_) ||
+           has(gateway, quota, unclean_election, old_file, source_recreated, destination_recreated);
+  return false;
+}
+
+void MergeAudit::judge_missing_position(const TopicPartition& partition) {
+  const bool may_have_lost_it = hub_.has_misdirected || hub_.moves() > 1 ||
+                                (hub_.moves() > 0 && (hub_.has(Event::group_expires) || hub_.has(Event::long_outage)));
+  const auto holds = [&](bool is_twin) {
+    return hub_.ledger.has([&](const Ledger::Record& record) {
+      return record.is_in(site_.name, partition) && record.has_twin() == is_twin && !record.copies.offsets.empty();
+    });
+  };
+  if (may_have_lost_it && (holds(false) || holds(true))) return;
+  const auto alarm = to_string(partition) + " waits for a position without need";
+  require(holds(true) && !holds(false) && (hub_.moves() > 0 || hub_.has(Event::destination_recreated)), alarm);
+  world_.tolerate(known::false_missing_position, false, alarm);
+}
+
+void MergeAudit::judge(const MergeStatus& status, bool has_caught_up) {
+  std::map<TopicPartition, std::int64_t> reached;
+  for (const auto& topic : status.topics) {
+    require(!topic.is_being_merged, "status shows a stopped merge as running");
+    for (TopicPartition partition{topic.name, 0}; const auto& lag : topic.partitions) {
+      require(lag.source_end == site_.cluster().log_end(partition), "status shows a wrong end of the source");
+      require(!has_caught_up || lag.offsets == 0, "status shows a lag after a complete run");
+      reached[partition] = lag.source_end - lag.offsets;
+      ++partition.partition;
+    }
+  }
+  require(reached.size() == hub_.partitions_of(site_).size(), "status leaves out partitions");
+  hub_.ledger.check("status shows it as merged", [&](const Ledger::Record& record) {
+    return record.site == site_.name && record.is_at_source && record.offset < reached.at(record.log.partition);
+  });
+  if (status.is_ok()) check_merged("status has no problem");
+  require(status.is_ok() || !has_caught_up, "status has a problem after a complete run");
+  for (const auto& finding : status.findings.all()) {
+    if (finding.is(found::position_missing))
+      judge_missing_position(partition_of(finding));
+    else
+      require(finding.is(found::not_running) || is_true(finding), "status has a false alarm: " + finding.text());
+  }
+}
+
+// The other remedies only lead to `verify`, or prevent the next time.
+bool MergeAudit::follow(const Finding& finding) {
+  if (finding.is(found::position_missing)) without_position_.insert(partition_of(finding));
+  if (finding.is(found::run_damaged) && has_words(finding.remedy, "pipelining to off"))
+    site_.route.merge->pipelining = false;
+  return finding.is(found::position_missing) || has_words(finding.remedy, "Start the merge");
+}
+
+// ---- verify
+
+std::vector<PartitionVerdict> MergeAudit::verify() {
+  const auto denial = deny(mirror_user, Acl::Operation::read, merged);
+  try {
+    auto verdicts = ask_verify(world_, site_.route);
+    require(!hub_.destination->acls().contains(denial), "verify has a verdict without reading the destination");
+    return verdicts;
+  } catch (const std::runtime_error& error) {
+    if (!has_words(error.what(), "--allow-principal User:mirror --operation Read --topic all")) throw;
+  }
+  world_.happen("remedy: grant Read");
+  hub_.destination->remove_acl(denial);
+  return ask_verify(world_, site_.route);
+}
+
+void MergeAudit::judge(const PartitionVerdict& verdict, bool has_passed) {
+  auto truth = hub_.ledger.truth_of(site_.name, verdict.source);
+  const auto& counts = verdict.counts;
+  const auto text = fmt::format(
+      "verify finds {} missing, {} doubled and {} reordered records of {} at {}, where there are {} to {}, {} to {} "
+      "and {} to {}",
+      counts.missing, counts.doubled, counts.out_of_order, to_string(verdict.source), site_.name, truth.missing.least,
+      truth.missing.most, truth.doubled.least, truth.doubled.most, truth.reordered.least, truth.reordered.most);
+  if (hub_.has_misdirected) {  // those batches have the salts of the deleted topic
+    world_.tolerate(known::changed_labels,
+                    counts.missing <= truth.missing.most && counts.doubled >= truth.doubled.least, text);
+    truth.missing.most += truth.repeatable;
+    truth.doubled.least = 0;
+  }
+  require(!has_passed || truth.missing.least + truth.doubled.least + truth.reordered.least == 0,
+          "it passes, although " + text);
+  require(truth.missing.allow(counts.missing) && counts.doubled >= truth.doubled.least &&
+              counts.out_of_order >= truth.reordered.least,
+          text);
+  require(counts.skipped + counts.compacted + verdict.left_out == 0 && counts.expired <= truth.expired,
+          "verify excuses records without a reason");
+  require(counts.differences() > 0 || counts.records + counts.expired == truth.records, "verify miscounts the records");
+  if (truth.doubled.allow(counts.doubled) && truth.reordered.allow(counts.out_of_order)) return;
+  require(may_mistake_twins(hub_) && truth.copies_of_twins > 0 &&
+              counts.doubled <= truth.doubled.most + truth.copies_of_twins,
+          text);
+  world_.tolerate(known::equal_records, false, text);
+}
+
+bool MergeAudit::follow(const std::string& remedy, const TopicPartition& partition) {
+  // The first leaves the topic as it is, and the second is for a merge with a late `start`.
+  if (has_words(remedy, "Let consumers pass over") || has_words(remedy, "on purpose")) return false;
+  world_.note(fmt::format("verify {} at {}: {}", to_string(partition), site_.name, remedy));
+  if (has_words(remedy, "--reset-offsets"))
+    follow_reset(remedy, partition);
+  else
+    require(has_words(remedy, "Let it run"), "verify has an unexpected remedy: " + remedy);
+  return true;
+}
+
+// Only what the remedy has announced gets an excuse, so the ledger shows any other harm.
+void MergeAudit::follow_reset(const std::string& remedy, const TopicPartition& partition) {
+  world_.happen("remedy: reset");
+  require(has_words(remedy, "--bootstrap-server " + to_string(site_.cluster().address(1))) &&
+              has_words(remedy,
+                        fmt::format("--group={} --topic={}:{} ", hub_.group(), partition.topic, partition.partition)),
+          "the remedy has a wrong cluster, group or partition: " + remedy);
+  const auto offset = number_after(remedy, "--to-offset ");
+  const auto missing = hub_.ledger.truth_of(site_.name, partition).possibly_missing;
+  if (may_mistake_twins(hub_))
+    hub_.ledger.excuse(Harm::lost, because::mistaken_remedy, [&](const Ledger::Record& record) {
+      return record.is_in(site_.name, partition) && record.offset < offset && record.has_twin() &&
+             missing.contains(record.offset);
+    });
+  if (has_words(remedy, "stored twice") && missing.contains(offset))
+    hub_.excuse_repetition(because::remedy, [&](const Ledger::Record& record) {
+      return record.is_in(site_.name, partition) && record.offset >= offset && !record.copies.offsets.empty();
+    });
+  hub_.reset(site_, partition, offset);
+  without_position_.erase(partition);
+}
+
+}  // namespace standby

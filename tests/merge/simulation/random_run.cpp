@@ -1,0 +1,52 @@
+#include "tests/merge/simulation/audit.hpp"
+#include "tests/merge/simulation/events.hpp"
+
+namespace standby {
+namespace {
+
+using namespace std::chrono_literals;
+
+void merge_under_faults(Hub& hub) {
+  auto& world = hub.world;
+  std::map<int, Event> events;  // by step
+  for (int left = hub.handicap == nullptr ? world.draw(3) : 0; left > 0; --left)
+    events[3 + world.draw(22)] = static_cast<Event>(world.draw(static_cast<std::size_t>(Event::count)));
+  for (int step = 0; step < 25; ++step) {
+    for (auto& site : hub.sites)
+      for (auto& instance : site.instances)
+        if (!instance && !world.one_in(3)) instance = hub.start_with_faults(site);
+    hub.write_burst();
+    // The wait is usually short, so that the fault or event comes while the burst's Produce requests are in flight.
+    world.run_for(world.one_in(3) ? world.clock.between(0s, 15s) : world.clock.between(0ms, 100ms));
+    if (events.contains(step))
+      cause(hub, events.at(step));
+    else
+      cause_fault(hub, events.empty());
+  }
+}
+
+void end_faults(Hub& hub) {
+  hub.world.note("-- all faults end");
+  hub.destination->end_transaction("other", true);
+  hub.damaged_runs = 0;
+  if (hub.has(Event::quota)) hub.world.run_for(10min);
+  for (auto& site : hub.sites) hub.kill_instances(site);
+  if (hub.world.has_logged("found records at the destination")) ++hub.world.counts["runs that recognized batches"];
+}
+
+}  // namespace
+
+RunResult run_random_merge(std::uint64_t seed) {
+  World world(seed);
+  Hub hub(world);
+  return world.play([&] {
+    merge_under_faults(hub);
+    end_faults(hub);
+    hub.write_burst();  // so that `status` and `verify` always have something to find
+    audit_all(hub);
+    hub.forgotten.clear();
+    cause_mishap(hub, seed);
+  });
+}
+
+}  // namespace standby

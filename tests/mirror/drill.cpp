@@ -1,0 +1,133 @@
+#include "tests/mirror/drill.hpp"
+
+#include <fmt/format.h>
+
+namespace standby {
+
+using namespace std::chrono_literals;
+
+Drill::Drill(World& its_world, Cluster& its_source, Cluster& its_standby)
+    : world(its_world), source(its_source), standby(its_standby), path(route(source, standby)) {
+  path.config.topics = {pattern};
+  path.config.groups = {"drill.*"};
+  path.config.group = "mirrorpid-drill";
+  path.config.acls = false;
+  create_topic(input.topic);
+  create_topic(output.topic);
+  process();
+}
+
+void Drill::create_topic(const std::string& name, const kafka::Configs& configs) {
+  source.create_topic(name, 1, source.options().default_replication_factor, configs);
+  source.alter_config(name, {{{"retention.ms", "2592000000"}}});  // outlasts a week's outage
+  topics.push_back(name);
+  write(source, {name, 0});
+}
+
+void Drill::write(Cluster& cluster, const TopicPartition& partition, std::size_t size) {
+  const auto key = "d" + std::to_string(records.records().size());
+  const auto offset =
+      cluster.produce("User:admin", partition, {{world.clock.timestamp(), key, std::string(size, 'v')}});
+  require(offset.has_value(), fmt::format("{} at {} refuses a record", to_string(partition), cluster.id()));
+  records.add(cluster, partition, *offset, key);
+}
+
+void Drill::process() {
+  write(source, input);
+  write(source, output);
+  source.commit(group, input, source.log_end(input));
+}
+
+void Drill::start_mirror() {
+  if (!mirror) mirror = standby::start_mirror(world, path);
+}
+
+void Drill::await_copy() {
+  start_mirror();
+  require(world.run_until([this] { return audit().difference().empty(); }, 3min), "the drill's copy does not catch up");
+  world.run_for(3s);
+}
+
+double Drill::metric(std::string_view name) const {
+  Metrics metrics;
+  mirror->add_metrics(metrics);
+  return metrics.sum(name);
+}
+
+void Drill::require_alarm(const std::string& code) {
+  if (mirror) world.run_for(37s);  // the metrics allow a lag of 30 s
+  const auto readiness = audit().status();
+  require(readiness.reasons.contains(code), fmt::format("status does not report {}: {}", code, readiness.text));
+  audit().verify();
+  if (const auto difference = audit().difference(); mirror && !difference.empty())
+    require(metric("mirror_failover_ready") == 0, "failover_ready is 1, but " + difference);
+}
+
+void Drill::exclude(const std::string& topic) {
+  std::erase(topics, topic);
+  path.config.exclude.push_back(topic);
+  mirror.reset();
+}
+
+void Drill::delete_copy(const std::string& topic) {
+  if (standby.has_topic(topic)) standby.delete_topic(topic);
+}
+
+bool Drill::follow_remedy(const proxy::Finding& problem) {
+  const auto subject = std::ranges::find_if(topics, [&](const auto& name) {
+    return problem.text().starts_with(name) || has_words(problem.text(), " " + name);
+  });
+  const auto topic = subject == topics.end() ? "" : *subject;
+  const std::pair<const char*, std::function<void()>> remedies[] = {
+      {"`mirrorpid mirror`", [this] { start_mirror(); }},
+      {"A running mirror corrects", [this] { start_mirror(); }},
+      {"Wait for the mirror", [] {}},
+      {"They wait until every topic", [] {}},
+      {"Start its brokers", [this] { standby.start(); }},
+      {"Check its address and the network", [this] { source.start(); }},
+      {"Check the pattern", [this] { path.config.topics = {pattern}; }},
+      {"Exclude the topic", [&] { exclude(topic); }},
+      {"delete it at the destination", [&] { delete_copy(topic); }},
+      {"Only if nobody needs them, delete the topic at the destination",
+       [&] {
+         const auto is_last_copy = records.only_at(standby);
+         records.excuse(because::warned_deletion,
+                        [&](const auto& one) { return one.log.partition.topic == topic && is_last_copy(one); });
+         delete_copy(topic);
+       }},
+      {"undo it with --cancel",
+       [this] { require(world.run(Verb::cancel, path).exit_code == 0, "the advised --cancel fails"); }},
+      {"delete the group there", [this] { standby.delete_group(group); }},
+      {"kafka-transactions.sh", [this] { source.end_transaction(group, false); }},
+      {"Let it catch up", [this] { process(); }},
+  };
+  std::vector<std::size_t> offered;
+  for (std::size_t index = 0; index < std::size(remedies); ++index)
+    if (has_words(problem.explanation(), remedies[index].first)) offered.push_back(index);
+  if (offered.empty()) return false;
+  const auto& [words, act] = remedies[offered.at(static_cast<std::size_t>(world.draw(offered.size())))];
+  world.happen(std::string("remedy: ") + words);
+  act();
+  return true;
+}
+
+void Drill::recover() {
+  for (int round = 0;; ++round) {
+    const auto readiness = audit().status();
+    if (readiness.is_ready()) break;
+    bool has_remedy = false;
+    for (const auto& problem : readiness.problems) has_remedy |= follow_remedy(problem);
+    require(has_remedy && round < 6, "the remedies do not help: " + readiness.text);
+    world.run_for(15s);
+    if (!source.has_open_transaction(group)) records.check();
+  }
+  process();
+  await_copy();
+  audit().require_healthy([this](Metrics& metrics) { mirror->add_metrics(metrics); });
+  source.stop();
+  const auto outcome = world.run(Verb::failover, path);
+  require(outcome.exit_code == 0 && audit().difference().empty(), "a failover after Ready fails: " + outcome.text());
+  records.check();
+}
+
+}  // namespace standby

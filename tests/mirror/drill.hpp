@@ -1,0 +1,46 @@
+#pragma once
+#include "tests/copy/acknowledged.hpp"
+#include "tests/copy/copy_audit.hpp"
+
+namespace standby {
+
+// A mirror of two topics, and an operator who does word for word what `status` advises. Its methods throw Violation.
+class Drill {
+ public:
+  static constexpr const char *group = "drill", *pattern = "drill-.*";
+
+  Drill(World& its_world, Cluster& its_source, Cluster& its_standby);
+
+  void create_topic(const std::string& name, const kafka::Configs& configs = {});
+  void write(Cluster& cluster, const TopicPartition& partition, std::size_t size = 1);
+  // An application reads a record of `input`, writes one to `output`, and commits.
+  void process();
+  void start_mirror();
+  void await_copy();
+  CopyAudit audit() const { return {world, path, topics, group}; }
+  double metric(std::string_view name) const;
+
+  // `status` must have a problem with this code. So must the metrics of a running mirror, if the copy differs.
+  void require_alarm(const std::string& code);
+  // Follows the remedies until the standby is Ready, and then fails over.
+  void recover();
+
+  World& world;
+  Cluster &source, &standby;
+  Route path;
+  std::vector<std::string> topics;  // that are not excluded
+  Acknowledged records{world, {&source, &standby}};
+  std::unique_ptr<MirrorProcess> mirror;
+  const TopicPartition input{"drill-in", 0}, output{"drill-out", 0};
+
+ private:
+  // False: it has none that is known here.
+  bool follow_remedy(const proxy::Finding& problem);
+  void exclude(const std::string& topic);
+  void delete_copy(const std::string& topic);
+};
+
+// Causes the mishap with this number, and recovers from it (drill_mishaps.cpp).
+void run_drill(World& world, Cluster& source, Cluster& standby, std::uint64_t number);
+
+}  // namespace standby
