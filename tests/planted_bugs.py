@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plants bugs in copies of the program's sources, and fails unless a random simulation finds each one."""
+"""Plants bugs in copies of the program's sources, and fails unless a simulation's default seeds find each one."""
 
 import argparse
 import json
@@ -9,128 +9,128 @@ import shlex
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
 
 class Bug(NamedTuple):
+    """`wrong` replaces `right`, and has `@` in its place. BUG is true only while this bug is sought, so that one build
+    serves all."""
+
     name: str
     file: str
     right: str
     wrong: str
+    violation: str = ""  # words that the simulation must report
 
+
+BUG_SWITCH = """#include <cstdlib>
+static bool is_planted(int number) {
+  static const int sought = std::atoi(std::getenv("PLANTED_BUG"));
+  return number == sought;
+}
+"""
 
 REPLICATOR_BUGS = [
-    Bug(
-        "a hole from an empty response",
-        "proxy/copy/reading/read.cpp",
-        "if (slice.to > slice.from || slice.from >=",
-        "if (is_empty) slice.to = std::max(slice.to, slice.fetched.last_stable_offset);"
-        "if (slice.to > slice.from || slice.from >=",
-    ),
+    Bug("a hole from an empty response", "proxy/copy/reading/read.cpp", "if (slice.to > slice.from || slice.from >=",
+        "if (BUG && is_empty) slice.to = std::max(slice.to, slice.fetched.last_stable_offset); @"),
     # Brokers check no sequence in the first batch of a producer id, so this gives each batch another id.
-    Bug(
-        "no sequence check",
-        "proxy/mirror/replication/destination_writer.cpp",
+    Bug("no sequence check", "proxy/mirror/replication/destination_writer.cpp",
         "header.producer_id = id.producer_id();",
-        "static std::int64_t turn = 0; header.producer_id = id.producer_id() ^ (++turn % 256) << 32;",
-    ),
-    Bug(
-        "a batch behind unconfirmed markers",
-        "proxy/mirror/replication/destination_writer.cpp",
-        "if (actual == end) co_return;",
-        "co_return;",
-    ),
-    Bug(
-        "a dropped epoch",
-        "proxy/mirror/replication/recovery.cpp",
-        "if (mark.epoch < 0)",
-        "mark.epoch = -1; if (mark.epoch < 0)",
-    ),
+        "@ static std::int64_t turn = 0; if (BUG) header.producer_id = id.producer_id() ^ (++turn % 256) << 32;"),
+    Bug("a batch behind unconfirmed markers", "proxy/mirror/replication/destination_writer.cpp",
+        "actual == end) co_return;", "BUG || @"),
+    Bug("a dropped epoch", "proxy/mirror/replication/recovery.cpp", "if (mark.epoch < 0)",
+        "if (BUG) mark.epoch = -1; @"),
 ]
+
+VERIFY_PASSES = Bug("a verify that always passes", "proxy/mirror/verify/verification.cpp", "co_return verdict;",
+                    "if (BUG) verdict.differences = 0; @", "verify")
+STATUS_IS_READY = Bug("a status that is always Ready", "proxy/mirror/assessment/rules.cpp",
+                      "return findings.findings();",
+                      "if (BUG && facts.request.purpose == Purpose::status) return {}; @", "status")
+
 STANDBY_BUGS = [
-    Bug(
-        "a fence without an owner",
-        "proxy/copy/topics/fence_marks.cpp",
-        'cluster_id + "/" + copy',
-        'std::string("anybody")',
-    ),
-    Bug(
-        "retention.bytes restored blindly",
-        "proxy/mirror/cutover/restoration.cpp",
-        "size_limit(limit, *content)",
-        "limit",
-    ),
-    Bug("Ready without a look at the ISR", "proxy/mirror/lifecycle/copy_settings.cpp", " || !has_quorum", ""),
+    Bug("a fence without an owner", "proxy/copy/topics/fence_marks.cpp", 'cluster_id + "/" + copy',
+        '(BUG ? std::string("anybody") : @)'),
+    Bug("retention.bytes restored blindly", "proxy/mirror/cutover/restoration.cpp", "size_limit(limit, *content)",
+        "(BUG ? limit : @)"),
+    Bug("Ready without a look at the ISR", "proxy/mirror/lifecycle/copy_settings.cpp", " || !has_quorum", "@ && !BUG"),
     Bug("an offset that does not wait", "proxy/mirror/sync/group_sync.cpp", "co_await barrier_->pass();",
-        "co_await clusters_.scheduler.yield();"),
-    Bug(
-        "a purge that does not wait",
-        "proxy/mirror/sync/log_start_sync.cpp",
-        "barrier_ != nullptr && settings.is_purged_by_applications()",
-        "false",
-    ),
-    Bug(
-        "an original that becomes a copy",
-        "proxy/mirror/lifecycle/lineage.cpp",
-        "if (std::ranges::count(lineage, copy) > 0) return true;",
-        "",
-    ),
-    Bug(
-        "a history that follows a late source",
-        "proxy/mirror/lifecycle/copy_settings.cpp",
-        "settings.history_ends = record->history_ends;",
-        "",
-    ),
-    Bug("a backfill that nobody ends", "proxy/mirror/instance/mirror_job.cpp", "co_await watch.run();", "co_return;"),
+        "if (BUG) co_await clusters_.scheduler.yield(); else @"),
+    Bug("a purge that does not wait", "proxy/mirror/sync/log_start_sync.cpp",
+        "barrier_ != nullptr && settings.is_purged_by_applications()", "!BUG && @"),
+    Bug("an original that becomes a copy", "proxy/mirror/lifecycle/lineage.cpp",
+        "std::ranges::count(lineage, copy) > 0) return true;", "!BUG && @"),
+    Bug("a history that follows a late source", "proxy/mirror/lifecycle/copy_settings.cpp",
+        "settings.history_ends = record->history_ends;", "if (!BUG) @"),
+    Bug("a backfill that nobody ends", "proxy/mirror/instance/mirror_job.cpp", "co_await watch.run();", "if (!BUG) @"),
+    VERIFY_PASSES,
+    STATUS_IS_READY,
+    Bug("a verify that never passes", "proxy/mirror/verify/verification.cpp", "co_return verdict;",
+        "if (BUG) ++verdict.differences; @", "verify fails for an exact copy"),
+    Bug("a metric that is always ready", "proxy/mirror/instance/instance_view.cpp", "return obstacles;",
+        "if (BUG) return {}; @"),
+    Bug("a deletion that is advised without a warning", "proxy/mirror/model/remedies.cpp",
+        "return texts.deletion ==",
+        'if (BUG && texts.deletion == Deletion::offered) return "Then delete it at the destination"; @', "last copy"),
+    Bug("a held offset that is committed", "proxy/mirror/sync/group_sync.cpp", "state.released = passed->second;",
+        "if (!BUG) @", "internal error: expected that a held offset"),
 ]
+
 MERGE_BUGS = [
-    Bug("a match without the ID", "proxy/merge/destination_scan.cpp", "there.producer_id != *stored_id", "false"),
-    Bug("equal sequences of two partitions", "proxy/merge/labels.cpp", " || is_shifted", ""),
-    Bug("joined batches of another source", "proxy/merge/destination_scan.cpp",
-        "*stored_id != header_.producer_id", "false"),
+    Bug("a match without the ID", "proxy/merge/destination_scan.cpp", "there.producer_id != *stored_id", "(!BUG && @)"),
+    Bug("equal sequences of two partitions", "proxy/merge/labels.cpp", " || is_shifted", "@ && !BUG"),
+    Bug("joined batches of another source", "proxy/merge/destination_scan.cpp", "*stored_id != header_.producer_id",
+        "(!BUG && @)"),
     Bug("a header that hides a record", "proxy/merge/destination_scan.cpp", "stored.has_content_of(sent) &&",
-        "stored.content == sent.content &&"),
-    Bug("no wait for late batches", "proxy/merge/recognition.cpp", "has_waited && !has_found", "true"),
-    Bug("a position only in the group", "proxy/merge/position.cpp", "commit : facts.stored)", "commit : commits)"),
-    Bug("offsets without their epoch", "proxy/merge/takeover.cpp", "if (mark.epoch >= 0 && ", "if (false && "),
+        "(!BUG || stored.content == sent.content) && @"),
+    Bug("no wait for late batches", "proxy/merge/recognition.cpp", "has_waited && !has_found", "BUG || @"),
+    Bug("a position only in the group", "proxy/merge/position.cpp", "commit : facts.stored)",
+        "commit : BUG ? commits : facts.stored)"),
+    Bug("offsets without their epoch", "proxy/merge/takeover.cpp", "if (mark.epoch >= 0 && ", "@ !BUG && "),
     Bug("a run that is not checked", "proxy/merge/run_writer.cpp", "if (run.size() > 1) stored =",
-        "stored.length = run.size(); if (false) stored ="),
+        "if (BUG) stored.length = run.size(); else @"),
+    Bug("a skip to the source's end after a deletion", "proxy/merge/partition_merger.cpp",
+        "progress_.advanced(tail.source_start);", "@ if (BUG) progress_.advanced(tail.source_stable_offset);"),
+    Bug("a verify that always passes", "proxy/merge/inspect/verify.cpp", "one.counts.differences() == 0", "BUG || @",
+        "verify"),
+    Bug("a verify that overlooks duplicates", "proxy/merge/inspect/tally.cpp", "sighting.surplus > 0", "!BUG && @",
+        "verify"),
+    Bug("a status without problems", "proxy/merge/inspect/status.cpp", "co_return status;",
+        "if (BUG) status.findings = {}; @", "status"),
+    Bug("a remedy that repeats too much", "proxy/merge/inspect/verify.cpp", '"--to-offset {}", offset',
+        '"--to-offset {}", BUG ? 0 : offset'),
+    Bug("a mark that goes back", "proxy/merge/run_writer.cpp", "co_return stored;",
+        "if (BUG) stored.mark.position %= 50; @", ": internal error: expected that marks ascend"),
+    Bug("a position that goes back", "proxy/merge/partition_merger.cpp", "progress_.advanced(end.position);",
+        "progress_.advanced(BUG ? end.position - 1 : end.position);", "internal error: expected that copying moves"),
 ]
 
 SWITCH_BUGS = [
-    Bug("a batch before the first one", "proxy/filters/switch/first_batches.cpp", "if (has_ended())", "if (true)"),
-    Bug(
-        "a zombie one epoch behind",
-        "mapping/translation.cpp",
-        "(is_raising_end_txn ? 1 : 0)",
-        "1",
-    ),
-    Bug(
-        "a commit below the log start",
-        "proxy/switching/preflight/positions.cpp",
-        "commit >= range.start &&",
-        "commit >= 0 &&",
-    ),
-    Bug(
-        "a commit without its fencing",
-        "proxy/filters/switch/group_rewriter.cpp",
+    Bug("a batch before the first one", "proxy/filters/switch/first_batches.cpp", "if (has_ended())",
+        "if (BUG || has_ended())"),
+    Bug("a zombie one epoch behind", "mapping/translation.cpp", "is_raising_end_txn ? 1 : 0)", "BUG || @"),
+    Bug("a commit below the log start", "proxy/switching/preflight/positions.cpp", "commit >= range.start &&",
+        "commit >= (BUG ? 0 : range.start) &&"),
+    Bug("a commit without its fencing", "proxy/filters/switch/group_rewriter.cpp",
         "codec::commit_as(frame, carried.placeholder_id, carried.generation)",
-        'api_key == 28 ? codec::commit_as(frame, "", -1) '
-        ": codec::commit_as(frame, carried.placeholder_id, carried.generation)",
-    ),
-    Bug(
-        "a group with a late member that is called clean",
-        "proxy/switching/handover/handover_rules.cpp",
-        "return late.empty() && has_returned &&",
-        "return has_returned &&",
-    ),
-    Bug(
-        "a short lease between switches",
-        "proxy/switching/journal/presence.cpp",
-        "std::max(lease_end_, idle_lease_end_)",
-        "lease_end_",
-    ),
+        'BUG && api_key == 28 ? codec::commit_as(frame, "", -1) : @'),
+    Bug("a group with a late member that is called clean", "proxy/switching/handover/handover_rules.cpp",
+        "late.empty() && has_returned &&", "(BUG || late.empty()) && has_returned &&"),
+    Bug("a short lease between switches", "proxy/switching/journal/presence.cpp",
+        "std::max(lease_end_, idle_lease_end_)", "(BUG ? lease_end_ : @)"),
+    Bug("a switch that never says clean", "proxy/switching/handover/handover_rules.cpp",
+        "&& !is_revoking() && (is_carried()", "&& !BUG @", "is not called clean"),
+    Bug("a switch status without problems", "proxy/switching/command/overview.cpp", "co_return view;",
+        "if (BUG) view.problems = {}; @", "switch status passes"),
+    VERIFY_PASSES,
+    STATUS_IS_READY,
+    Bug("a switch without its hold", "proxy/switching/command/lead.cpp", "co_await enter(Phase::hold);", "if (!BUG) @",
+        "internal error: expected that phase"),
+    Bug("a move without its tables", "proxy/switching/command/ending.cpp",
+        "co_await journals_.advance(opened(state_));", "if (BUG) state_.attempt.tables.reset(); @", "exits with 1"),
 ]
 
 
@@ -148,39 +148,54 @@ def files_of(unit: str) -> list[Path]:
     ]
 
 
-def build_with(bug: Bug, target: str, build: Path, scratch: Path) -> Path:
-    entries = json.loads((build / "compile_commands.json").read_text())
-    original = Path(__file__).resolve().parents[1] / bug.file
-    entry = next(entry for entry in entries if original in files_of(entry["file"]))
-    text = original.read_text()
-    if text.count(bug.right) != 1:
-        sys.exit(f"{bug.file} must contain `{bug.right}` once; update this script")
-    source, mutant, program = scratch / "mutant.cpp", scratch / "mutant.o", scratch / target
-    changed = scratch / original.name
-    changed.write_text(text.replace(bug.right, bug.wrong))
-    source.write_text("".join(f'#include "{changed if one == original else one}"\n' for one in files_of(entry["file"])))
-    compile_command = with_option(with_option(shlex.split(entry["command"]), "-c", source), "-o", mutant)
-    subprocess.run([*compile_command, "-w"], cwd=entry["directory"], check=True)
+def plant(bugs: list[Bug]) -> dict[Path, str]:
+    texts: dict[Path, str] = {}
+    for number, bug in enumerate(bugs):
+        path = Path(__file__).resolve().parents[1] / bug.file
+        text = texts.get(path) or path.read_text()
+        if text.count(bug.right) != 1:
+            sys.exit(f"{bug.file} must contain `{bug.right}` once; update this script")
+        texts[path] = text.replace(bug.right, bug.wrong.replace("BUG", f"is_planted({number})").replace("@", bug.right))
+    return texts
 
+
+def compile_with(texts: dict[Path, str], entry: dict[str, str], source: Path) -> str:
+    parts = [f'#line 1 "{one}"\n{texts.get(one) or one.read_text()}' for one in files_of(entry["file"])]
+    source.write_text(BUG_SWITCH + "".join(parts))
+    command = with_option(with_option(shlex.split(entry["command"]), "-c", source), "-o", source.with_suffix(".o"))
+    subprocess.run([*command, "-w"], cwd=entry["directory"], check=True)
+    return str(source.with_suffix(".o"))
+
+
+def build_with(bugs: list[Bug], target: str, build: Path, scratch: Path, pool: ThreadPoolExecutor) -> Path:
+    texts = plant(bugs)
+    entries = json.loads((build / "compile_commands.json").read_text())
+    units = {next(i for i, entry in enumerate(entries) if path in files_of(entry["file"])) for path in texts}
+    mutants = list(pool.map(lambda i: compile_with(texts, entries[i], scratch / f"unit_{i}.cpp"), sorted(units)))
+    program = scratch / target
     steps = subprocess.check_output(["ninja", "-t", "commands", target], cwd=build, text=True)
     link = shlex.split(next(step for step in steps.splitlines()[-1].split("&&") if " -o " in step))
     # The linker takes nothing from the library that an earlier object defines.
-    link.insert(link.index("-o"), str(mutant))
+    link[link.index("-o") : link.index("-o")] = mutants
     subprocess.run(with_option(link, "-o", program), cwd=build, check=True)
     return program
 
 
-def replicator_violation(program: Path, seed: str | None) -> re.Match[str] | None:
+def replicator_violation(program: Path, bug: int, seed: str | None) -> re.Match[str] | None:
     command = [str(program), "[random]", "--abort", "--reporter", "compact"]
     # Some bugs show in only one of thousands of runs. The search ends at the first violation.
     variables = {"SIMULATION_SEED": seed} if seed else {"SIMULATION_RUNS": "20000"}
+    variables["PLANTED_BUG"] = str(bug)
     result = subprocess.run(command, env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False)
     return re.search(r"SIMULATION_SEED=(\d+): .*(?=')", result.stdout)
 
 
-def seed_violation(program: Path, seed: str | None) -> re.Match[str] | None:
-    result = subprocess.run([str(program), *([seed] if seed else [])], stdout=subprocess.PIPE, text=True, check=False)
-    return re.search(r"^seed (\d+): .*", result.stdout, re.MULTILINE)
+def seed_violation(program: Path, bug: int, seed: str | None) -> re.Match[str] | None:
+    command, variables = [str(program), *([seed] if seed else [])], os.environ | {"PLANTED_BUG": str(bug)}
+    with subprocess.Popen(command, env=variables, stdout=subprocess.PIPE, text=True) as run:
+        violation = next(filter(None, (re.match(r"seed (\d+): .*", line) for line in run.stdout or [])), None)
+        run.kill()
+    return violation
 
 
 SIMULATIONS = {
@@ -198,17 +213,18 @@ def main() -> int:
     arguments = parser.parse_args()
     build = arguments.build.resolve()
     program, bugs, first_violation = SIMULATIONS[arguments.simulation]
-    missed = 0
-    for bug in bugs:
-        with tempfile.TemporaryDirectory() as scratch:
-            violation = first_violation(build_with(bug, program.name, build, Path(scratch)), None)
-        # A seed that fails without the bug proves nothing.
-        if violation and not first_violation(build / program, violation[1]):
-            print(f"found {bug.name}: {violation[0]}")
-        else:
-            print(f"MISSED {bug.name}")
-            missed += 1
-    return 1 if missed else 0
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(min(os.cpu_count() or 1, 4)) as pool:
+        mutant = build_with(bugs, program.name, build, Path(scratch), pool)
+
+        def is_found(number: int, bug: Bug) -> bool:
+            violation = first_violation(mutant, number, None)
+            # A seed that fails without the bug proves nothing.
+            found = bool(violation and bug.violation in violation[0] and not first_violation(mutant, -1, violation[1]))
+            print(f"{'found' if found else 'MISSED'} {bug.name}: {violation[0] if violation else ''}", flush=True)
+            return found
+
+        results = list(pool.map(is_found, range(len(bugs)), bugs))
+    return 0 if all(results) else 1
 
 
 if __name__ == "__main__":
