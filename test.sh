@@ -3,26 +3,44 @@
 #   ./test.sh          one build, the quick linters, unit tests, short simulations, and each job once on real Kafka
 #   ./test.sh --quick  the same without Kafka
 #   ./test.sh --rest   what CI runs after that: clang-tidy, the proxy between scripted peers, more tests on real Kafka,
-#                      and sanitizers on the codec, mapping and configuration
-#   ./test.sh --all    both, and what takes longer: all clients, tools and brokers, more kills, installation, planted
-#                      bugs, g++ 14, sanitizers on all tests, the thread sanitizer, arm64, and fuzzing (FUZZ_SECONDS a
-#                      target, 120 by default)
-# Each step's output is in build/test-logs/SIZE/STEP.log. A step that fails does not stop the next ones. The last lines
+#                      and the program under the address sanitizer
+#   ./test.sh --all [PART...]
+#                      both, and what takes longer, or only the named parts. tests/README.md describes them.
+#                      FIRST_SEED (by default from the time) and SIMULATION_SECONDS (1200) steer each simulation, and
+#                      FUZZ_SECONDS (120) each fuzz target
+# Each step's output is in build/test-logs/PART/STEP.log. A step that fails does not stop the next ones. The last lines
 # name the skipped and the failed tests, and then: N passed, N failed, N skipped. The status is 1 if anything failed.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 
-case $#,${1:-} in
-  0,) size=default ;;
-  1,--quick | 1,--rest | 1,--all) size=${1#--} ;;
-  *) sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' "$0" >&2; exit 2 ;;
-esac
-all=
-[ "$size" != all ] || all=1
+kafka_parts=(kafka-{upgrades,guides,proxy,merge,mirror-faults,cutover,mirror,switch-kills,switch-clients,switch})
+all_parts=(default rest simulations planted-bugs sanitizers threads "${kafka_parts[@]}" installation compilers fuzz)
 
-logs=build/test-logs/$size
-rm -rf "$logs"
-mkdir -p "$logs" && : >"$logs/steps" || exit 1
+usage() {
+  sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' test.sh
+  echo "The parts: ${all_parts[*]}" | fold -s -w 118
+  [ -z "${1:-}" ] || echo "test.sh: $1"
+  exit 2
+} >&2
+
+case $#,${1:-} in
+  0,) parts=(default) ;;
+  1,--quick | 1,--rest) parts=("${1#--}") ;;
+  1,--all) parts=("${all_parts[@]}") ;;
+  *,--all)
+    parts=()
+    for part in "${@:2}"; do
+      [[ $part != *" "* && " ${all_parts[*]} " == *" $part "* ]] || usage "there is no part '$part'"
+      [[ " ${parts[*]} " == *" $part "* ]] || parts+=("$part")
+    done
+    ;;
+  1,-h | 1,--help) usage ;;
+  *) usage "unknown arguments '$*'. Parts follow --all" ;;
+esac
+: "${FIRST_SEED:=$((EPOCHSECONDS * 1000))}" "${SIMULATION_SECONDS:=1200}" "${FUZZ_SECONDS:=120}"
+for name in FIRST_SEED SIMULATION_SECONDS FUZZ_SECONDS; do
+  [[ ${!name} =~ ^[1-9][0-9]{0,17}$ ]] || usage "$name must be a positive whole number of up to 18 digits, not '${!name}'"
+done
 
 # Runs a command as a step: step NAME KIND SECONDS_MAX COMMAND... (kinds: see scripts/summary.py). The limits only catch
 # hangs, so they allow for a heavily loaded machine.
@@ -90,16 +108,8 @@ python_tests() {  # NAME SECONDS_MAX PROGRAM MODULES_AT_A_TIME FOLDER_OR_MODULE.
     python3 scripts/run_python_tests.py --results "$logs/$name.xml" --jobs "$at_a_time" "$@"
 }
 
-# Not a step, because sudo may ask for a password on the terminal.
-install_packages() {  # GROUP...
-  printf '[%4d s] packages\n' $SECONDS
-  scripts/install.sh "$@" && return
-  echo "0 passed, 1 failed, 0 skipped"
-  exit 1
-}
-
 program=build/release/mirrorpid
-first_scripts=(tests/scripts/test_{documents,findings,folders,journeys}.py)
+first_scripts=(tests/scripts/test_{documents,findings,folders,hardening,journeys}.py)
 interface_module=tests/proxy/test_released.py
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
@@ -108,111 +118,179 @@ long_modules=(tests/end_to_end/test_{examples,walkthrough}.py tests/end_to_end/m
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/switch/test_switch_{estate,failover,fleets,groups,logins,order,streams,upgrade}.py)
 
-# The other folders' tests link the whole program, and CI has no time to build it twice. --all runs them.
-sanitized_in_ci=(codec mapping config)
+# The tests of the other folders run simulations, which take too long with sanitizers. The part `sanitizers` has them.
+sanitized_in_ci=(codec mapping config proxy)
+
+simulation() {  # FOLDER/NAME [FIRST_SEED SECONDS]
+  local name=${1#*/}-simulation
+  step "$name" check $((${3:-0} + 3600)) "build/release/tests/$1_simulation" ${2:+"$2" "$3s"}
+  grep '^seeds ' "$logs/$name.log"
+}
 
 # ./demo.sh builds the program in the same folder and with the same flags.
-first_part() {
+build_program() {
+  build build-program release mirrorpid kafka_client librdkafka_job
+}
+
+# The tests are compiled while the Python tests wait for brokers and timeouts.
+part_default() {
+  build_program
+  in_background build build-release release
   step format check 1800 scripts/check_format.sh
   step install-linters build 3600 scripts/install_linters.sh
   for checker in ruff mypy shellcheck; do
     step "$checker" check 1800 scripts/lint.py --only "$checker"
   done
-  build build-release release
-  local limit=3600
-  [ -z "$all" ] || limit=21600  # the switch's 5,000 seeds take about three hours
-  # A simulation uses one core, so the longest one of CI runs beside the other steps.
-  in_background step standby-simulation check $limit build/release/tests/mirror/standby_simulation ${all:+1 20000}
-  unit_tests unit-tests release
-  step merge-simulation check $limit build/release/tests/merge/merge_simulation ${all:+1 20000}
-  step switch-simulation check $limit build/release/tests/switching/switch_simulation ${all:+1 5000}
   step demo check 900 $program demo
   python_tests interface-tests 1800 $program "$jobs" $interface_module "${first_scripts[@]}"
-  [ "$size" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
+  [ "$part" = quick ] || python_tests jobs-on-kafka 3600 $program 1 $jobs_module
+  finish_background
+  # A simulation uses one core, so the longest one runs beside the other steps.
+  in_background simulation mirror/standby
+  simulation merge/merge
+  simulation switching/switch
+  unit_tests unit-tests release
   finish_background
 }
 
 # These steps only compute, so they use the time in which the tests on real Kafka wait.
 checks_without_waits() {
-  if [ "$all" ]; then build build-dev dev; else build build-dev dev "${sanitized_in_ci[@]/%/_tests}"; fi
-  step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" ${all:+--alone}
+  build build-dev dev mirrorpid steps_tests "${sanitized_in_ci[@]/%/_tests}"
+  step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs"
 }
 
-rest() {
+part_rest() {
+  step install-linters build 3600 scripts/install_linters.sh
+  build build-release release
   in_background checks_without_waits
-  local excepted=("$jobs_module" "${long_modules[@]}") limit=10800
-  if [ "$all" ]; then
-    export MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md"
-    excepted=("$jobs_module")
-    limit=21600
-  fi
   # Three at a time, because a module waits for its brokers for most of its time.
-  python_tests end-to-end $limit $program 3 "${excepted[@]/#/--except=}" tests/end_to_end
+  python_tests end-to-end 10800 $program 3 --except=$jobs_module "${long_modules[@]/#/--except=}" tests/end_to_end
   python_tests proxy-tests 3600 $program "$jobs" --except=$interface_module tests/proxy
   python_tests script-tests 1800 $program "$jobs" "${first_scripts[@]/#/--except=}" tests/scripts tests/support
   until grep -q '^build-dev ' "$logs/steps" || ! kill -0 "$background" 2>/dev/null; do sleep 1; done
-  if [ "$all" ]; then
-    unit_tests unit-tests-sanitized dev
-    python_tests proxy-tests-sanitized 3600 build/dev/mirrorpid "$jobs" tests/proxy
-  else
-    # The release build has run the exhaustive tests, which take minutes with sanitizers.
-    local exhaustive='every truncation|crash, lag'
-    unit_tests unit-tests-sanitized dev -R "^($(IFS='|' && echo "${sanitized_in_ci[*]}")):" -E "$exhaustive"
-  fi
+  python_tests proxy-tests-sanitized 3600 build/dev/mirrorpid 3 tests/proxy
+  # The release build has run the exhaustive tests, which take minutes with sanitizers.
+  local exhaustive='every truncation|crash, lag|with ids that is cut short'
+  unit_tests unit-tests-sanitized dev -R "^($(IFS='|' && echo "${sanitized_in_ci[*]}")):" -E "$exhaustive"
   finish_background
 }
 
-long_part() {
-  python_tests installation 10800 $program 1 tests/installation
+part_simulations() {
+  build build-release release
+  echo "FIRST_SEED=$FIRST_SEED SIMULATION_SECONDS=$SIMULATION_SECONDS"
+  in_background simulation mirror/standby "$FIRST_SEED" "$SIMULATION_SECONDS"
+  simulation merge/merge "$FIRST_SEED" "$SIMULATION_SECONDS"
+  finish_background
+  in_background simulation switching/switch "$FIRST_SEED" "$SIMULATION_SECONDS"
   step memory check 1800 build/release/tests/mapping/mapping_tests '[.memory]'
-  step planted-bugs check 7200 tests/planted_bugs.py replicator build/release
-  step standby-planted-bugs check 7200 tests/planted_bugs.py standby build/release
-  step merge-planted-bugs check 7200 tests/planted_bugs.py merge build/release
-  step switch-planted-bugs check 7200 tests/planted_bugs.py switch build/release
   step scale check 1800 build/release/tests/mirror/replication/simulation_tests '[.scale]'
-  step compile-debian13 build 10800 scripts/compile_debian13.py
+  finish_background
+}
+
+part_planted_bugs() {
+  build build-release release
+  for name in replicator standby merge switch; do
+    step "$name-planted-bugs" check 7200 tests/planted_bugs.py "$name" build/release
+  done
+}
+
+part_sanitizers() {
+  build build-dev dev
+  unit_tests unit-tests-sanitized dev
+}
+
+part_threads() {
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan
   python_tests proxy-tests-tsan 10800 build/tsan/mirrorpid "$jobs" tests/proxy
+}
+
+# Every module on real Kafka belongs to the first part that matches.
+kafka_part_of() {
+  case ${1#tests/end_to_end/} in
+    *_upgrade.py) echo upgrades ;;
+    proxy/*) echo proxy ;;
+    merge/*) echo merge ;;
+    mirror/test_copying_faults.py | mirror/test_backfill.py) echo mirror-faults ;;
+    mirror/test_cutover* | mirror/test_pipeline_failover.py | mirror/test_lineage.py) echo cutover ;;
+    mirror/*) echo mirror ;;
+    switch/*_kills.py) echo switch-kills ;;
+    switch/*_clients.py | switch/*_fleets.py | switch/*_groups.py | switch/*_order.py | switch/*_streams.py)
+      echo switch-clients ;;
+    switch/*) echo switch ;;
+    *) echo guides ;;
+  esac
+}
+
+part_on_kafka() {
+  local module modules=()
+  while read -r module; do
+    [ "kafka-$(kafka_part_of "$module")" != "$part" ] || modules+=("$module")
+  done < <(find tests/end_to_end -name 'test*.py' ! -path $jobs_module | sort)
+  build build-release release mirrorpid kafka_client librdkafka_job contract_tests
+  MIRRORPID_LONG=1 MIRRORPID_CLIENT_TABLE="$PWD/$logs/clients.md" python_tests "$part" 10800 $program 3 "${modules[@]}"
+}
+
+part_installation() {
+  build_program
+  python_tests installation 10800 $program 1 tests/installation
+}
+
+part_compilers() {
+  step configure build 3600 bash -c 'cmake --preset release && cmake --preset dev'
+  step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" --alone
+  step compile-debian13 build 10800 scripts/compile_debian13.py
   step arm64-sysroot build 3600 scripts/arm64_sysroot.sh
   build build-arm64 arm64
   unit_tests unit-tests-arm64 arm64
   step demo-arm64 check 900 qemu-aarch64 -L build/arm64-sysroot build/arm64/mirrorpid demo
+}
+
+part_fuzz() {
   build build-fuzz fuzz
-  fuzz_seconds=${FUZZ_SECONDS:-120}
   for corpus in tests/fuzz/corpus/*/; do
     name=$(basename "$corpus")
     target=$(find build/fuzz -type f -name "${name}_fuzz")
     mkdir -p "build/fuzz-corpus/$name"  # what is found new goes here; the repository's seeds are read only
-    step "fuzz-$name" check $((fuzz_seconds + 300)) "$target" -max_total_time="$fuzz_seconds" -timeout=10 \
+    step "fuzz-$name" check $((FUZZ_SECONDS + 300)) "$target" -max_total_time="$FUZZ_SECONDS" -timeout=10 \
       -rss_limit_mb=2048 -print_final_stats=1 -artifact_prefix="$logs/fuzz-$name-" \
       "build/fuzz-corpus/$name" "$corpus"
   done
 }
 
-case $size in
-  default | quick)
-    install_packages build test lint
-    first_part
-    left_out="sanitizers, clang-tidy and most tests on real Kafka (--rest), and the long tests (--all)"
-    [ "$size" = default ] || left_out="Kafka (./test.sh), $left_out"
-    ;;
-  rest)
-    install_packages build test lint ci
-    step install-linters build 3600 scripts/install_linters.sh
-    build build-release release
-    rest
-    left_out="the long tests, among them ${long_modules[*]##*/} (--all)"
-    ;;
-  all)
-    install_packages build test lint ci package all
-    first_part
-    rest
-    long_part
-    left_out=
-    ;;
-esac
+# For all parts at once and not as a step, because sudo may ask for a password on the terminal.
+packages=(build test lint)
+[[ " ${parts[*]}" =~ \ (rest|sanitizers|threads|fuzz|kafka-|installation|compilers) ]] && packages+=(ci)
+[[ " ${parts[*]}" =~ \ (kafka-|installation|compilers) ]] && packages+=(package all)
+printf '[%4d s] packages\n' $SECONDS
+if ! scripts/install.sh "${packages[@]}"; then
+  echo "0 passed, 1 failed, 0 skipped"
+  exit 1
+fi
 
-printf '[%4d s] done\n' $SECONDS
-[ -z "$left_out" ] || echo "not in this run, for their time: $left_out"
-exec python3 scripts/summary.py "$logs"
+for part in "${parts[@]}"; do
+  logs=build/test-logs/$part
+  rm -rf "$logs"
+  mkdir -p "$logs" && : >"$logs/steps" || exit 1
+  part_began=$SECONDS
+  case $part in
+    default | quick) part_default ;;
+    rest) part_rest ;;
+    simulations) part_simulations ;;
+    planted-bugs) part_planted_bugs ;;
+    sanitizers) part_sanitizers ;;
+    threads) part_threads ;;
+    kafka-*) part_on_kafka ;;
+    installation) part_installation ;;
+    compilers) part_compilers ;;
+    fuzz) part_fuzz ;;
+  esac
+  printf '[%4d s] part %s took %d s\n' $SECONDS "$part" $((SECONDS - part_began))
+done
+
+left_out=()
+for part in "${all_parts[@]}"; do
+  [[ " ${parts[*]} " == *" $part "* ]] || left_out+=("$part")
+done
+[ ${#left_out[@]} = 0 ] || echo "not in this run (./test.sh --all PART): ${left_out[*]}"
+exec python3 scripts/summary.py "${parts[@]/#/build/test-logs/}"

@@ -52,6 +52,9 @@ if(SANITIZE)
   if(SANITIZE MATCHES "undefined" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # A coroutine's resume pointer has no type that could be checked.
     target_compile_options(dev INTERFACE -fno-sanitize=function)
+    # The check of dynamic types opens a pipe, so it reports valid objects in the tests that exhaust file descriptors.
+    set(is_in_proxy "$<STREQUAL:$<TARGET_PROPERTY:SOURCE_DIR>,${PROJECT_SOURCE_DIR}/proxy>")
+    target_compile_options(dev INTERFACE "$<${is_in_proxy}:-fno-sanitize=vptr>")
   endif()
 endif()
 if(FUZZ)

@@ -1,4 +1,5 @@
-add_library(standby_run OBJECT drill.cpp drill_mishaps.cpp operator_walk.cpp walk_events.cpp pipeline.cpp random_run.cpp)
+add_library(standby_run OBJECT drill.cpp drill_mishaps.cpp operator_walk.cpp walk_events.cpp
+  pipeline.cpp random_run.cpp)
 target_link_libraries(standby_run PUBLIC standby)
 compile_quickly(standby_run common_headers)
 
