@@ -26,9 +26,9 @@ file(GLOB_RECURSE merge_sources CONFIGURE_DEPENDS merge/*.cpp)
 list(FILTER merge_sources EXCLUDE REGEX "/state_mapper.cpp$")
 add_part(merge common_headers
   SOURCES ${merge_sources}
-  HOT merge/batch_queue.cpp merge/destination_scan.cpp merge/hashed_records.cpp merge/labels.cpp merge/merge_plan.cpp
-      merge/outgoing_batches.cpp merge/run_writer.cpp merge/inspect/destination_search.cpp
-      merge/inspect/sought_records.cpp merge/inspect/tally.cpp
+  HOT merge/matching/*.cpp merge/model/hashed_records.cpp merge/model/labels.cpp merge/sending/batch_queue.cpp
+      merge/sending/merge_plan.cpp merge/sending/outgoing_batches.cpp merge/sending/run_writer.cpp
+      merge/inspect/destination_search.cpp merge/inspect/sought_records.cpp merge/inspect/tally.cpp
   LINKS copy)
 
 add_part(mirror common_headers SOURCES mirror/*/*.cpp HOT mirror/replication/*.cpp mirror/verify/*.cpp LINKS copy)
@@ -54,7 +54,7 @@ add_part(clusters asio_headers
 
 # What sessions, tests and commands share.
 add_part(proxy asio_headers
-  SOURCES base/local_socket.cpp base/signals.cpp state/*.cpp merge/state_mapper.cpp copy/runner/*.cpp session/*.cpp
+  SOURCES base/local_socket.cpp base/signals.cpp state/*.cpp merge/sending/state_mapper.cpp copy/runner/*.cpp session/*.cpp
           logins/*.cpp demo/*.cpp server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
           server/*_checks.cpp server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp
           server/worker.cpp

@@ -1,8 +1,8 @@
 #include <atomic>
 
 #include "proxy/commands/copy_run.hpp"
-#include "proxy/merge/merge_job.hpp"
-#include "proxy/merge/state_mapper.hpp"
+#include "proxy/merge/instance/merge_job.hpp"
+#include "proxy/merge/sending/state_mapper.hpp"
 
 namespace proxy {
 

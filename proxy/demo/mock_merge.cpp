@@ -2,7 +2,7 @@
 
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
-#include "proxy/merge/merge_plan.hpp"
+#include "proxy/merge/sending/merge_plan.hpp"
 
 namespace proxy {
 namespace {

@@ -13,8 +13,8 @@
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/base/recent.hpp"
-#include "proxy/merge/merge_job.hpp"
-#include "proxy/merge/state_mapper.hpp"
+#include "proxy/merge/instance/merge_job.hpp"
+#include "proxy/merge/sending/state_mapper.hpp"
 #include "proxy/mirror/instance/mirror_job.hpp"
 #include "proxy/server/start_checks.hpp"
 

@@ -2,7 +2,7 @@
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/catch_up.hpp"
 #include "proxy/copy/reading/checkpoint.hpp"
-#include "proxy/merge/merge_job.hpp"
+#include "proxy/merge/instance/merge_job.hpp"
 #include "proxy/mirror/instance/mirror_job.hpp"
 #include "proxy/server/copy_metrics.hpp"
 #include "tests/copy/proxy_model.hpp"

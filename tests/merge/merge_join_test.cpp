@@ -1,10 +1,10 @@
 // Joined batches and the origin header.
 #include "codec/frame.hpp"
 #include "codec/record_content.hpp"
-#include "proxy/merge/commit.hpp"
-#include "proxy/merge/labels.hpp"
-#include "proxy/merge/merge_plan.hpp"
-#include "proxy/merge/position_store.hpp"
+#include "proxy/merge/model/commit.hpp"
+#include "proxy/merge/model/labels.hpp"
+#include "proxy/merge/model/position_store.hpp"
+#include "proxy/merge/sending/merge_plan.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

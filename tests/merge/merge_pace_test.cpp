@@ -1,5 +1,5 @@
 // What distance, small batches and idle topics cost a merge, on the simulated clock.
-#include "proxy/merge/run_pace.hpp"
+#include "proxy/merge/sending/run_pace.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

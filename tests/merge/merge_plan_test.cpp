@@ -1,4 +1,4 @@
-#include "proxy/merge/merge_plan.hpp"
+#include "proxy/merge/sending/merge_plan.hpp"
 
 #include "codec/frame.hpp"
 #include "codec/records.hpp"

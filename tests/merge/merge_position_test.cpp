@@ -1,5 +1,5 @@
 // A merge's position through expired groups, moves of either cluster and unclean elections.
-#include "proxy/merge/position_store.hpp"
+#include "proxy/merge/model/position_store.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

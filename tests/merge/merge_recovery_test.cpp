@@ -1,5 +1,5 @@
 // What a merge does when it does not know whether its batches have arrived. merge_run.cpp has the random faults.
-#include "proxy/merge/commit.hpp"
+#include "proxy/merge/model/commit.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

@@ -3,9 +3,9 @@
 #include <boost/json/parse.hpp>
 
 #include "codec/frame.hpp"
-#include "proxy/merge/commit.hpp"
-#include "proxy/merge/labels.hpp"
-#include "proxy/merge/position_store.hpp"
+#include "proxy/merge/model/commit.hpp"
+#include "proxy/merge/model/labels.hpp"
+#include "proxy/merge/model/position_store.hpp"
 #include "tests/merge/merging.hpp"
 #include "tests/support/hex.hpp"
 

@@ -1,7 +1,7 @@
 // The topics, partitions and positions of a merge between clusters in memory.
 #include "mapping/state/salt.hpp"
-#include "proxy/merge/commit.hpp"
-#include "proxy/merge/id_mapper.hpp"
+#include "proxy/merge/model/commit.hpp"
+#include "proxy/merge/model/id_mapper.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

@@ -1,5 +1,5 @@
 // `verify` for merges.
-#include "proxy/merge/id_mapper.hpp"
+#include "proxy/merge/model/id_mapper.hpp"
 #include "tests/merge/merging.hpp"
 
 namespace standby {

@@ -1,5 +1,5 @@
 // The checks that stay in the release. tests/planted_bugs.py shows that they stop a partition or a command.
-#include "proxy/merge/commit.hpp"
+#include "proxy/merge/model/commit.hpp"
 #include "proxy/mirror/sync/offset_decision.hpp"
 #include "proxy/switching/journal/state.hpp"
 #include "tests/support/catch.hpp"

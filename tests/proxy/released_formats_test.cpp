@@ -12,7 +12,7 @@
 #include "proxy/clusters/client/types.hpp"
 #include "proxy/copy/reading/context.hpp"
 #include "proxy/copy/records/topic_record.hpp"
-#include "proxy/merge/commit.hpp"
+#include "proxy/merge/model/commit.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
 #include "proxy/switching/journal/formats.hpp"
 #include "proxy/switching/journal/journal.hpp"

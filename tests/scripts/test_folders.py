@@ -15,7 +15,7 @@ ROOMS = {  # a room includes itself and those behind it
     "config": ("types",),
     "proxy/mirror": ("trial", "cutover", "preflight", "assessment", "instance", "access", "sync", "verify",
                      "lifecycle", "replication", "model"),
-    "proxy/merge": ("inspect",),
+    "proxy/merge": ("inspect", "instance", "topics", "position", "recovery", "sending", "matching", "model"),
     "proxy/copy": ("runner", "records", "reading", "preflight", "topics", "model"),
     "proxy/switching": ("command", "instance", "preflight", "handover", "journal"),
     "proxy/filters": ("switch",),
@@ -108,7 +108,7 @@ class Rooms(unittest.TestCase):
     def test_the_three_jobs_reach_kafka_only_through_the_client(self):
         with_sockets = ("proxy/clusters/", "proxy/net/", "proxy/state/", "proxy/copy/runner/", "boost/asio")
         for path, included in includes("proxy/mirror", "proxy/merge", "proxy/copy", "proxy/switching", "proxy/state/topic"):
-            if path.parts[2] not in ("runner", "state_mapper.hpp") and included.startswith(with_sockets):
+            if not {"runner", "state_mapper.hpp"} & set(path.parts) and included.startswith(with_sockets):
                 with self.subTest(path=str(path), include=included):
                     self.assertTrue(included.startswith(("proxy/clusters/client/", "proxy/state/topic/")))
 

@@ -4,8 +4,8 @@
 
 #include "proxy/copy/preflight/permissions.hpp"
 #include "proxy/merge/inspect/survey.hpp"
-#include "proxy/merge/merged_topics.hpp"
-#include "proxy/merge/partition_findings.hpp"
+#include "proxy/merge/model/partition_findings.hpp"
+#include "proxy/merge/topics/merged_topics.hpp"
 
 namespace proxy::preflight {
 namespace {

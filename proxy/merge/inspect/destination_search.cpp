@@ -1,7 +1,7 @@
 #include "proxy/merge/inspect/destination_search.hpp"
 
 #include "codec/frame.hpp"
-#include "proxy/merge/labels.hpp"
+#include "proxy/merge/model/labels.hpp"
 
 namespace proxy::inspect {
 namespace {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "proxy/merge/hashed_records.hpp"
+#include "proxy/merge/model/hashed_records.hpp"
 
 // Finds a part of the source's records among those of the destination.
 namespace proxy::inspect {

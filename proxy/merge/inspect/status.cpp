@@ -4,9 +4,9 @@
 
 #include "proxy/copy/reading/log_scanner.hpp"
 #include "proxy/merge/inspect/survey.hpp"
-#include "proxy/merge/merged_topics.hpp"
-#include "proxy/merge/partition_findings.hpp"
-#include "proxy/merge/takeover.hpp"
+#include "proxy/merge/model/partition_findings.hpp"
+#include "proxy/merge/position/takeover.hpp"
+#include "proxy/merge/topics/merged_topics.hpp"
 
 namespace proxy::inspect {
 namespace {

@@ -2,10 +2,10 @@
 
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
-#include "proxy/merge/destination_topic.hpp"
-#include "proxy/merge/groups.hpp"
-#include "proxy/merge/renaming.hpp"
-#include "proxy/merge/takeover.hpp"
+#include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/position/takeover.hpp"
+#include "proxy/merge/topics/destination_topic.hpp"
+#include "proxy/merge/topics/renaming.hpp"
 
 namespace proxy::inspect {
 namespace {

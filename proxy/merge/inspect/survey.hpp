@@ -1,6 +1,6 @@
 #pragma once
 #include "proxy/copy/model/selection.hpp"
-#include "proxy/merge/position.hpp"
+#include "proxy/merge/position/position.hpp"
 
 // What `status` and `verify` first ask the two clusters of a merge.
 namespace proxy::inspect {

@@ -4,10 +4,10 @@
 
 #include "codec/frame.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
-#include "proxy/merge/groups.hpp"
 #include "proxy/merge/inspect/destination_search.hpp"
 #include "proxy/merge/inspect/survey.hpp"
-#include "proxy/merge/outgoing_batches.hpp"
+#include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/sending/outgoing_batches.hpp"
 
 namespace proxy::inspect {
 namespace {

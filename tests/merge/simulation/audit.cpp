@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "proxy/merge/findings.hpp"
+#include "proxy/merge/model/findings.hpp"
 
 namespace standby {
 

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "proxy/merge/commit.hpp"
-#include "proxy/merge/context.hpp"
+#include "proxy/merge/model/commit.hpp"
+#include "proxy/merge/model/context.hpp"
 #include "tests/copy/proxy_model.hpp"
 
 namespace standby {

@@ -1,0 +1,209 @@
+#include "proxy/merge/instance/merger.hpp"
+
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include "proxy/copy/model/errors.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+
+Merger::Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper)
+    : clusters_(config, setting.source, setting.destination, std::move(mapper), std::move(setting.lease)),
+      topics_(clusters_, kafka::AdminMode::apply),
+      topic_task_(topics_.run([this] { return busy_topics(); },
+                              [this, subscribe = std::move(setting.subscribe)] {
+                                update_slots();
+                                std::set<std::string> ready;
+                                for (const auto& [name, topic] : topics_.topics())
+                                  if (topic.settings) ready.insert(name);
+                                subscribe(std::move(ready));
+                              })) {}
+
+void Merger::assign(const std::vector<TopicPartition>& partitions) {
+  join();
+  for (const auto& partition : partitions) slots_.try_emplace(partition);
+  update_slots();
+}
+
+void Merger::update_slots() {
+  for (auto& [partition, slot] : slots_) {
+    const auto settings = topics_.settings(partition);
+    if (slot.is_closed || (slot.merger && slot.merger->settings() == settings)) continue;
+    retire(slot);
+    if (settings)
+      slot.merger =
+          std::make_shared<PartitionMerger>(clusters_, partition, settings, topics_.first_listed(partition.topic));
+  }
+}
+
+// The topics whose partitions have advanced since the last call, or have something left to do.
+std::set<std::string> Merger::busy_topics() {
+  std::set<std::string> busy;
+  for (auto& [partition, slot] : slots_) {
+    const auto status = slot.merger ? slot.merger->status() : PartitionStatus();
+    if (std::exchange(slot.last_position, status.position) != status.position || status.lag() != 0 ||
+        status.state != PartitionStatus::State::copying)
+      busy.insert(partition.topic);
+  }
+  return busy;
+}
+
+void Merger::retire(Slot& slot) {
+  if (slot.merger) retired_ += slot.merger->status();
+  slot.merger.reset();
+}
+
+Async<> Merger::revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) {
+  co_await close(partitions);
+  on_closed();
+  for (const auto& partition : partitions)
+    if (auto node = slots_.extract(partition)) retire(node.mapped());
+}
+
+// Returns how many partitions have a batch in doubt. A stop can overtake a revocation, and then both wait.
+Async<std::size_t> Merger::close(std::vector<TopicPartition> partitions) {
+  std::vector<std::shared_ptr<PartitionMerger>> mergers;
+  std::vector<Async<bool>> closing;
+  for (const auto& partition : partitions) {
+    const auto found = slots_.find(partition);
+    if (found == slots_.end()) continue;
+    found->second.is_closed = true;
+    if (found->second.merger) closing.push_back(mergers.emplace_back(found->second.merger)->close());
+  }
+  const auto are_clean = co_await gather(std::move(closing));
+  co_return static_cast<std::size_t>(std::ranges::count(are_clean, false));
+}
+
+Async<> Merger::close() {
+  topic_task_ = {};
+  const auto keys = slots_ | std::views::keys;
+  std::vector<TopicPartition> all(keys.begin(), keys.end());
+  auto closing = close(std::move(all));
+  unacknowledged_ = co_await closing;
+}
+
+Async<bool> Merger::finish(MirrorOutcome) {
+  auto uncommitted = status("").partitions;
+  // The next run would choose another start, unless that is the earliest offset.
+  const bool has_fixed_start = clusters_.config.start.kind == config::Start::Kind::earliest;
+  std::erase_if(uncommitted, [&](const auto& entry) {
+    return entry.second.position < 0 || (entry.second.offsets == 0 && has_fixed_start);
+  });
+  const kafka::Group group{clusters_.group};
+  std::string reason = "the group does not accept them";
+  for (const auto deadline = clusters_.scheduler.now() + 10s;
+       !uncommitted.empty() && clusters_.scheduler.now() < deadline;) {
+    co_await clusters_.scheduler.sleep(100ms);
+    try {
+      const auto commits = co_await clusters_.source.group_offsets(group);
+      std::erase_if(uncommitted, [&](const auto& entry) {
+        return commits->contains(entry.first) && commits->at(entry.first).offset >= entry.second.position;
+      });
+    } catch (const kafka::Error& error) {
+      reason = error.what();
+    }
+  }
+  if (!uncommitted.empty())
+    log::error("the last positions are not committed, so the next run has to look for the last records: " + reason,
+               {{"mirror", clusters_.config.name}, {"partitions", std::to_string(uncommitted.size())}});
+  co_return uncommitted.empty() && unacknowledged_ == 0;
+}
+
+// ---- `--once`
+
+Async<MirrorOutcome> Merger::copy_once() {
+  CatchUp catch_up(*this, *this, clusters_.source, clusters_.config.name);
+  const auto result = co_await catch_up.run();
+  if (result.failed > 0 || !first_topics_->is_complete)
+    throw FatalError("not everything is copied: the lines above say why");
+  co_await topics_.end_histories();
+  co_return result.outcome();
+}
+
+std::map<std::string, CatchUp::Topic> Merger::ready_topics() {
+  if (!first_topics_ && topics_.selection() && topics_.pending_count() == 0) {
+    first_topics_ = {{}, topics_.selection()->unmatched.empty() && topics_.refused_count() == 0};
+    for (const auto& [name, topic] : topics_.topics())
+      if (topic.settings) first_topics_->ready[name] = {topic.partitions, topic.settings};
+  }
+  return first_topics_ ? first_topics_->ready : std::map<std::string, CatchUp::Topic>();
+}
+
+std::optional<PartitionStatus> Merger::owned(const TopicPartition& partition) const {
+  const auto slot = slots_.find(partition);
+  if (slot == slots_.end()) return std::nullopt;
+  return slot->second.merger ? slot->second.merger->status() : PartitionStatus();
+}
+
+// Another instance's partition counts by its commit.
+Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition, std::int64_t) {
+  const auto settings = topics_.settings(partition);
+  if (settings != first_topics_->ready.at(partition.topic).settings)
+    throw FatalError("a topic was deleted or recreated meanwhile. Repeat the command");
+  if (const auto status = owned(partition)) {
+    if (status->state == PartitionStatus::State::stopped || status->is_stuck) co_return std::nullopt;
+    co_return status->state == PartitionStatus::State::copying ? status->position : -1;
+  }
+  if (!is_member()) co_return -1;
+  try {
+    const kafka::Group group{clusters_.group};
+    const auto commits = co_await clusters_.source.group_offsets(group);
+    const auto commit = find_commit(*commits, partition);
+    const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
+    const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
+    if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
+    co_return position;
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    throw FatalError(error.what());
+  }
+}
+
+MirrorStatus Merger::status(const std::string& membership_error) const {
+  MirrorStatus status;
+  status.group = clusters_.group;
+  status.refused_topics = topics_.refused_count();
+  status.starting_topics = topics_.pending_count();
+  status.has_begun = has_joined();
+  if (clusters_.mapper) status.mapping = clusters_.mapper->status();
+  if (topics_.selection())
+    status.idle =
+        status.refused_topics == topics_.topics().size() ? nothing_to_copy : membership_problem(membership_error);
+  std::map<std::string, TopicProblem> problems;  // the worst of each topic
+  for (const auto& [name, topic] : topics_.topics()) {
+    if (topic.is_left_out()) continue;
+    using State = TopicStatus::State;
+    const auto state = topic.settings ? State::mirroring : topic.refusal.empty() ? State::starting : State::refused;
+    status.topics.push_back({name, state});
+    if (state == State::refused) problems[name] = {name, TopicProblem::State::refused, topic.refusal};
+    if (state == State::starting && !topic.delay.empty())
+      problems[name] = {name, TopicProblem::State::waiting, topic.delay};
+  }
+  status.total = retired_;
+  status.findings = topics_.findings();
+  std::set<std::pair<std::string, const FindingType*>> listed;  // one partition stands for its topic
+  for (const auto& [partition, slot] : slots_) {
+    auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
+    if (slot.merger) one = slot.merger->status();
+    status.total += one;
+    for (auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
+      if (listed.emplace(partition.topic, finding.type).second)
+        status.findings.push_back(of_topic(std::move(finding), partition));
+    if (one.reason.empty()) continue;
+    const auto state =
+        one.state == PartitionStatus::State::stopped ? TopicProblem::State::stopped : TopicProblem::State::waiting;
+    if (const auto known = problems.find(partition.topic); known == problems.end() || state < known->second.state)
+      problems[partition.topic] = {partition.topic, state,
+                                   fmt::format("partition {}: {}", partition.partition, one.explanation())};
+  }
+  for (auto& entry : problems) status.topic_problems.push_back(std::move(entry.second));
+  std::ranges::stable_sort(status.topic_problems, {}, &TopicProblem::state);
+  status.problem = topics_.problem();
+  if (status.problem.empty() && status.refused_topics > 0) status.problem = status.topic_summary();
+  return status;
+}
+
+}  // namespace proxy

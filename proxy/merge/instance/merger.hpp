@@ -1,0 +1,57 @@
+#pragma once
+#include "proxy/copy/model/job.hpp"
+#include "proxy/copy/reading/catch_up.hpp"
+#include "proxy/merge/instance/partition_merger.hpp"
+#include "proxy/merge/topics/merged_topics.hpp"
+
+namespace proxy {
+
+// One instance of a merge. Its positions are the commits of its consumer group.
+class Merger final : public Instance, private CatchUp::Subject {
+ public:
+  // Without `mapper`, the destination is a listener of the proxy.
+  Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper);
+
+  void assign(const std::vector<TopicPartition>& partitions) override;
+  Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) override;
+  Async<MirrorOutcome> copy_once() override;
+  Async<> close() override;
+  // Waits until the group has the final positions. False: the next run has to look for records at the destination.
+  Async<bool> finish(MirrorOutcome outcome) override;
+  bool finishes_as_owner() const override { return false; }
+  MirrorStatus status(const std::string& membership_error) const override;
+
+ private:
+  struct Slot {
+    std::shared_ptr<PartitionMerger> merger;  // null while its topic is not ready
+    bool is_closed = false;
+    std::int64_t last_position = -1;  // as busy_topics() has seen it
+  };
+
+  // What `--once` copies: the topics at the first moment at which each was ready or refused.
+  struct FirstTopics {
+    std::map<std::string, CatchUp::Topic> ready;
+    bool is_complete;  // none was refused or missing
+  };
+
+  void update_slots();
+  std::set<std::string> busy_topics();
+  void retire(Slot& slot);
+  Async<std::size_t> close(std::vector<TopicPartition> partitions);
+
+  std::map<std::string, CatchUp::Topic> ready_topics() override;
+  bool has_pending_topics(const std::set<std::string>&) const override { return !first_topics_; }
+  std::string topics_problem() const override { return "The topics are not ready: " + topics_.problem(); }
+  std::optional<PartitionStatus> owned(const TopicPartition& partition) const override;
+  Async<std::optional<std::int64_t>> position_of(TopicPartition partition, std::int64_t target) override;
+
+  MergeClusters clusters_;
+  MergedTopics topics_;
+  std::map<TopicPartition, Slot> slots_;  // the assigned partitions
+  Copied retired_;                        // by the mergers that are gone
+  std::size_t unacknowledged_ = 0;        // partitions with a batch in doubt, after close()
+  std::optional<FirstTopics> first_topics_;
+  Async<> topic_task_;
+};
+
+}  // namespace proxy

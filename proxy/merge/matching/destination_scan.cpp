@@ -1,0 +1,238 @@
+#include "proxy/merge/matching/destination_scan.hpp"
+
+#include <fmt/format.h>
+
+#include <cstring>
+
+#include "codec/frame.hpp"
+
+namespace proxy {
+namespace {
+
+using Header = codec::RecordBatchHeader;
+
+constexpr const char* batches_differ = "the stored batches differ from the source's: one was compacted or lost";
+constexpr const char* id_is_unknown =
+    "the proxy does not name the producer's ID: it is of release 0.3, or the salt has expired";
+
+// A broker sets the fields before the attributes, and the proxy changes the ID.
+bool is_equal_but_for_id(std::span<const std::byte> a, std::span<const std::byte> b) {
+  constexpr std::size_t begin = offsetof(Header, attributes), id = offsetof(Header, producer_id),
+                        rest = offsetof(Header, producer_epoch);
+  return a.size() == b.size() && std::ranges::equal(a.subspan(begin, id - begin), b.subspan(begin, id - begin)) &&
+         std::memcmp(a.data() + rest, b.data() + rest, a.size() - rest) == 0;
+}
+
+bool is_same_record(const HashedRecord& stored, const Header& stored_header, const HashedRecord& sent) {
+  return stored.has_content_of(sent) && (stored.timestamp == sent.timestamp || stored_header.has_append_time());
+}
+
+// An earlier owner may have split the batch, so the stored one can be shorter.
+bool begins_with(std::span<const std::byte> sent, std::span<const std::byte> stored) {
+  const auto header = codec::load<Header>(stored);
+  if (header.record_count != header.last_offset_delta + 1) return false;
+  const auto there = hash_records(stored), here = hash_records(sent);
+  return !there.empty() && there.size() <= here.size() &&
+         std::equal(there.begin(), there.end(), here.begin(),
+                    [&](const HashedRecord& a, const HashedRecord& b) { return is_same_record(a, header, b); });
+}
+
+bool has_first_record(std::span<const std::byte> stored, std::span<const std::byte> sent) {
+  const auto header = codec::load<Header>(stored);
+  const auto here = hash_records(sent);
+  return !here.empty() && std::ranges::any_of(hash_records(stored), [&](const HashedRecord& there) {
+    return is_same_record(there, header, here.front());
+  });
+}
+
+}  // namespace
+
+Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                         std::optional<std::int64_t> stored_id) {
+  const auto there = codec::load<Header>(stored), here = codec::load<Header>(sent);
+  if (there.producer_epoch != here.producer_epoch) return {};
+  if (!stored_id)
+    return {.is_possible = there.producer_id < mapping::no_producer_id.value &&
+                           there.base_sequence == here.base_sequence && begins_with(sent, stored)};
+  if (there.producer_id != *stored_id) return {};
+  if (is_equal_but_for_id(stored, sent) || (there.base_sequence == here.base_sequence && begins_with(sent, stored)))
+    return {there.record_count};
+  // All batches after a missing one are sent again too. So a stored batch of this producer is a possible duplicate if
+  // it overlaps the sent one, or follows it within this many sequence numbers.
+  constexpr std::int64_t nearby = 1 << 16;
+  return {.is_possible = sequences_between(there.base_sequence, here.base_sequence) <= there.last_offset_delta ||
+                         sequences_between(here.base_sequence, there.base_sequence) <= here.last_offset_delta + nearby};
+}
+
+std::uint64_t batch_key(const Header& header, std::int64_t stored_id) {
+  const std::array<std::int64_t, 3> parts{stored_id, header.producer_epoch, header.base_sequence};
+  return std::hash<std::string_view>()({reinterpret_cast<const char*>(parts.data()), sizeof parts});
+}
+
+void DestinationScan::extend_to(std::int64_t end) {
+  end_ = end;
+  if (end >= offset_) return;
+  obstacle_ = "the destination's log was truncated";
+  offset_ = end;
+  records_.clear();
+}
+
+Async<std::int32_t> DestinationScan::find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                                          const JoinedPlace* place) {
+  return evidence_ == Evidence::ids ? find_batch(sent, stored_id, place) : find_records(sent);
+}
+
+// Empty: fetch() must come first.
+std::span<const std::byte> DestinationScan::next_batch() {
+  for (;;) {
+    const auto stored = codec::take_batch(unread_.records);
+    if (stored.empty()) return stored;
+    if (const auto head = codec::load<codec::RecordsEntryHead>(stored); head.magic != 2) {
+      offset_ = std::max<std::int64_t>(offset_, head.offset + 1);
+      continue;
+    }
+    if (codec::load<Header>(stored).last_offset() < offset_) continue;
+    header_ = codec::load<Header>(stored);
+    if (header_.base_offset > offset_ || (!header_.is_control() && header_.record_count <= header_.last_offset_delta))
+      obstacle_ = "the destination has compacted that part of its log";
+    offset_ = header_.last_offset() + 1;
+    size_ += stored.size();
+    return stored;
+  }
+}
+
+void DestinationScan::note_found(std::int64_t to) {
+  found_to_ = to;
+  found_epoch_ = header_.partition_leader_epoch;
+  size_ = 0;
+  obstacle_.clear();
+  doubt_.clear();
+}
+
+Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                                                const JoinedPlace* place) {
+  constexpr std::size_t passed_max = 100'000;
+  while (!is_at_end()) {
+    if (place != nullptr && !records_.empty()) {
+      if (const auto count = take_joined(sent, *place); count > 0) co_return count;
+      continue;
+    }
+    const auto from = offset_;
+    const auto stored = next_batch();
+    if (stored.empty()) {
+      const bool has_more = co_await fetch();
+      if (!has_more) break;
+      continue;
+    }
+    const auto likeness = compare_batches(stored, sent, stored_id);
+    if (likeness.records > 0) {
+      note_found(offset_);
+      co_return likeness.records;
+    }
+    if (header_.producer_id < mapping::no_producer_id.value && passed_.size() < passed_max)
+      passed_.insert(batch_key(header_, header_.producer_id));
+    if (likeness.is_possible) doubt_ = stored_id ? batches_differ : id_is_unknown;
+    if (place == nullptr || !JoinedSpan::of(header_)) continue;
+    const bool holds = co_await holds_joined(stored, sent, *place);
+    if (holds) open_records(stored, from);
+  }
+  co_return 0;
+}
+
+// Whether `stored` is a joined batch of this source that covers the source offset of `place`. If it covers only later
+// offsets, sending on from `place` would duplicate its records, so `doubt_` is set.
+Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                                          const JoinedPlace& place) {
+  // Joined batches of the source's other partitions have the same producer ID, and only their sequences differ. The
+  // limit makes it unlikely that one of those is taken for a later batch of this partition.
+  constexpr std::int64_t following_max = 1 << 22;
+  const auto span = *JoinedSpan::of(header_);
+  const bool covers = span.covers(place.sequence);
+  if (!covers && sequences_between(place.sequence, span.sequence) >= std::min(place.following, following_max))
+    co_return false;
+  const auto stored_id = co_await place.stored_id();
+  if (!stored_id) {
+    if (covers && has_first_record(stored, sent)) doubt_ = id_is_unknown;
+    co_return false;
+  }
+  if (*stored_id != header_.producer_id) co_return false;
+  if (!covers) doubt_ = batches_differ;
+  co_return covers;
+}
+
+// Returns how many of the first records the rest of the joined batch has. If none, the scan leaves that batch.
+std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const JoinedPlace& place) {
+  const auto span = *JoinedSpan::of(header_);
+  const auto wanted = hash_records(sent);
+  const auto is_next = [&](std::size_t index) {
+    return !records_.empty() && index < wanted.size() && is_same_record(records_.front(), header_, wanted[index]);
+  };
+  std::size_t count = 0;
+  if (span.covers(place.sequence)) {
+    // The header tells how many offsets the joined batch has skipped, but not where, and the source may have removed
+    // records since. So the wanted record is at `latest`, or up to `span.gaps` offsets before it.
+    const auto latest = header_.base_offset + sequences_between(span.sequence, place.sequence);
+    while (!records_.empty() && records_.front().offset < latest &&
+           (records_.front().offset < latest - span.gaps || !is_next(0)))
+      records_.pop_front();
+    for (; is_next(count); ++count, records_.pop_front()) note_found(records_.front().offset + 1);
+    if (count == 0) doubt_ = batches_differ;
+  }
+  if (count == 0) records_.clear();
+  return static_cast<std::int32_t>(count);
+}
+
+void DestinationScan::open_records(std::span<const std::byte> stored, std::int64_t from) {
+  for (const auto& record : hash_records(stored))
+    if (record.offset >= from) records_.push_back(record);
+}
+
+Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sent) {
+  const auto wanted = hash_records(sent);
+  std::size_t count = 0;
+  while (count < wanted.size() && !is_at_end()) {
+    if (!records_.empty()) {
+      const auto& stored = records_.front();
+      if (evidence_ == Evidence::content ? is_same_record(stored, header_, wanted[count])
+                                         : stored.has_content_of(wanted[count])) {
+        note_found(records_.front().offset + 1);
+        ++count;
+      }
+      records_.pop_front();
+      continue;
+    }
+    const auto from = offset_;
+    const auto stored = next_batch();
+    if (stored.empty()) {
+      const bool has_more = co_await fetch();
+      if (!has_more) break;
+    } else if (!header_.is_control()) {
+      open_records(stored, from);
+    }
+  }
+  co_return static_cast<std::int32_t>(count);
+}
+
+// False: nothing more can be read, and `obstacle_` says why.
+Async<bool> DestinationScan::fetch() {
+  if (size_ > size_max) {
+    obstacle_ = fmt::format("other writers have appended over {} MiB since", size_max >> 20);
+    co_return false;
+  }
+  const kafka::FetchRequest request{offset_, kafka::FetchMode::uncommitted, fetch_size_};
+  try {
+    unread_ = co_await view_.log.fetch(view_.leader, request);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    is_denied_ = error.is_authorization_failure();
+    const bool is_deleted = error.code() == kafka::Code::offset_out_of_range;
+    obstacle_ = is_deleted ? "the destination has deleted that part of its log" : error.what();
+    co_return false;
+  }
+  auto records = unread_.records;
+  if (!codec::take_batch(records).empty()) co_return true;
+  obstacle_ = "the destination returns no records for that part of its log";
+  co_return false;
+}
+
+}  // namespace proxy

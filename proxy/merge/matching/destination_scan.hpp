@@ -1,0 +1,97 @@
+#pragma once
+#include <deque>
+#include <unordered_set>
+
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/merge/model/hashed_records.hpp"
+#include "proxy/merge/model/labels.hpp"
+
+namespace proxy {
+
+// What a merge's batch is known by at the destination.
+enum class Evidence {
+  ids,                   // its producer ID, epoch and sequence, and its records. That is proof
+  content,               // its records alone, after a move: a mirror keeps no producer IDs and no batches
+  content_without_time,  // the same if the destination replaces timestamps
+};
+
+struct Likeness {
+  std::int32_t records = 0;  // how many of the sent batch's first records the stored one is
+  bool is_possible = false;  // it may hold these records or the next ones, but that cannot be proved
+};
+
+// Compares a batch in the destination's log with one that a merge sends. `stored_id` is what the proxy makes of the
+// latter's producer ID, if that is known. The destination may have recompressed the batch, or stamped it, and its
+// records may have an origin header.
+Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                         std::optional<std::int64_t> stored_id);
+
+// Stands for a stored batch's ID, epoch and sequence.
+std::uint64_t batch_key(const codec::RecordBatchHeader& header, std::int64_t stored_id);
+
+// Where a batch is in its source, for the case that its records were sent in joined batches.
+struct JoinedPlace {
+  std::int32_t sequence;   // see sequence_of_offset()
+  std::int64_t following;  // how many offsets from there on may have been sent
+  // What the proxy makes of the source's ID for joined batches, if that is known.
+  std::function<Async<std::optional<std::int64_t>>()> stored_id;
+};
+
+// Looks for a merge's batches, in their order, between those of the partition's other writers.
+class DestinationScan {
+ public:
+  static constexpr std::size_t size_max = 256 << 20;  // bytes that are read behind the last batch found
+  static constexpr std::int32_t usual_fetch_size = 256 << 10;
+
+  DestinationScan(LogView destination, std::int64_t from, Evidence evidence = Evidence::ids,
+                  std::int32_t fetch_size = usual_fetch_size)
+      : view_(destination), evidence_(evidence), fetch_size_(fetch_size), offset_(from) {}
+
+  // `end` must not be above the high watermark.
+  void extend_to(std::int64_t end);
+  // Returns how many of the batch's first records it has found. 0: the scan has reached its end, or cannot go on.
+  Async<std::int32_t> find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                           const JoinedPlace* place = nullptr);
+  // Frees the fetched records.
+  void pause() { unread_ = {}; }
+
+  bool is_at_end() const { return offset_ >= end_ && records_.empty(); }
+  std::int64_t offset() const { return offset_; }            // behind the last batch that was looked at
+  std::int64_t found_to() const { return found_to_; }        // behind the last record found
+  std::int32_t found_epoch() const { return found_epoch_; }  // the leader epoch of its batch
+  // Whether it has passed a batch with this key while it looked for another.
+  bool has_passed(std::uint64_t key) const { return passed_.contains(key); }
+  // Why a part of the log could not be read since the last record found. Empty: all was.
+  const std::string& obstacle() const { return obstacle_; }
+  bool is_denied() const { return is_denied_; }  // the obstacle is a missing permission
+  // Why the batch that was not found may be there all the same. Empty: it is not.
+  const std::string& doubt() const { return obstacle_.empty() ? doubt_ : obstacle_; }
+
+ private:
+  std::span<const std::byte> next_batch();
+  Async<std::int32_t> find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
+                                 const JoinedPlace* place);
+  Async<bool> holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                           const JoinedPlace& place);
+  std::int32_t take_joined(std::span<const std::byte> sent, const JoinedPlace& place);
+  void open_records(std::span<const std::byte> stored, std::int64_t from);
+  Async<std::int32_t> find_records(std::span<const std::byte> sent);
+  void note_found(std::int64_t to);
+  Async<bool> fetch();
+
+  LogView view_;
+  Evidence evidence_;
+  std::int32_t fetch_size_;
+  std::int64_t offset_;
+  std::int64_t end_ = 0, found_to_ = -1;
+  std::int32_t found_epoch_ = -1;
+  std::size_t size_ = 0;
+  kafka::Fetched unread_;
+  codec::RecordBatchHeader header_{};  // of the last batch that was looked at
+  std::deque<HashedRecord> records_;   // its rest, if it is joined or the content is compared
+  std::unordered_set<std::uint64_t> passed_;
+  std::string obstacle_, doubt_;
+  bool is_denied_ = false;
+};
+
+}  // namespace proxy

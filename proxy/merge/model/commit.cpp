@@ -1,0 +1,159 @@
+#include "proxy/merge/model/commit.hpp"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "proxy/copy/model/invariant.hpp"
+
+namespace proxy {
+namespace {
+
+std::string_view value_of(std::string_view text, std::string_view key) {
+  const auto at = text.find(fmt::format(" {}=", key));
+  if (at == std::string_view::npos) return {};
+  text.remove_prefix(at + key.size() + 2);
+  return text.substr(0, text.find(' '));
+}
+
+// Takes a number of a list, and the separator behind it.
+template <typename Number>
+bool take_number(std::string_view& text, Number& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  text.remove_prefix(std::min(static_cast<std::size_t>(end - text.data()) + 1, text.size()));
+  return error == std::errc();
+}
+
+bool may_follow(const Mark& earlier, const Mark& later) {
+  return earlier.position <= later.position && earlier.offset <= later.offset;
+}
+
+// For marks from a commit, whose order earlier releases did not check. The later one counts.
+void add_stored_mark(Marks& marks, const Mark& mark) {
+  if (mark.position < 0) return;
+  while (!marks.empty() && !may_follow(marks.back(), mark)) marks.pop_back();
+  add_mark(marks, mark);
+}
+
+// POSITION:OFFSET:EPOCH,...
+Marks parse_marks(std::string_view text) {
+  Marks marks;
+  for (Mark mark; take_number(text, mark.position) && take_number(text, mark.offset) && take_number(text, mark.epoch);)
+    add_stored_mark(marks, mark);
+  return marks;
+}
+
+// POSITION:OFFSET:UNTIL,...
+std::vector<Watch> parse_watches(std::string_view text) {
+  std::vector<Watch> watches;
+  for (Watch watch; watches.size() < watches_max && take_number(text, watch.position) &&
+                    take_number(text, watch.offset) && take_number(text, watch.until);)
+    watches.push_back(watch);
+  return watches;
+}
+
+// Unknown keys are left for later releases.
+std::optional<CommitDetails> parse_details(std::string_view text) {
+  const auto number = [&](std::string_view key) {
+    std::int64_t value = -1;
+    const auto digits = value_of(text, key);
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    return value;
+  };
+  const auto joining = number("joining");
+  const auto partition = joining >= 0 ? joining : number("partition"), offset = number("offset");
+  if (partition < 0 || partition > INT32_MAX || offset < 0) return std::nullopt;
+  return CommitDetails{static_cast<std::int32_t>(partition),
+                       offset,
+                       number("shifted") == 1,
+                       number("clean") == 1,
+                       std::max<std::int64_t>(number("complete"), 0),
+                       static_cast<std::int32_t>(std::clamp<std::int64_t>(number("first"), 0, INT32_MAX)),
+                       std::clamp<std::int64_t>(number("serial"), 0, INT64_MAX / 2),
+                       static_cast<std::uint64_t>(std::max<std::int64_t>(number("doubts"), 0)),
+                       parse_marks(value_of(text, "marks")),
+                       parse_watches(value_of(text, "watches")),
+                       joining >= 0};
+}
+
+}  // namespace
+
+// When the list is full, removes the mark whose two neighbours are closest together relative to their distance from the
+// newest position. So recent marks stay dense, and old ones become sparse.
+void add_mark(Marks& marks, const Mark& mark) {
+  constexpr std::size_t marks_max = 10;
+  ensure(marks.empty() || may_follow(marks.back(), mark), "marks ascend");
+  marks.push_back(mark);
+  if (marks.size() <= marks_max) return;
+  const auto age = [&](std::size_t index) {
+    return static_cast<double>(mark.position) - static_cast<double>(marks[index].position) + 1000;
+  };
+  std::size_t closest = 1;
+  for (std::size_t index = 2; index + 1 < marks.size(); ++index)
+    if (age(index - 1) / age(index + 1) < age(closest - 1) / age(closest + 1)) closest = index;
+  marks.erase(marks.begin() + static_cast<std::ptrdiff_t>(closest));
+}
+
+const Mark& newest_mark(const Marks& marks) {
+  ensure(!marks.empty(), "a partition with a position has a mark");
+  return marks.back();
+}
+
+bool MergeCommit::is_for(const TopicSettings& settings) const {
+  return !pair || *pair == topic_pair_id(settings);
+}
+
+mapping::TopicId topic_pair_id(const TopicSettings& settings) {
+  return topic_pair_id(settings.source_id, settings.destination_id);
+}
+
+mapping::TopicId topic_pair_id(const mapping::TopicId& source, const mapping::TopicId& destination) {
+  mapping::TopicId id;
+  std::ranges::transform(source.bytes, destination.bytes, id.bytes.begin(), std::bit_xor());
+  return id;
+}
+
+// Release 0.4 does not recognise joined batches, so after a takeover it would send their records again without a
+// warning. It does warn of duplicates if the commit names another destination partition. So while joined batches may
+// follow the position, `partition` is INT32_MAX and `joining` has the real number.
+std::string text_of(const CommitDetails& details) {
+  const bool is_joining = details.is_joining && !details.is_clean;
+  auto text = fmt::format(" partition={} offset={} shifted={:d} clean={:d} complete={} first={}",
+                          is_joining ? INT32_MAX : details.partition, details.offset, details.is_shifted,
+                          details.is_clean, details.complete_at, details.first_partitions);
+  if (is_joining) text += fmt::format(" joining={}", details.partition);
+  if (details.serial > 0) text += fmt::format(" serial={}", details.serial);
+  if (details.doubts > 0) text += fmt::format(" doubts={}", details.doubts);
+  for (const auto* lead = " marks="; const auto& mark : details.marks)
+    fmt::format_to(std::back_inserter(text), "{}{}:{}:{}", std::exchange(lead, ","), mark.position, mark.offset,
+                   mark.epoch);
+  for (const auto* lead = " watches="; const auto& watch : details.watches)
+    fmt::format_to(std::back_inserter(text), "{}{}:{}:{}", std::exchange(lead, ","), watch.position, watch.offset,
+                   watch.until);
+  return text;
+}
+
+MergeCommit parse_commit(const kafka::CommittedOffset& committed) {
+  const std::string_view metadata = committed.metadata;
+  MergeCommit commit{committed.offset, committed.leader_epoch,
+                     mapping::TopicId::parse(metadata.substr(0, metadata.find(' ')))};
+  if (commit.pair) commit.details = parse_details(metadata);
+  return commit;
+}
+
+std::optional<MergeCommit> find_commit(const kafka::GroupOffsets& commits, const TopicPartition& partition) {
+  const auto found = commits.find(partition);
+  if (found == commits.end() || found->second.offset < 0) return std::nullopt;
+  return parse_commit(found->second);
+}
+
+bool supersedes(const MergeCommit& other, const std::optional<MergeCommit>& own, const TopicSettings& settings) {
+  if (!other.is_for(settings)) return false;
+  if (!own || !own->is_for(settings)) return true;
+  const auto rank = [](const MergeCommit& commit) {
+    return std::pair(commit.position, commit.details && !commit.details->is_clean);
+  };
+  return own->pair && rank(other) > rank(*own);
+}
+
+}  // namespace proxy

@@ -1,0 +1,93 @@
+#pragma once
+#include "config/topic_template.hpp"
+#include "config/types/merge.hpp"
+#include "proxy/clusters/client/client.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/context.hpp"
+#include "proxy/merge/model/id_mapper.hpp"
+#include "proxy/merge/model/moves.hpp"
+#include "proxy/merge/model/origin.hpp"
+#include "proxy/merge/model/position_store.hpp"
+
+namespace proxy {
+
+// The default group of the merges with this `into`. Empty: of those whose topics keep their names.
+std::string merge_group(const std::string& destination_id, const std::string& into);
+
+// The instances' consumer group at the source.
+std::string group_of(const config::Merge& config, const std::string& destination_id);
+
+// The two clusters of a merge, once both have responded.
+class MergeClusters {
+ public:
+  // Without `mapper`, the destination is a listener of the proxy. `lease`: see ReplicationContext.
+  MergeClusters(const config::Merge& merge, kafka::Client& source_client, kafka::Client& destination_client,
+                std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease);
+
+  std::string destination_of(const std::string& topic) const;
+  TopicPartition destination_of(const TopicPartition& partition) const;
+  // How many partitions of the destination a topic with this many writes to.
+  std::int32_t partitions_for(std::int32_t count) const { return std::min(count, config.partitions.value_or(count)); }
+
+  std::string default_group(const std::string& into) const {
+    return merge_group(destination.metadata().cluster_id, into);
+  }
+  // How the user writes a setting: as a flag, or as a key of the file.
+  std::string setting(std::string_view key) const;
+
+  const config::Merge& config;
+  Scheduler& scheduler;
+  kafka::Client& source;
+  kafka::Client& destination;
+  const std::unique_ptr<IdMapper> mapper;
+  const std::optional<config::TopicTemplate> renaming;  // `into`, if it is a template
+  const std::string group;                              // the instances' consumer group at the source
+  // Recognises the mapped producer IDs in the source's logs that belong to the destination's producers.
+  Origin origin;
+  // Recognises the mapped producer IDs in the destination's logs that belong to the source's producers. Commands such
+  // as `verify` need it, because they have no mapper.
+  Origin own_ids;
+  PositionStore positions;         // at the destination
+  PositionStore source_positions;  // of the merges into the source
+  Moves source_moves, destination_moves;
+  // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
+  bool may_pipeline;
+
+  const ReplicationContext& context() const { return context_; }
+
+ private:
+  Semaphore comparisons_;
+  ReplicationContext context_;
+};
+
+// What the topic task tells the partitions of one topic. Its `write_block` holds all of them.
+struct MergeSettings : TopicSettings {
+  bool is_stamped = false;    // the destination has LogAppendTime
+  std::string shortage = {};  // why the partitions wait that the destination lacks
+};
+
+// A partition of the source, and the one that it is merged into.
+struct MergeRoute {
+  MergeClusters& clusters;
+  TopicPartition from, to;
+  const MergeSettings& settings;
+
+  PositionKey key() const { return {to.topic, clusters.source.metadata().cluster_id, from}; }
+  // The command with which an operator sets the position.
+  std::string reset_command(const std::string& where) const;
+
+  // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
+  Async<std::optional<std::int64_t>> stored_id(kafka::Leader leader, std::int64_t id) const;
+  // Whether a batch that is sent with `id` is stored with `stored`.
+  Async<bool> is_stored_as(kafka::Leader leader, std::int64_t id, std::int64_t stored) const;
+};
+
+// Nothing: the topic may not be described.
+Async<std::optional<kafka::TopicConfig>> config_of(kafka::Client& cluster, std::string topic);
+
+FatalError beyond_log_end(const std::string& group, std::int64_t position, std::int64_t log_end);
+
+std::string too_few_partitions(const MergeClusters& clusters, const std::string& topic, std::int32_t present,
+                               std::int32_t needed);
+
+}  // namespace proxy

@@ -1,0 +1,122 @@
+#include "proxy/merge/model/origin.hpp"
+
+#include "codec/records.hpp"
+#include "mapping/cluster_id.hpp"
+#include "mapping/state/salt.hpp"
+#include "proxy/copy/reading/kafka_log.hpp"
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/merge/model/id_mapper.hpp"
+#include "proxy/state/topic/settings.hpp"
+#include "proxy/state/topic/snapshot.hpp"
+
+namespace proxy {
+
+OriginTable::OriginTable(const std::string& cluster_id) : cluster_id_(natural_source(cluster_id).cluster_id) {}
+
+void OriginTable::apply(std::int32_t log_partition, const mapping::Decoded& record) {
+  if (const auto* registration = std::get_if<mapping::RegistrationRecord>(&record);
+      registration && registration->value) {
+    const bool is_its = registration->key.source_cluster_id == cluster_id_;
+    is_owner_.try_emplace({log_partition, registration->key.region}, is_its);
+    log_partitions_ = std::max(registration->value->partitions, 1);
+    if (is_its) region_ = registration->key.region;
+  }
+  // A salt is kept after its deletion, because the batches with its ID stay in the log.
+  if (const auto* salt = std::get_if<mapping::SaltRecord>(&record);
+      salt && salt->value && salt->key.source_cluster_id == cluster_id_ &&
+      salt->key.original_pid.value > mapping::layout::producer_max) {
+    constexpr std::size_t salts_max = 10'000;  // of a partition
+    auto& salts = salts_[{salt->key.topic_id, salt->key.partition}];
+    if (salts.size() == salts_max) salts.erase(salts.begin());
+    salts[salt->key.original_pid] = salt->value->salt;
+  }
+}
+
+bool OriginTable::has(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId mapped) const {
+  const auto owner = is_owner_.find(
+      {mapping::log_partition_of(topic, partition, log_partitions_), mapping::layout::region_of(mapped)});
+  if (owner != is_owner_.end()) return owner->second;
+  const auto region = region_.value_or(natural_source(cluster_id_).region);
+  const auto is_slot = [&](mapping::ProducerId id, std::int64_t salt) {
+    return mapping::layout::pack(mapping::salted(region, salt), id) == mapped;
+  };
+  // The first draw fails only for a slot that is taken, which is as unlikely as two equal regions.
+  const auto id = mapping::layout::producer_of(mapped);
+  if (is_slot(id, 0) || is_slot(id, mapping::draw_salt({topic, partition, cluster_id_, id}, 0))) return true;
+  const auto salts = salts_.find({topic, partition});
+  return salts != salts_.end() &&
+         std::ranges::any_of(salts->second, [&](const auto& entry) { return is_slot(entry.first, entry.second); });
+}
+
+Origin::Origin(kafka::Client& cluster, const std::string& other_id, std::string state_topic)
+    : cluster_(cluster),
+      state_topic_(std::move(state_topic)),
+      table_(other_id),
+      read_(cluster.scheduler(), [this] { return update(); }) {}
+
+// The proxy stores a salt or registration before the first batch that depends on it, so reading now finds it.
+Async<bool> Origin::has(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id,
+                        Scheduler::Time fetched_at) {
+  if (read_at_ < fetched_at) co_await read_();
+  const bool result = table_.has(topic, partition, id);
+  // A third cluster may have the same region, and its records must be copied.
+  if (result && denial_) throw kafka::Error(*denial_);
+  co_return result;
+}
+
+Async<kafka::Nothing> Origin::update() {
+  const auto began_at = cluster_.scheduler().now();
+  try {
+    co_await read_state();
+    denial_.reset();
+  } catch (const kafka::Error& error) {
+    if (!error.is_authorization_failure()) throw;
+    denial_ = error;
+  }
+  read_at_ = began_at;
+  co_return kafka::Nothing();
+}
+
+// A state that has moved keeps its owners, so reading both topics is right at each step of the move.
+Async<> Origin::read_state() {
+  const auto& topics = cluster_.metadata().topics;
+  const std::string name = topics.contains(state_topic_) ? state_topic_ : state_topic::usual_name;
+  co_await read_topic(name);
+  if (name != state_topic::usual_name) co_return;
+  const bool is_reserved = topics.contains(name) && topics.at(name).is_internal;
+  if (is_reserved || topics.contains(state_topic::fallback_name)) co_await read_topic(state_topic::fallback_name);
+}
+
+Async<> Origin::read_topic(std::string name) {
+  kafka::TopicMetadata state;
+  try {
+    state = co_await cluster_.topic(name, kafka::Freshness::refreshed);
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unknown_topic_or_partition) throw;
+  }
+  if (std::exchange(topic_ids_[name], state.id) != state.id) offsets_[name].clear();
+  std::list<Async<>> reads;
+  for (std::int32_t index = 0; index < state.partitions(); ++index) reads.push_back(read_partition({name, index}));
+  for (auto& read : reads) co_await read;
+}
+
+Async<> Origin::read_partition(kafka::TopicPartition partition) {
+  const auto index = partition.partition;
+  KafkaLog<> log(cluster_, partition);
+  const auto leader = co_await log.leader(kafka::Freshness::cached);
+  const auto end = co_await log.list_offset(leader, kafka::OffsetSpec::last_stable);
+  const LogView view{cluster_.scheduler(), log, leader, true, cluster_.cluster().role().c_str()};
+  for (auto& offset = offsets_[partition.topic][index]; offset < end;) {
+    const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, 128 << 10};
+    auto slice = co_await read_slice(view, request);
+    if (slice.to == slice.from) throw RetriableError("the state topic became shorter while it was read");
+    auto& rest = slice.fetched.records;
+    for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest))
+      if (const auto records = codec::read_batch(batch))
+        for (const auto& record : *records)
+          table_.apply(index, state_topic::Record{record.key.value_or(""), record.value}.decode());
+    offset = slice.to;
+  }
+}
+
+}  // namespace proxy

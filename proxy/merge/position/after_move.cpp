@@ -1,0 +1,197 @@
+#include "proxy/merge/position/after_move.hpp"
+
+#include <fmt/format.h>
+
+#include "codec/frame.hpp"
+#include "proxy/copy/reading/own_id.hpp"
+#include "proxy/merge/recovery/recognition.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Returns false if the source has lost what the last owner may have sent.
+Async<bool> follow_source(LogView source, FormerTopic former, Takeover& takeover) {
+  takeover.leader_epoch = -1;
+  if (!former.cutover) {
+    const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::high_watermark);
+    if (end < takeover.position) throw RetriableError("the source is a copy that has not reached the merge's position");
+    co_return true;
+  }
+  if (takeover.position <= *former.cutover) co_return true;
+  takeover.findings.push_back(source_truncation(takeover.position - *former.cutover));
+  takeover.position = *former.cutover;
+  std::erase_if(takeover.details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
+  co_return false;
+}
+
+// After the destination has moved, rewinds the takeover to the last mark within the part of the log that was mirrored,
+// which ends at `cutover`. Returns whether the move has lost records that the merge had written.
+bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover& takeover) {
+  auto& details = takeover.details;
+  auto& marks = details.marks;
+  for (auto& mark : marks) mark.epoch = -1;
+  details.offset = std::min(details.offset, cutover);
+  if (newest_mark(marks).offset <= cutover) return false;
+  while (marks.size() > 1 && marks.back().offset > cutover) marks.pop_back();
+  if (marks.back().offset > cutover) takeover.findings.push_back(unrepaired_truncation(route));
+  marks.back().offset = details.offset = std::min(marks.back().offset, cutover);
+  takeover.position = std::min(takeover.position, marks.back().position);
+  return true;
+}
+
+// Looks for records that were sent after the position, by content, because a mirror replaces producer IDs. This must
+// finish before the first commit: that commit replaces the position from before the move, so the next owner would
+// search by producer ID, find nothing and send the records again.
+Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
+               std::int64_t destination_end, Takeover& takeover) {
+  auto& details = takeover.details;
+  const auto stable = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::last_stable);
+  const auto start = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::log_start);
+  const OffsetRange rest{std::max(takeover.position, start), std::min(stable, source_end.value_or(stable))};
+  OutgoingBatches batches(route, details.is_shifted);
+  Recognition recognition(route, logs, batches, rest, {details.offset, destination_end}, evidence);
+  const Recognition::Found found = [&](std::int32_t records, std::int32_t source_epoch, const Mark& mark) {
+    takeover.recognized += static_cast<std::uint64_t>(records);
+    takeover.position = mark.position;
+    takeover.leader_epoch = source_epoch;
+    add_mark(details.marks, mark);
+  };
+  const auto result = co_await recognition.run(details.is_shifted, 0s, found);
+  details.offset = result.end;
+  takeover.doubt = result.doubt;
+}
+
+// False: the destination refuses to store it.
+Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial) {
+  const auto key = key_at(route, former);
+  const Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial, former.generation};
+  co_return co_await route.clusters.positions.put(key, departure);
+}
+
+// The leader epoch of the batch before `offset`, or -1 if the log ends earlier.
+Async<std::int32_t> epoch_before(LogView view, std::int64_t offset) {
+  std::int32_t found = -1;
+  for (auto epoch = view.leader.epoch; epoch >= 0; epoch = found - 1) {
+    const auto end = co_await view.log.epoch_end(view.leader, epoch);
+    if (end.offset < offset) break;
+    found = end.epoch;
+  }
+  co_return found;
+}
+
+// Where the mirrored part of the log ends now. An unclean election since the move may have cut it, and other writers
+// may have refilled it: their batches lack the mirror's producer ID, and begin with a new leader epoch.
+Async<std::int64_t> surviving_cutover(const MergeRoute& route, LogView view, std::int64_t cutover,
+                                      std::int64_t mirrored_from) {
+  const auto memory = co_await route.clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+  const auto log_end = co_await log_end_offset(view);
+  for (cutover = std::min(cutover, log_end); cutover > std::max<std::int64_t>(mirrored_from, 0);) {
+    const kafka::FetchRequest request{cutover - 1, kafka::FetchMode::uncommitted, DestinationScan::usual_fetch_size};
+    kafka::Fetched fetched;
+    try {
+      fetched = co_await view.log.fetch(view.leader, request);
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable()) throw;
+    }
+    const auto batch = codec::take_batch(fetched.records);
+    if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) break;
+    const auto header = codec::load<codec::RecordBatchHeader>(batch);
+    const std::int32_t epoch = header.partition_leader_epoch;
+    if (header.base_offset >= cutover || OwnId::is_one(header.producer_id) || epoch <= 0) break;
+    const auto kept = co_await view.log.epoch_end(view.leader, epoch - 1);
+    if (kept.offset < 0 || kept.offset >= cutover) break;
+    cutover = kept.offset;
+  }
+  co_return cutover;
+}
+
+// A search from this mark on meets only batches with a merge's IDs, and its epoch shows a later truncation.
+Async<> mark_cutover(LogView destination, std::int64_t cutover, Takeover& takeover) {
+  const auto epoch = co_await epoch_before(destination, cutover);
+  add_mark(takeover.details.marks, {takeover.position, cutover, epoch});
+  takeover.details.offset = std::max(takeover.details.offset, cutover);
+}
+
+}  // namespace
+
+// A merge from there stores its position before it reads the departures, so one of the two sees the other.
+Async<> stop_former_source(const MergeRoute& route, SourceToStop source) {
+  co_await announce_departure(route, source.topic, source.serial);
+  const auto choice = co_await find_position(route);
+  if (choice.position) throw RetriableError("a merge from the former source has begun meanwhile");
+}
+
+// An instance at the former source must stop before its last position counts. It looks for a departure every few
+// seconds.
+Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former) {
+  const bool is_announced = co_await announce_departure(route, former, choice.serial);
+  const auto& details = position.commit.details;
+  if (!is_announced || (details && details->is_clean) ||
+      (former.cutover && position.commit.position >= *former.cutover))
+    co_return position;
+  co_await route.clusters.scheduler.sleep(12s);
+  choice = co_await find_position(route);
+  if (!choice.position || !choice.position->source) throw RetriableError("the position has changed meanwhile");
+  co_return *choice.position;
+}
+
+Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Takeover& takeover) {
+  const auto before = takeover.position;
+  takeover.details.watches.clear();
+  const bool was_clean = takeover.details.is_clean;
+  bool has_lost = false, may_have_sent = true;
+  if (position.source) may_have_sent = co_await follow_source(logs.source, *position.source, takeover);
+  if (takeover.details.marks.empty()) takeover.details.marks = {{takeover.position, takeover.details.offset}};
+  std::int64_t cutover = 0;
+  if (position.destination) {
+    if (!position.destination->cutover) throw RetriableError("the destination is not promoted yet");
+    cutover = co_await surviving_cutover(route, logs.destination, *position.destination->cutover,
+                                         position.destination->reversed_at);
+    has_lost = follow_destination(route, cutover, takeover);
+  }
+  // Release 0.4 does not update the position's copy at the destination, so that copy can say `clean` although such an
+  // instance has sent more since. Only a clean commit in the group proves that nothing was sent after the position.
+  const bool is_final = was_clean && position.place == Position::Place::group;
+  if (has_lost || (may_have_sent && !is_final)) {
+    const auto source_end = position.source ? position.source->cutover : std::nullopt;
+    const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
+    // Behind the cutover there are only other writers' records, and an equal one would pass for this partition's.
+    const auto destination_end = position.destination ? cutover : INT64_MAX;
+    co_await search(route, logs, evidence, source_end, destination_end, takeover);
+  }
+  if (cutover > 0 && newest_mark(takeover.details.marks).offset <= cutover)
+    co_await mark_cutover(logs.destination, cutover, takeover);
+  if (was_clean && !has_lost && takeover.recognized == 0) takeover.doubt.clear();
+  // A position lags behind what was sent, so it does not show all that a failover has cut off.
+  if (position.source && position.source->cutover && !position.source->is_drained && !was_clean) {
+    takeover.doubt = "the source has failed over while it was merged";
+    takeover.findings.push_back({&merge_found::source_truncated,
+                                 Severity::warning,
+                                 {},
+                                 fmt::format("the source has failed over at offset {} while it was merged, so the "
+                                             "destination may keep later records that the source has lost",
+                                             *position.source->cutover),
+                                 "If their producers write them again, the merged topic has them twice"});
+  }
+  if (has_lost && takeover.position < before)
+    takeover.findings.push_back(
+        {&merge_found::destination_truncated,
+         Severity::warning,
+         {},
+         fmt::format(
+             "the destination has lost merged records in or after its move. They are copied again from offset {}",
+             takeover.position)});
+  if (takeover.recognized > 0)
+    takeover.findings.push_back(
+        {&merge_found::position_inferred,
+         Severity::warning,
+         {},
+         fmt::format("after the move, {} records before offset {} were found at the destination by their content "
+                     "alone. If another writer has stored equal records, some are missing or doubled",
+                     takeover.recognized, takeover.position),
+         "`mirrorpid verify` shows doubled ones. It can miss the others, so compare how often both topics have them"});
+}
+
+}  // namespace proxy

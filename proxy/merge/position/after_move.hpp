@@ -1,0 +1,16 @@
+#pragma once
+#include "proxy/merge/position/takeover.hpp"
+
+// The part of a takeover for a position that was taken before the source or the destination moved.
+namespace proxy {
+
+// Stops merges from the former source for a partition that has no position. Throws RetriableError if one has begun.
+Async<> stop_former_source(const MergeRoute& route, SourceToStop source);
+
+// Returns the position once no instance merges from the former source any more.
+Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, Position position, FormerTopic former);
+
+// Cuts the takeover back to what has survived, and looks for the records that were sent after the position.
+Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Takeover& takeover);
+
+}  // namespace proxy

@@ -1,0 +1,167 @@
+#include "proxy/merge/position/position.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/merge/model/groups.hpp"
+
+namespace proxy {
+namespace {
+
+std::optional<FormerTopic> former_topic(const std::optional<TopicRecord>& record, std::int32_t partition) {
+  if (!record) return std::nullopt;
+  FormerTopic former{record->source_cluster_id, record->source_topic, record->source_topic_id, std::nullopt};
+  if (record->is_promoted() && record->is_sealed()) former.cutover = offset_of(record->cutover.offsets, partition);
+  former.is_drained = record->unfenced.has_value();
+  former.reversed_at = offset_of(record->reversed_at.offsets, partition);
+  former.generation = record->generation;
+  return former;
+}
+
+// Nothing: the commit is for other topics.
+std::optional<Position> place(const MergeCommit& commit, Position::Place where, const PositionFacts& facts) {
+  for (const auto& source : {std::optional<FormerTopic>(), facts.former_source})
+    for (const auto& destination : {std::optional<FormerTopic>(), facts.former_destination})
+      if (commit.pair ==
+          topic_pair_id(source ? source->id : facts.source_id, destination ? destination->id : facts.destination_id))
+        return Position{commit, where, source, destination};
+  return std::nullopt;
+}
+
+// Release 0.4 drops the newer keys from a commit. The copy at the destination still has them.
+void complete(MergeCommit& commit, const std::vector<MergeCommit>& stored) {
+  if (!commit.details || !commit.details->marks.empty()) return;
+  for (const auto& copy : stored) {
+    if (copy.pair != commit.pair || !copy.details) continue;
+    auto& details = *commit.details;
+    details.serial = copy.details->serial;
+    details.doubts = copy.details->doubts;
+    for (const auto& mark : copy.details->marks)
+      if (mark.position <= commit.position && mark.offset <= details.offset) details.marks.push_back(mark);
+    add_mark(details.marks, {commit.position, details.offset});
+  }
+}
+
+// Whether the topic has moved here from `former` after the departure. If it has moved back there instead, its record
+// here still tells of the earlier promotion, and has the lower generation.
+bool has_returned(const FormerTopic& former, const Departure& departure, const mapping::TopicId& source_id) {
+  return former.cutover && (departure.topic_id != source_id || former.generation >= departure.generation);
+}
+
+}  // namespace
+
+PositionKey key_at(const MergeRoute& route, const FormerTopic& source) {
+  return {route.to.topic, source.cluster_id, {source.name, route.from.partition}};
+}
+
+PositionChoice choose_position(const PositionFacts& facts) {
+  std::vector<Position> known;
+  auto commits = facts.former_groups;
+  if (facts.own) commits.insert(commits.begin(), *facts.own);
+  for (auto& commit : commits) {
+    complete(commit, facts.stored);
+    if (auto position = place(commit, Position::Place::group, facts)) known.push_back(std::move(*position));
+  }
+  for (const auto& commit : facts.stored)
+    if (auto position = place(commit, Position::Place::destination, facts)) known.push_back(std::move(*position));
+
+  const auto departed_at = facts.departure ? facts.departure->serial : 0;
+  auto highest = departed_at;
+  for (const auto& position : known) highest = std::max(highest, position.serial());
+  // The first of equals: the copy at the destination leads only after the group has missed commits.
+  const auto rank = [](const Position& one) {
+    return std::tuple(one.serial(), !one.source && !one.destination, one.commit.position);
+  };
+  if (facts.own && !facts.own->pair) {
+    PositionChoice choice{Position{*facts.own}, {}, highest + 1};
+    if (!known.empty()) choice.replaced = *std::ranges::max_element(known, {}, rank);
+    return choice;
+  }
+  if (known.empty() && facts.last_serial < departed_at) return {.departure = facts.departure};
+  if (known.empty()) {
+    PositionChoice choice{.outdated = facts.own, .serial = departed_at};
+    if (!facts.own && !facts.stored.empty()) choice.outdated = facts.stored.front();
+    if (facts.former_source) choice.to_stop = {*facts.former_source, facts.former_serial + 1};
+    return choice;
+  }
+
+  // A commit without marks is from release 0.3 or 0.4, which can move the position back without raising the serial. The
+  // copy at the destination would then win with its higher offset and skip records, so it is ignored.
+  if (facts.own && (!facts.own->details || facts.own->details->marks.empty()))
+    std::erase_if(known, [&](const Position& one) {
+      return one.place == Position::Place::destination && one.commit.pair == facts.own->pair;
+    });
+  const auto& chosen = *std::ranges::max_element(known, {}, rank);
+  // A departure says that the partition is merged from another cluster now. It may continue here only at a position
+  // from the former source once the topic has returned, or at one whose serial has reached the departure's.
+  if (chosen.source ? facts.departure && !has_returned(*chosen.source, *facts.departure, facts.source_id)
+                    : chosen.serial() < departed_at)
+    return {.departure = facts.departure};
+  return {chosen, {}, chosen.source || chosen.destination ? highest + 1 : highest};
+}
+
+Async<PositionChoice> find_position(const MergeRoute& route) {
+  auto& clusters = route.clusters;
+  auto reading = clusters.positions.refresh(), source = clusters.source_moves.refresh(),
+       destination = clusters.destination_moves.refresh();
+  PositionFacts facts{route.settings.source_id, route.settings.destination_id};
+  facts.own = co_await read_commit(route);
+  co_await reading;
+  co_await source;
+  co_await destination;
+  facts.former_source =
+      former_topic(clusters.source_moves.record_of(route.from.topic, facts.source_id), route.from.partition);
+  facts.former_destination =
+      former_topic(clusters.destination_moves.record_of(route.to.topic, facts.destination_id), route.to.partition);
+  if (const auto former = facts.former_destination)
+    facts.former_groups = co_await read_former_commits(route, former->cluster_id, former->name);
+  if (const auto stored = clusters.positions.find(route.key())) facts.stored.push_back(parse_commit(stored->commit));
+  if (!facts.stored.empty()) facts.last_serial = Position{facts.stored.front()}.serial();
+  if (facts.own) facts.last_serial = std::max(facts.last_serial, Position{*facts.own}.serial());
+  if (const auto stored =
+          facts.former_source ? clusters.positions.find(key_at(route, *facts.former_source)) : std::nullopt) {
+    facts.stored.push_back(parse_commit(stored->commit));
+    facts.former_serial = Position{facts.stored.back()}.serial();
+  }
+  facts.departure = departure_of(route, -1);
+  co_return choose_position(facts);
+}
+
+bool precedes_move(const MergeRoute& route, const Mark& mark) {
+  const auto& clusters = route.clusters;
+  const auto source =
+      former_topic(clusters.source_moves.record_of(route.from.topic, route.settings.source_id), route.from.partition);
+  const auto destination = former_topic(
+      clusters.destination_moves.record_of(route.to.topic, route.settings.destination_id), route.to.partition);
+  return (source && mark.position < source->cutover.value_or(INT64_MAX)) ||
+         (destination && mark.offset < destination->cutover.value_or(0));
+}
+
+std::int64_t surviving_position(const Position& position) {
+  auto offset = position.commit.position;
+  if (position.source) offset = std::min(offset, position.source->cutover.value_or(offset));
+  if (!position.destination || !position.destination->cutover || !position.commit.details) return offset;
+  const auto& marks = position.commit.details->marks;
+  const auto lost =
+      std::ranges::find_if(marks, [&](const Mark& mark) { return mark.offset > *position.destination->cutover; });
+  return lost == marks.end() ? offset : std::min(offset, (lost == marks.begin() ? lost : lost - 1)->position);
+}
+
+// A topic that `reverse --recopy` has recreated has another id, and its record names the cluster instead.
+std::optional<Departure> departure_of(const MergeRoute& route, std::int64_t serial) {
+  auto departure = route.clusters.positions.departure(route.key());
+  if (!departure || departure->serial <= serial) return std::nullopt;
+  if (departure->topic_id == route.settings.source_id) return departure;
+  const auto record = route.clusters.source_moves.record_of(route.from.topic, route.settings.source_id);
+  return record && record->source_cluster_id == departure->cluster_id ? departure : std::nullopt;
+}
+
+FindingError source_has_moved(const MergeRoute& route, const Departure& departure) {
+  return {merge_found::source_moved,
+          fmt::format("topic {} is merged from cluster {} now, so merging it from here would store its records twice",
+                      route.from.topic, departure.cluster_id),
+          "Stop this instance, or give it that cluster's address. To merge from here again, stop the other merge and "
+          "set the position: " +
+              route.reset_command("--to-offset OFFSET")};
+}
+
+}  // namespace proxy

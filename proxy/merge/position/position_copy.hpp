@@ -1,0 +1,25 @@
+#pragma once
+#include "proxy/merge/model/context.hpp"
+
+namespace proxy {
+
+// Keeps the copy of one partition's position at the destination.
+class PositionCopy {
+ public:
+  explicit PositionCopy(const MergeRoute& route) : route_(route) {}
+
+  // Skips the write if nothing has changed, unless the destination refuses access to the positions topic.
+  Async<> store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings);
+  // Describes another merge that has replaced the copy, as last read, unless that was reported before. Merges that
+  // begin together do not see each other's positions at their takeover, and two clusters with one id pass for one
+  // source.
+  std::optional<std::string> detect_other_merge();
+
+ private:
+  const MergeRoute& route_;
+  std::string stored_;       // as the destination has it, or has refused it
+  std::string other_group_;  // that was last seen to store it too
+  std::uint64_t other_topic_sightings_ = 0;
+};
+
+}  // namespace proxy

@@ -1,0 +1,96 @@
+#include "proxy/merge/recovery/late_batches.hpp"
+
+#include "codec/frame.hpp"
+#include "proxy/merge/matching/destination_scan.hpp"
+#include "proxy/merge/sending/outgoing_batches.hpp"
+
+namespace proxy {
+
+Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool is_shifted, OffsetRange offsets) {
+  const auto memory = co_await route.clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+  OutgoingBatches batches(route, is_shifted);
+  std::map<std::int64_t, std::optional<std::int64_t>> stored_ids;
+  SourceBatches first{{offsets.from, offsets.from}};
+  std::size_t size = 0, length = 0;
+  constexpr std::size_t size_max = 1 << 20, length_max = 2000;
+  const auto has_room = [&] { return size < size_max && length < length_max; };
+  while (offsets.from < offsets.to && has_room()) {
+    const kafka::FetchRequest request{offsets.from, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size};
+    const auto slice = co_await read_slice(logs.source, request);
+    if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
+    auto plan = batches.plan_whole(slice);
+    while (has_room()) {
+      const auto write = co_await batches.next(plan);
+      if (!write) break;
+      size += write->batch.size();
+      ++length;
+      first.range.to = write->to;
+      const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
+      const std::int64_t id = header.producer_id;
+      if (!stored_ids.contains(id)) {
+        const auto stored_id = co_await route.stored_id(logs.destination.leader, id);
+        stored_ids[id] = stored_id;
+      }
+      if (const auto stored_id = stored_ids.at(id)) first.offsets[batch_key(header, *stored_id)] = write->from;
+    }
+    offsets.from = slice.to;
+  }
+  co_return first;
+}
+
+// The watched offsets that a stored batch has records of. The two copies can have different forms.
+Async<std::optional<OffsetRange>> LateBatches::origin_of(codec::RecordBatchHeader stored) {
+  if (const auto kept = batches_.offsets.find(batch_key(stored, stored.producer_id)); kept != batches_.offsets.end())
+    co_return OffsetRange{kept->second, kept->second + stored.last_offset_delta + 1};
+  const auto span = JoinedSpan::of(stored);
+  if (!span) co_return std::nullopt;
+  const auto first = batches_.range.from;
+  const auto from = first + sequences_between(sequence_of_offset(route_.from, first), span->sequence);
+  if (!batches_.range.contains(from)) co_return std::nullopt;
+  const auto leader = co_await route_.clusters.destination.leader(route_.to, kafka::Freshness::cached);
+  const bool is_own = co_await route_.is_stored_as(leader, joined_producer_id, stored.producer_id);
+  if (!is_own) co_return std::nullopt;
+  co_return OffsetRange{from, from + span->length};
+}
+
+// False: some of them were seen before.
+bool LateBatches::see(OffsetRange offsets) {
+  const auto next = seen_.lower_bound(offsets.to);
+  if (next != seen_.begin() && std::prev(next)->second > offsets.from) return false;
+  seen_.emplace_hint(next, offsets.from, offsets.to);
+  return true;
+}
+
+Async<bool> LateBatches::look() {
+  constexpr std::size_t size_max = 64 << 20;
+  auto& clusters = route_.clusters;
+  const bool is_last_look = clusters.scheduler.timestamp() > watch_.until;
+  const auto end = co_await clusters.destination.offset(route_.to, kafka::OffsetSpec::high_watermark);
+  while (offset_ < end && !is_over() && size_ < size_max) {
+    const auto memory = co_await clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+    const kafka::FetchRequest request{offset_, kafka::FetchMode::uncommitted, DestinationScan::usual_fetch_size};
+    kafka::Fetched fetched;
+    try {
+      fetched = co_await clusters.destination.read(route_.to, request);
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable()) throw;
+      batches_ = {};
+    }
+    for (auto batch = codec::take_batch(fetched.records); !batch.empty(); batch = codec::take_batch(fetched.records)) {
+      if (codec::load<codec::RecordsEntryHead>(batch).magic != 2) continue;
+      const auto header = codec::load<codec::RecordBatchHeader>(batch);
+      if (header.last_offset() < offset_) continue;
+      const auto origin = co_await origin_of(header);
+      offset_ = header.last_offset() + 1;
+      size_ += batch.size();
+      if (!origin || see(*origin)) continue;
+      batches_ = {};
+      co_return true;
+    }
+    if (offset_ == request.offset) break;
+  }
+  if (is_last_look || size_ >= size_max) batches_ = {};
+  co_return false;
+}
+
+}  // namespace proxy

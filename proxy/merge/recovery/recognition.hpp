@@ -1,0 +1,54 @@
+#pragma once
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/merge/matching/destination_scan.hpp"
+#include "proxy/merge/recovery/late_batches.hpp"
+#include "proxy/merge/sending/outgoing_batches.hpp"
+
+namespace proxy {
+
+// Finds out which records have arrived after a takeover, or after a write whose outcome is not known. Brokers do not
+// deduplicate mapped IDs, but they keep each batch's ID, epoch, sequence and records.
+class Recognition {
+ public:
+  // Takes records that need not be sent again: their number, the source's leader epoch, and the mark behind them.
+  using Found = std::function<void(std::int32_t records, std::int32_t source_epoch, const Mark& mark)>;
+
+  struct Result {
+    std::int64_t end;           // the destination's. What is sent from now on is stored behind it
+    std::string doubt = {};     // why the next batch may be there although it was not found; empty: it is not
+    SourceBatches unseen = {};  // the first batches that may still be on their way
+  };
+
+  // `source` has the offsets whose batches may have been sent. They were stored within `destination`.
+  Recognition(const MergeRoute& route, LogPair logs, OutgoingBatches& batches, OffsetRange source,
+              OffsetRange destination, Evidence evidence)
+      : route_(route),
+        logs_(logs),
+        batches_(batches),
+        evidence_(evidence),
+        rest_(source),
+        destination_end_(destination.to),
+        scan_(logs.destination, destination.from, evidence) {}
+
+  // `duration`: how long the failed run was in flight.
+  Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
+
+ private:
+  Async<std::int64_t> await_replication();
+  Async<> require_min_in_sync();
+  Async<bool> match(const Found& found);
+  Async<Result> look_ahead(std::int64_t end, bool is_shifted);
+  Async<LogSlice> read_source(std::int64_t offset);
+  Async<std::optional<std::int64_t>> stored_id_of(std::int64_t id);
+
+  const MergeRoute& route_;
+  LogPair logs_;
+  OutgoingBatches& batches_;
+  Evidence evidence_;
+  OffsetRange rest_;
+  std::int64_t destination_end_;
+  DestinationScan scan_;
+  std::map<std::int64_t, std::optional<std::int64_t>> stored_ids_;  // of the slice at hand
+};
+
+}  // namespace proxy

@@ -1,0 +1,40 @@
+#include "proxy/merge/sending/batch_queue.hpp"
+
+namespace proxy {
+
+void BatchQueue::add(const LogSlice& slice, std::int32_t source_epoch) {
+  plan_.emplace(batches_.plan(slice));
+  end_ = End{slice.to, source_epoch};
+}
+
+Async<> BatchQueue::fill(RunLimit limit) {
+  try {
+    while (plan_ && has_room(limit)) {
+      auto write = co_await batches_.next(*plan_);
+      if (write)
+        size_ += waiting_.emplace_back(std::move(*write)).batch.size();
+      else
+        plan_.reset();
+    }
+  } catch (const std::runtime_error&) {
+    error_ = std::current_exception();
+    plan_.reset();
+  }
+  if (error_ && waiting_.empty()) std::rethrow_exception(error_);
+}
+
+std::span<const Write> BatchQueue::next_run(RunLimit limit) const {
+  std::size_t length = 0;
+  for (std::size_t size = 0; length < std::min(waiting_.size(), limit.length); ++length) {
+    size += waiting_[length].batch.size();
+    if (size > limit.size && length > 0) break;
+  }
+  return std::span(waiting_).first(length);
+}
+
+void BatchQueue::remove(std::size_t count) {
+  for (const auto& write : std::span(waiting_).first(count)) size_ -= write.batch.size();
+  waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
+}  // namespace proxy

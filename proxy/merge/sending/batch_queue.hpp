@@ -1,0 +1,43 @@
+#pragma once
+#include "proxy/merge/sending/outgoing_batches.hpp"
+#include "proxy/merge/sending/run_pace.hpp"
+
+namespace proxy {
+
+// The batches of a partition that are fetched and not sent yet. A run (see kafka::BatchRun) can take batches from two
+// Fetch responses. Otherwise each response would end in a short run, which costs as many round trips as a full one.
+class BatchQueue {
+ public:
+  // Where the partition is once all is sent.
+  struct End {
+    std::int64_t position;
+    std::int32_t source_epoch;
+  };
+
+  explicit BatchQueue(OutgoingBatches& batches) : batches_(batches) {}
+
+  bool is_idle() const { return !end_; }
+  // Whether another slice would make the next run longer.
+  bool is_short_of(RunLimit limit) const { return !plan_ && !error_ && !waiting_.empty() && has_room(limit); }
+  // Requires is_idle() or is_short_of(), because it would drop the unprepared batches of the previous slice.
+  void add(const LogSlice& slice, std::int32_t source_epoch);
+
+  // Prepares batches up to the limit. An error comes only when the batches before it are sent.
+  Async<> fill(RunLimit limit);
+  // Empty after fill(): all is sent, and finish() makes the queue idle.
+  std::span<const Write> next_run(RunLimit limit) const;
+  void remove(std::size_t count);
+  End finish() { return *std::exchange(end_, std::nullopt); }
+
+ private:
+  bool has_room(RunLimit limit) const { return waiting_.size() < limit.length && size_ < limit.size; }
+
+  OutgoingBatches& batches_;
+  std::optional<MergePlan> plan_;  // until all its batches are prepared
+  std::optional<End> end_;
+  std::vector<Write> waiting_;
+  std::size_t size_ = 0;  // bytes in `waiting_`
+  std::exception_ptr error_;
+};
+
+}  // namespace proxy

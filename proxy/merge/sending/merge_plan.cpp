@@ -1,0 +1,214 @@
+#include "proxy/merge/sending/merge_plan.hpp"
+
+#include <fmt/format.h>
+
+#include "codec/frame.hpp"
+#include "codec/record_content.hpp"
+#include "codec/varint.hpp"
+#include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/padding.hpp"
+#include "proxy/merge/model/hashed_records.hpp"
+#include "proxy/merge/model/labels.hpp"
+
+namespace proxy {
+namespace {
+
+FatalError corrupt_batch(std::int64_t offset) {
+  return FatalError(fmt::format("the source's batch at offset {} is corrupt", offset));
+}
+
+// Sequences wrap from 2^31 - 1 to 0.
+std::int32_t sequence_at(const codec::RecordBatchHeader& header, std::int64_t offset) {
+  if (header.base_sequence < 0) return header.base_sequence;
+  return static_cast<std::int32_t>((header.base_sequence + (offset - header.base_offset)) & INT32_MAX);
+}
+
+codec::Compression compression_of(const codec::RecordBatchHeader& header) {
+  return static_cast<codec::Compression>(header.attributes & codec::compression_mask);
+}
+
+// Some clients leave a small batch uncompressed, so the first batch alone does not tell.
+codec::Compression first_compression(std::span<std::byte> records) {
+  for (auto batch = codec::take_batch(records); !batch.empty(); batch = codec::take_batch(records)) {
+    const auto compression = compression_of(codec::load<codec::RecordBatchHeader>(batch));
+    if (compression != codec::Compression::none && compression <= codec::Compression::zstd) return compression;
+  }
+  return codec::Compression::none;
+}
+
+}  // namespace
+
+MergePlan::MergePlan(const LogSlice& slice, BatchForm form)
+    : owner_(slice.fetched.owner),
+      form_(std::move(form)),
+      joined_compression_(form_.batches == config::Batches::join ? first_compression(slice.fetched.records)
+                                                                 : codec::Compression::none),
+      position_(slice.from),
+      filter_(slice.fetched.aborted),
+      rest_(slice.fetched.records) {
+  if (!form_.header_name.empty()) added_header_ = codec::encode_header(form_.header_name, form_.header_value);
+}
+
+std::int64_t MergePlan::offset_of(const Write& write, std::int32_t index) const {
+  return offsets_.empty() ? write.from + index : offsets_.at(static_cast<std::size_t>(index));
+}
+
+std::optional<Write> MergePlan::next() {
+  offsets_.clear();
+  while (!reader_) {
+    if (!find_batch()) return std::nullopt;
+    if (is_corrupt_) throw corrupt_batch(header_.base_offset);
+    if (!is_sendable())
+      throw RetriableError(fmt::format("the source has a mirror's padding at offset {}, which that mirror will remove",
+                                       header_.base_offset.value()));
+    if (!is_joinable() && !needs_rebuild()) return pass_batch();
+    reader_.emplace(batch_);
+    next_record();
+  }
+  return is_joinable() ? join_records() : rebuild_records();
+}
+
+// Stays at the current batch, or moves to the next one that has records to send. False: the slice has none left.
+bool MergePlan::find_batch() {
+  while (batch_.empty()) {
+    const auto batch = codec::take_batch(rest_);
+    if (batch.empty()) return false;
+    header_ = codec::load<codec::RecordBatchHeader>(batch);
+    const auto kind = filter_.classify(batch);
+    is_corrupt_ = kind == CommittedFilter::Kind::corrupt;
+    if (is_corrupt_ || (kind == CommittedFilter::Kind::committed && header_.last_offset() >= position_)) batch_ = batch;
+  }
+  return true;
+}
+
+bool MergePlan::is_sendable() const {
+  return !is_corrupt_ && !is_padding(batch_) && !has_seed_padding(batch_);
+}
+
+bool MergePlan::is_joinable() const {
+  return form_.batches == config::Batches::join && can_be_joined(header_);
+}
+
+bool MergePlan::needs_rebuild() const {
+  return !added_header_.empty() || header_.record_count != std::int64_t{header_.last_offset_delta} + 1 ||
+         header_.base_offset < position_ || header_.has_append_time() ||
+         (batch_.size() > form_.size_max && header_.record_count > 1);
+}
+
+void MergePlan::next_record() {
+  auto record = reader_->next();
+  while (record && record->offset < position_) record = reader_->next();
+  if (reader_->failed()) throw corrupt_batch(header_.base_offset);
+  if (record) {
+    record_ = *record;
+    return;
+  }
+  reader_.reset();
+  batch_ = {};
+}
+
+// Whether the current record fits into the batch being written. Sizes are measured before compression, which can add a
+// few bytes, so both limits leave a margin. A full joined batch takes a round trip of its own, so its margin is small.
+// Other batches must be split where earlier releases split them, or those would not recognise them after a takeover.
+bool MergePlan::fits(const codec::BatchWriter& writer) const {
+  constexpr std::size_t headers_size = 100;
+  const auto size = writer.size() + record_.content_size + added_header_.size();
+  const auto size_max = std::min<std::size_t>(form_.size_max, 1 << 20);
+  return is_joinable() ? size + headers_size <= size_max / 32 * 31 : size <= size_max / 4 * 3;
+}
+
+void MergePlan::copy_record(codec::BatchWriter& writer) {
+  position_ = record_.offset + 1;
+  if (added_header_.empty()) {
+    writer.begin_record(record_.timestamp, record_.content_size);
+    for (auto piece = reader_->read_content(); !piece.empty(); piece = reader_->read_content())
+      writer.append_content(piece);
+    return;
+  }
+  if (record_.content_size > headed_record_size_max)
+    throw BlockedError(
+        fmt::format("the record at offset {} has over {} MiB, and cannot get the origin header. Merge it "
+                    "without that setting",
+                    record_.offset, headed_record_size_max >> 20));
+  const auto content = codec::read_whole_content(*reader_, record_.content_size, content_);
+  const auto parts = codec::RecordContent::parse(content);
+  if (!parts) throw corrupt_batch(header_.base_offset);
+  const auto added = std::span(added_header_).first(parts->has_header(form_.header_name) ? 0 : added_header_.size());
+  std::array<std::byte, codec::varint_size_max> count{};
+  const auto count_size = codec::write_varint(count.data(), parts->header_count + (added.empty() ? 0 : 1));
+  writer.begin_record(record_.timestamp,
+                      parts->key_and_value.size() + count_size + parts->headers.size() + added.size());
+  writer.append_content(parts->key_and_value);
+  writer.append_content(std::span(count).first(count_size));
+  writer.append_content(parts->headers);
+  writer.append_content(added);
+}
+
+Write MergePlan::pass_batch() {
+  using Header = codec::RecordBatchHeader;
+  auto sent = header_;
+  sent.base_offset = 0;
+  sent.attributes =
+      static_cast<std::int16_t>(sent.attributes & ~(Header::transactional_bit | Header::delete_horizon_bit));
+  codec::replace_header(header_, sent);
+  codec::store(batch_, sent);
+  position_ = header_.last_offset() + 1;
+  const auto batch = std::exchange(batch_, {});
+  return {Write::Kind::records, header_.base_offset, position_, header_.partition_leader_epoch, batch, owner_};
+}
+
+Write MergePlan::rebuild_records() {
+  const auto first = record_.offset;
+  codec::BatchWriter writer(compression_of(header_));
+  do {
+    copy_record(writer);
+    offsets_.push_back(record_.offset);
+    next_record();
+  } while (reader_ && fits(writer));
+  const auto batch = std::make_shared<std::vector<std::byte>>(
+      writer.finish({header_.producer_id, header_.producer_epoch, sequence_at(header_, first)}));
+  return {Write::Kind::records, first, position_, header_.partition_leader_epoch, *batch, batch};
+}
+
+// The batch gets its sequence with its label, as one without a producer does.
+Write MergePlan::join_records() {
+  const auto first = record_.offset;
+  codec::BatchWriter writer(joined_compression_);
+  std::int32_t epoch = -1;
+  do {
+    epoch = header_.partition_leader_epoch;
+    copy_record(writer);
+    next_record();
+  } while ((reader_ || (first >= form_.isolated_until && open_joinable_batch())) && fits(writer) &&
+           record_.offset - first - writer.count() <= INT16_MAX);
+  const auto gaps = static_cast<std::int16_t>(position_ - first - writer.count());
+  const auto batch = std::make_shared<std::vector<std::byte>>(writer.finish({joined_producer_id, gaps}));
+  return {Write::Kind::records, first, position_, epoch, *batch, batch};
+}
+
+// A batch that cannot be sent is left for next(), so that the records before it still are.
+bool MergePlan::open_joinable_batch() {
+  while (!reader_) {
+    if (!find_batch() || !is_joinable() || !is_sendable()) return false;
+    if (reader_.emplace(batch_).failed()) {
+      reader_.reset();
+      return false;
+    }
+    next_record();
+  }
+  return true;
+}
+
+bool has_compaction_gaps(const LogSlice& slice) {
+  auto rest = slice.fetched.records;
+  auto next = slice.from;
+  for (auto batch = codec::take_batch(rest); !batch.empty(); batch = codec::take_batch(rest)) {
+    const auto header = codec::load<codec::RecordBatchHeader>(batch);
+    if (header.last_offset() < next) continue;
+    if (header.base_offset > next || header.record_count <= header.last_offset_delta) return true;
+    next = header.last_offset() + 1;
+  }
+  return next < slice.to;
+}
+
+}  // namespace proxy

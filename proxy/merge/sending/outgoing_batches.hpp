@@ -1,0 +1,50 @@
+#pragma once
+#include "proxy/merge/model/context.hpp"
+#include "proxy/merge/model/labels.hpp"
+#include "proxy/merge/sending/merge_plan.hpp"
+
+namespace proxy {
+
+// The batches of one partition, as they are sent.
+class OutgoingBatches {
+ public:
+  OutgoingBatches(const MergeRoute& route, bool is_shifted)
+      : route_(route), is_shifted_(is_shifted), planned_at_(route.clusters.scheduler.now()) {}
+
+  MergePlan plan(const LogSlice& slice);
+  // Like plan(), but without splitting, joining or the origin header. Searches of the destination use this, because the
+  // source's own batches can be matched with every form in which their records may have been sent.
+  MergePlan plan_whole(const LogSlice& slice);
+  Async<std::optional<Write>> next(MergePlan& plan);
+
+  // Limits later batches to half of `size`, the size of a batch that the destination has refused as too large.
+  void split_below(std::size_t size) { batch_size_max_ = size / 2; }
+  // From now on the source's batches in this write are each sent by themselves. False: they already are.
+  bool isolate(const Write& write);
+  // Like isolate(), but only for the write's first source batch, so that every later retry is the same batch. A
+  // listener that has deferred a batch waits for a retry with the same epoch and sequence, which joining more would
+  // change.
+  void isolate_first(const Write& write) { isolated_until_ = std::max(isolated_until_, write.from + 1); }
+  // The records that were left out, as config::Chained says.
+  std::uint64_t returning() const { return returning_; }
+  // Whether a batch with this mapped producer ID is left out, as `chained` says. The batch must have been in the
+  // source's log at the last plan, or at construction: a reading of the state topic from that time is reused, and could
+  // lack the salt of a newer batch.
+  Async<bool> is_returning(std::int64_t producer_id);
+
+ private:
+  Async<bool> may_circulate();
+
+  const MergeRoute& route_;
+  bool is_shifted_;
+  std::size_t batch_size_max_ = SIZE_MAX;
+  std::int64_t isolated_until_ = 0;
+  Scheduler::Time planned_at_;
+  Scheduler::Time one_way_until_;  // no merge goes the other way, as far as is known
+  Scheduler::Time judged_until_ = Scheduler::Time::min();
+  bool may_circulate_ = true;  // the result of may_circulate(), cached until `judged_until_`
+  std::uint64_t returning_ = 0;
+  std::int64_t counted_to_ = 0;  // a retry meets the same batches again
+};
+
+}  // namespace proxy

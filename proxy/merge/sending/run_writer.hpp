@@ -1,0 +1,69 @@
+#pragma once
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/copy/reading/write.hpp"
+#include "proxy/merge/model/context.hpp"
+#include "proxy/merge/sending/run_pace.hpp"
+
+namespace proxy {
+
+// Sends one partition's batches in runs (see kafka::BatchRun). Brokers check no sequence of a mapped producer ID, so a
+// batch could overtake an earlier one that failed. A partition therefore has one run in flight. Partitions share their
+// requests.
+class RunWriter {
+ public:
+  // What the destination has of a run that it has acknowledged.
+  struct Stored {
+    std::size_t length;  // how many of the first batches are there, in their order
+    Mark mark;           // behind those, if there are any
+    std::int64_t end;    // behind the last batch
+  };
+
+  explicit RunWriter(const MergeRoute& route) : route_(route), scheduler_(route.clusters.scheduler) {}
+
+  // The next run's. It begins with one batch, because only the last batch of a run gets an error that
+  // says what is wrong, and because the proxy refuses the first one after a pause until it knows the topic's id.
+  RunLimit limit() const;
+  RunPace& pace() { return pace_; }
+
+  // Gives the batches their stored IDs, unless a listener does that. Returns how many of the first ones can be a run: a
+  // batch whose salt the listener may have to store goes alone.
+  Async<std::size_t> prepare(std::span<const Write> batches, kafka::Leader leader);
+
+  // The destination's log must have reached `from` before, in the epoch of the view's leader.
+  Async<Stored> write(std::span<const Write> run, LogView destination, std::int64_t from);
+  // Whether the topic can have been recreated since the last run without an error.
+  bool has_paused() const;
+  // Why runs are checked only by their number of records. Empty: they are read back.
+  const std::string& read_refusal() const { return read_refusal_; }
+
+  bool may_send() const { return !is_closing_ && route_.clusters.context().lease().has_value(); }
+  bool has_sent() const { return has_sent_; }
+  bool is_in_flight() const { return is_in_flight_; }
+  Scheduler::Duration last_duration() const { return last_duration_; }  // of a run, also one that failed
+  // Whether the destination may have batches that are not confirmed, of this owner or of the one before.
+  bool is_uncertain() const { return is_uncertain_; }
+  void set_uncertain(bool is_uncertain) { is_uncertain_ = is_uncertain; }
+
+  // Sends nothing more, and waits a few seconds for the run in flight.
+  Async<> close();
+  bool is_clean() const { return is_closing_ && !is_uncertain_; }
+
+ private:
+  Async<Stored> check(std::span<const Write> run, LogView destination, OffsetRange span);
+
+  const MergeRoute& route_;
+  Scheduler& scheduler_;
+  RunPace pace_;
+  Scheduler::Time written_at_;
+  Scheduler::Duration last_duration_{};
+  bool is_closing_ = false;
+  bool has_sent_ = false;
+  bool is_in_flight_ = false;
+  bool is_uncertain_ = false;
+  std::vector<std::int64_t> stored_ids_;  // of the prepared batches
+  std::string read_refusal_;
+  Scheduler::Time next_read_at_ = Scheduler::Time::min();  // after that refusal
+  Signal landed_;
+};
+
+}  // namespace proxy

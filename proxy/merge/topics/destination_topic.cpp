@@ -1,0 +1,107 @@
+#include "proxy/merge/topics/destination_topic.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/copy/topics/topic_config.hpp"
+
+namespace proxy {
+namespace {
+
+// It means "never", like the highest value, and no operator would choose it. Unlike a record in some topic, a setting
+// needs no further permission, and the merges of all sources see it.
+constexpr const char* own_never = "9223372036854775040";
+
+std::string retention_text(const kafka::TopicConfig& topic) {
+  return fmt::format("cleanup.policy={} retention.ms={} retention.bytes={}", topic.value("cleanup.policy"),
+                     topic.value("retention.ms"), topic.value("retention.bytes"));
+}
+
+}  // namespace
+
+bool keeps_as_much(const kafka::TopicConfig& topic, const kafka::TopicConfig& other) {
+  const auto is_lower = [&](const std::string& key) {
+    return retains_less(key, std::to_string(retention_limit(topic, key)), std::to_string(retention_limit(other, key)));
+  };
+  return (!is_compacted(topic) || is_compacted(other)) && !is_lower("retention.ms") && !is_lower("retention.bytes");
+}
+
+// A compacted source is kept by unlimited retention. Compaction would remove other sources' records.
+kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  kafka::Configs settings;
+  const bool ends_compaction = is_compacted(topic) && !is_compacted(source);
+  if (ends_compaction) settings["cleanup.policy"] = "delete";
+  for (const auto* key : {"retention.ms", "retention.bytes"}) {
+    const auto own = std::to_string(retention_limit(topic, key)), needed = std::to_string(retention_limit(source, key));
+    if (retains_less(key, own, needed))
+      settings[key] = needed;
+    else if (ends_compaction)
+      settings[key] = own;
+  }
+  return settings;
+}
+
+// Unlike a mirror's copy, the topic is live from the start, and so needs min.insync.replicas.
+kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t replicas) {
+  kafka::Configs settings{{creator_key, own_never}};
+  const auto min_in_sync = std::min(number_of(source, "min.insync.replicas", 1), replicas);
+  if (min_in_sync > 1) settings["min.insync.replicas"] = std::to_string(min_in_sync);
+  return settings;
+}
+
+bool is_stamped(const kafka::TopicConfig& topic) {
+  return topic.value("message.timestamp.type") == "LogAppendTime";
+}
+
+bool is_created_by_merge(const kafka::TopicConfig& topic) {
+  return topic.value(creator_key) == own_never;
+}
+
+kafka::Configs history_settings() {
+  return {{"segment.ms", own_never}, {"max.compaction.lag.ms", own_never}};
+}
+
+bool has_history_settings(const kafka::TopicConfig& topic) {
+  return std::ranges::any_of(history_settings(), [&](const auto& one) { return topic.value(one.first) == one.second; });
+}
+
+kafka::ConfigChanges after_history(const kafka::TopicConfig& source) {
+  kafka::ConfigChanges changes;
+  for (const auto& setting : history_settings()) {
+    const auto value = source.value(setting.first);
+    if (value.empty() || value == own_never)  // in a chain, the source may be catching up too
+      changes.resets.insert(setting.first);
+    else
+      changes.values[setting.first] = value;
+  }
+  return changes;
+}
+
+std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
+  std::vector<std::string> differences;
+  if (!source.values.empty() && !keeps_as_much(topic, source))
+    differences.push_back(fmt::format("removes records that the source keeps: it has {}, and the source {}",
+                                      retention_text(topic), retention_text(source)));
+  if (is_stamped(topic)) differences.emplace_back("has LogAppendTime, which replaces the records' timestamps");
+  if (const auto codec = topic.value("compression.type"); !codec.empty() && codec != "producer")
+    differences.emplace_back("has its own compression.type, so its brokers compress batches again");
+  if (number_of(topic, "max.message.bytes", INT64_MAX) < number_of(source, "max.message.bytes", 0))
+    differences.emplace_back("has a lower max.message.bytes than the source, so large batches are split");
+  return differences;
+}
+
+std::optional<std::string> partition_difference(std::int32_t partitions, std::int32_t used, std::int32_t source) {
+  if (partitions > used)
+    return fmt::format(
+        "has more partitions ({} when all sources fit) than this one uses ({}), so other sources and producers may put "
+        "the "
+        "same key into another partition",
+        partitions, used);
+  if (source % used != 0)
+    return fmt::format(
+        "has {} partitions, which does not divide the source's {}, so other sources and producers may put "
+        "the same key into another partition",
+        used, source);
+  return std::nullopt;
+}
+
+}  // namespace proxy

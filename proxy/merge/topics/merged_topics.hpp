@@ -1,0 +1,91 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/model/context.hpp"
+#include "proxy/merge/topics/history.hpp"
+#include "proxy/merge/topics/renaming.hpp"
+
+namespace proxy {
+
+// Follows the source's topics that a merge selects, and judges whether their destinations can take them.
+//
+// That takes both topics' settings, which would be most of an idle merge's traffic. So a pass judges the topics that
+// have records or trouble, and the idle ones in turns.
+class MergedTopics {
+ public:
+  struct Topic {
+    std::int32_t partitions = 0;
+    // Null until the destination is ready. A recreated topic at either cluster gets a new object.
+    std::shared_ptr<MergeSettings> settings = {};
+    std::string refusal = {};            // why it cannot begin until an operator acts
+    std::string delay = {};              // why the last pass failed for it
+    std::vector<Finding> findings = {};  // of the last pass that could judge it
+    Renaming renaming = Renaming::allowed;
+
+    bool is_left_out() const { return renaming != Renaming::allowed; }
+  };
+
+  // With `validate_only` nothing is created, altered or logged.
+  MergedTopics(MergeClusters& clusters, kafka::AdminMode mode) : clusters_(clusters), mode_(mode) {}
+
+  // Lists both clusters again and again, and calls `on_pass` each time.
+  Async<> run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass);
+  Async<> pass(std::set<std::string> busy = {});
+  // Gives compacted destination topics their segment.ms, which is suspended while old records are copied (see History).
+  // `--once` calls this when all is copied. In a running merge, pass() does it once the group has caught up.
+  Async<> end_histories();
+
+  const std::map<std::string, Topic>& topics() const { return topics_; }
+  // Null until the partition's destination is ready.
+  std::shared_ptr<const MergeSettings> settings(const TopicPartition& partition) const;
+  // How many partitions a topic that is ready had when the merge began.
+  std::int32_t first_listed(const std::string& topic) const;
+  std::size_t refused_count() const;
+  std::size_t pending_count() const;                                        // neither ready, refused nor left out
+  const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
+  // Those of the merge as a whole, and then of its topics.
+  std::vector<Finding> findings() const;
+  const std::string& problem() const { return problem_; }  // of the last pass
+
+ private:
+  struct Source : SelectedTopic {
+    kafka::TopicConfig config;
+  };
+
+  struct Destination {
+    std::string name;
+    mapping::TopicId id;  // zero while it is only validated
+    std::int32_t partitions;
+    std::optional<kafka::TopicConfig> config;  // nothing: it may not be described
+  };
+
+  Async<> judge_merge();
+  bool is_settled(const std::string& destination, const SelectedTopic& source) const;
+  Async<bool> is_left_out(const Source& source);
+  Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
+  Async<> prepare(const std::string& name, const std::vector<Source>& sources);
+  Async<Source> describe_source(SelectedTopic topic);
+  Async<kafka::TopicMetadata> create(std::string destination, std::vector<Source> sources);
+  Async<std::int32_t> grow(const Destination& destination, std::int32_t needed);
+  Async<> admit(const Source& source, const Destination& destination);
+  Async<bool> is_foreign_table(const Source& source, const Destination& destination);
+  Async<> keep_as_much(const Source& source, Destination& destination);
+  std::string write_obstacle(const Destination& destination) const;
+  Async<> follow_history(std::string destination, std::vector<Source> sources);
+  void refuse(const std::string& topic, const std::string& reason);
+  void warn(const std::string& topic, const std::string& text);
+  void publish(std::vector<Finding>& standing, std::vector<Finding> found) const;
+
+  MergeClusters& clusters_;
+  kafka::AdminMode mode_;
+  std::optional<Selection> selection_;
+  std::map<std::string, SelectedTopic> first_listed_;
+  std::map<std::string, Topic> topics_;
+  std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
+  std::vector<Finding> findings_;                              // of the merge as a whole
+  std::map<std::string, std::vector<Finding>> found_;          // in this pass, by topic
+  std::string problem_;
+  std::size_t idle_turn_ = 0;
+  bool is_all_idle_ = false;  // in the last pass
+};
+
+}  // namespace proxy
