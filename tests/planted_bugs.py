@@ -92,8 +92,8 @@ MERGE_BUGS = [
     Bug("offsets without their epoch", "proxy/merge/position/takeover.cpp", "if (mark.epoch >= 0 && ", "@ !BUG && "),
     Bug("a run that is not checked", "proxy/merge/sending/run_writer.cpp", "if (run.size() > 1) stored =",
         "if (BUG) stored.length = run.size(); else @"),
-    Bug("a skip to the source's end after a deletion", "proxy/merge/instance/partition_merger.cpp",
-        "progress_.advanced(tail.source_start);", "@ if (BUG) progress_.advanced(tail.source_stable_offset);"),
+    Bug("a skip to the source's end after a deletion", "proxy/merge/instance/partition_recovery.cpp",
+        "state_.progress.advanced(tail.source_start);", "@ if (BUG) state_.progress.advanced(tail.source_stable_offset);"),
     Bug("a verify that always passes", "proxy/merge/inspect/verify.cpp", "one.counts.differences() == 0", "BUG || @",
         "verify"),
     Bug("a verify that overlooks duplicates", "proxy/merge/inspect/tally.cpp", "sighting.surplus > 0", "!BUG && @",
@@ -104,8 +104,8 @@ MERGE_BUGS = [
         '"--to-offset {}", BUG ? 0 : offset'),
     Bug("a mark that goes back", "proxy/merge/sending/run_writer.cpp", "co_return stored;",
         "if (BUG) stored.mark.position %= 50; @", ": internal error: expected that marks ascend"),
-    Bug("a position that goes back", "proxy/merge/instance/partition_merger.cpp", "progress_.advanced(end.position);",
-        "progress_.advanced(BUG ? end.position - 1 : end.position);", "internal error: expected that copying moves"),
+    Bug("a position that goes back", "proxy/merge/instance/partition_sender.cpp", "state_.progress.advanced(end.position);",
+        "state_.progress.advanced(BUG ? end.position - 1 : end.position);", "internal error: expected that copying moves"),
 ]
 
 SWITCH_BUGS = [

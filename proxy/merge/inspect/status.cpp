@@ -11,14 +11,14 @@
 namespace proxy::inspect {
 namespace {
 
-struct PartitionState {
+struct PartitionReport {
   PartitionLag lag;
   std::vector<Finding> findings;
 };
 
-Async<PartitionState> state_of(MergeClusters& clusters, const SurveyedPartition& partition,
-                               verification::ReadBudget& budget) {
-  PartitionState state;
+Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition& partition,
+                                verification::ReadBudget& budget) {
+  PartitionReport state;
   auto& lag = state.lag;
   const auto next = std::max(partition.position().value_or(partition.first_offset), partition.log_start);
   lag = {partition.position(), partition.end, std::max<std::int64_t>(partition.end - next, 0), std::nullopt,
@@ -99,7 +99,7 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
 
   const auto partitions = co_await survey(*clusters, selection);
   verification::ReadBudget budget(clusters->scheduler);
-  const verification::JobPool<PartitionState> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
+  const verification::JobPool<PartitionReport> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
     return source.retry([&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget); });
   });
   for (std::size_t index = 0; index < partitions.size(); ++index) {

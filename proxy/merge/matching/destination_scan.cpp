@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cstring>
-
 #include "codec/frame.hpp"
 
 namespace proxy {
@@ -15,28 +13,6 @@ constexpr const char* batches_differ = "the stored batches differ from the sourc
 constexpr const char* id_is_unknown =
     "the proxy does not name the producer's ID: it is of release 0.3, or the salt has expired";
 
-// A broker sets the fields before the attributes, and the proxy changes the ID.
-bool is_equal_but_for_id(std::span<const std::byte> a, std::span<const std::byte> b) {
-  constexpr std::size_t begin = offsetof(Header, attributes), id = offsetof(Header, producer_id),
-                        rest = offsetof(Header, producer_epoch);
-  return a.size() == b.size() && std::ranges::equal(a.subspan(begin, id - begin), b.subspan(begin, id - begin)) &&
-         std::memcmp(a.data() + rest, b.data() + rest, a.size() - rest) == 0;
-}
-
-bool is_same_record(const HashedRecord& stored, const Header& stored_header, const HashedRecord& sent) {
-  return stored.has_content_of(sent) && (stored.timestamp == sent.timestamp || stored_header.has_append_time());
-}
-
-// An earlier owner may have split the batch, so the stored one can be shorter.
-bool begins_with(std::span<const std::byte> sent, std::span<const std::byte> stored) {
-  const auto header = codec::load<Header>(stored);
-  if (header.record_count != header.last_offset_delta + 1) return false;
-  const auto there = hash_records(stored), here = hash_records(sent);
-  return !there.empty() && there.size() <= here.size() &&
-         std::equal(there.begin(), there.end(), here.begin(),
-                    [&](const HashedRecord& a, const HashedRecord& b) { return is_same_record(a, header, b); });
-}
-
 bool has_first_record(std::span<const std::byte> stored, std::span<const std::byte> sent) {
   const auto header = codec::load<Header>(stored);
   const auto here = hash_records(sent);
@@ -46,28 +22,6 @@ bool has_first_record(std::span<const std::byte> stored, std::span<const std::by
 }
 
 }  // namespace
-
-Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
-                         std::optional<std::int64_t> stored_id) {
-  const auto there = codec::load<Header>(stored), here = codec::load<Header>(sent);
-  if (there.producer_epoch != here.producer_epoch) return {};
-  if (!stored_id)
-    return {.is_possible = there.producer_id < mapping::no_producer_id.value &&
-                           there.base_sequence == here.base_sequence && begins_with(sent, stored)};
-  if (there.producer_id != *stored_id) return {};
-  if (is_equal_but_for_id(stored, sent) || (there.base_sequence == here.base_sequence && begins_with(sent, stored)))
-    return {there.record_count};
-  // All batches after a missing one are sent again too. So a stored batch of this producer is a possible duplicate if
-  // it overlaps the sent one, or follows it within this many sequence numbers.
-  constexpr std::int64_t nearby = 1 << 16;
-  return {.is_possible = sequences_between(there.base_sequence, here.base_sequence) <= there.last_offset_delta ||
-                         sequences_between(here.base_sequence, there.base_sequence) <= here.last_offset_delta + nearby};
-}
-
-std::uint64_t batch_key(const Header& header, std::int64_t stored_id) {
-  const std::array<std::int64_t, 3> parts{stored_id, header.producer_epoch, header.base_sequence};
-  return std::hash<std::string_view>()({reinterpret_cast<const char*>(parts.data()), sizeof parts});
-}
 
 void DestinationScan::extend_to(std::int64_t end) {
   end_ = end;
@@ -146,11 +100,10 @@ Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std
   // Joined batches of the source's other partitions have the same producer ID, and only their sequences differ. The
   // limit makes it unlikely that one of those is taken for a later batch of this partition.
   constexpr std::int64_t following_max = 1 << 22;
-  const auto span = *JoinedSpan::of(header_);
-  const bool covers = span.covers(place.sequence);
-  if (!covers && sequences_between(place.sequence, span.sequence) >= std::min(place.following, following_max))
-    co_return false;
-  const auto stored_id = co_await place.stored_id();
+  const auto offsets = *place.matcher.joined_offsets(header_, place.rest.from);
+  const bool covers = offsets.contains(place.rest.from);
+  if (offsets.from >= std::min(place.rest.to, place.rest.from + following_max)) co_return false;
+  const auto stored_id = co_await place.matcher.stored_id(joined_producer_id);
   if (!stored_id) {
     if (covers && has_first_record(stored, sent)) doubt_ = id_is_unknown;
     co_return false;
@@ -163,15 +116,16 @@ Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std
 // Returns how many of the first records the rest of the joined batch has. If none, the scan leaves that batch.
 std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const JoinedPlace& place) {
   const auto span = *JoinedSpan::of(header_);
+  const auto offsets = *place.matcher.joined_offsets(header_, place.rest.from);
   const auto wanted = hash_records(sent);
   const auto is_next = [&](std::size_t index) {
     return !records_.empty() && index < wanted.size() && is_same_record(records_.front(), header_, wanted[index]);
   };
   std::size_t count = 0;
-  if (span.covers(place.sequence)) {
+  if (offsets.contains(place.rest.from)) {
     // The header tells how many offsets the joined batch has skipped, but not where, and the source may have removed
     // records since. So the wanted record is at `latest`, or up to `span.gaps` offsets before it.
-    const auto latest = header_.base_offset + sequences_between(span.sequence, place.sequence);
+    const auto latest = header_.base_offset + place.rest.from - offsets.from;
     while (!records_.empty() && records_.front().offset < latest &&
            (records_.front().offset < latest - span.gaps || !is_next(0)))
       records_.pop_front();

@@ -2,9 +2,7 @@
 #include <deque>
 #include <unordered_set>
 
-#include "proxy/copy/reading/read.hpp"
-#include "proxy/merge/model/hashed_records.hpp"
-#include "proxy/merge/model/labels.hpp"
+#include "proxy/merge/matching/matcher.hpp"
 
 namespace proxy {
 
@@ -15,26 +13,10 @@ enum class Evidence {
   content_without_time,  // the same if the destination replaces timestamps
 };
 
-struct Likeness {
-  std::int32_t records = 0;  // how many of the sent batch's first records the stored one is
-  bool is_possible = false;  // it may hold these records or the next ones, but that cannot be proved
-};
-
-// Compares a batch in the destination's log with one that a merge sends. `stored_id` is what the proxy makes of the
-// latter's producer ID, if that is known. The destination may have recompressed the batch, or stamped it, and its
-// records may have an origin header.
-Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
-                         std::optional<std::int64_t> stored_id);
-
-// Stands for a stored batch's ID, epoch and sequence.
-std::uint64_t batch_key(const codec::RecordBatchHeader& header, std::int64_t stored_id);
-
 // Where a batch is in its source, for the case that its records were sent in joined batches.
 struct JoinedPlace {
-  std::int32_t sequence;   // see sequence_of_offset()
-  std::int64_t following;  // how many offsets from there on may have been sent
-  // What the proxy makes of the source's ID for joined batches, if that is known.
-  std::function<Async<std::optional<std::int64_t>>()> stored_id;
+  Matcher& matcher;
+  OffsetRange rest;  // from its first record to the last one that may have been sent
 };
 
 // Looks for a merge's batches, in their order, between those of the partition's other writers.

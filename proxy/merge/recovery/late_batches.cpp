@@ -9,7 +9,7 @@ namespace proxy {
 Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool is_shifted, OffsetRange offsets) {
   const auto memory = co_await route.clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
   OutgoingBatches batches(route, is_shifted);
-  std::map<std::int64_t, std::optional<std::int64_t>> stored_ids;
+  Matcher matcher(route, logs.destination.leader);
   SourceBatches first{{offsets.from, offsets.from}};
   std::size_t size = 0, length = 0;
   constexpr std::size_t size_max = 1 << 20, length_max = 2000;
@@ -26,12 +26,8 @@ Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool i
       ++length;
       first.range.to = write->to;
       const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
-      const std::int64_t id = header.producer_id;
-      if (!stored_ids.contains(id)) {
-        const auto stored_id = co_await route.stored_id(logs.destination.leader, id);
-        stored_ids[id] = stored_id;
-      }
-      if (const auto stored_id = stored_ids.at(id)) first.offsets[batch_key(header, *stored_id)] = write->from;
+      const auto stored_id = co_await matcher.stored_id(header.producer_id);
+      if (stored_id) first.offsets[batch_key(header, *stored_id)] = write->from;
     }
     offsets.from = slice.to;
   }
@@ -39,18 +35,13 @@ Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool i
 }
 
 // The watched offsets that a stored batch has records of. The two copies can have different forms.
-Async<std::optional<OffsetRange>> LateBatches::origin_of(codec::RecordBatchHeader stored) {
+Async<std::optional<OffsetRange>> LateBatches::origin_of(Matcher& matcher, codec::RecordBatchHeader stored) {
   if (const auto kept = batches_.offsets.find(batch_key(stored, stored.producer_id)); kept != batches_.offsets.end())
     co_return OffsetRange{kept->second, kept->second + stored.last_offset_delta + 1};
-  const auto span = JoinedSpan::of(stored);
-  if (!span) co_return std::nullopt;
-  const auto first = batches_.range.from;
-  const auto from = first + sequences_between(sequence_of_offset(route_.from, first), span->sequence);
-  if (!batches_.range.contains(from)) co_return std::nullopt;
-  const auto leader = co_await route_.clusters.destination.leader(route_.to, kafka::Freshness::cached);
-  const bool is_own = co_await route_.is_stored_as(leader, joined_producer_id, stored.producer_id);
-  if (!is_own) co_return std::nullopt;
-  co_return OffsetRange{from, from + span->length};
+  const auto offsets = matcher.joined_offsets(stored, batches_.range.from);
+  if (!offsets || !batches_.range.contains(offsets->from)) co_return std::nullopt;
+  const auto own_id = co_await matcher.stored_id(joined_producer_id);
+  co_return own_id == stored.producer_id.value() ? offsets : std::nullopt;
 }
 
 // False: some of them were seen before.
@@ -76,11 +67,13 @@ Async<bool> LateBatches::look() {
       if (error.is_retriable()) throw;
       batches_ = {};
     }
+    const auto leader = co_await clusters.destination.leader(route_.to, kafka::Freshness::cached);
+    Matcher matcher(route_, leader);
     for (auto batch = codec::take_batch(fetched.records); !batch.empty(); batch = codec::take_batch(fetched.records)) {
       if (codec::load<codec::RecordsEntryHead>(batch).magic != 2) continue;
       const auto header = codec::load<codec::RecordBatchHeader>(batch);
       if (header.last_offset() < offset_) continue;
-      const auto origin = co_await origin_of(header);
+      const auto origin = co_await origin_of(matcher, header);
       offset_ = header.last_offset() + 1;
       size_ += batch.size();
       if (!origin || see(*origin)) continue;

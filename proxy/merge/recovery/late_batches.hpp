@@ -3,6 +3,7 @@
 #include <unordered_map>
 
 #include "proxy/copy/reading/read.hpp"
+#include "proxy/merge/matching/matcher.hpp"
 #include "proxy/merge/model/context.hpp"
 
 namespace proxy {
@@ -34,7 +35,7 @@ class LateBatches {
   const Watch& watch() const { return watch_; }
 
  private:
-  Async<std::optional<OffsetRange>> origin_of(codec::RecordBatchHeader stored);
+  Async<std::optional<OffsetRange>> origin_of(Matcher& matcher, codec::RecordBatchHeader stored);
   bool see(OffsetRange offsets);
 
   const MergeRoute& route_;

@@ -73,16 +73,7 @@ Async<LogSlice> Recognition::read_source(std::int64_t offset) {
   const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, DestinationScan::usual_fetch_size};
   auto slice = co_await read_slice(logs_.source, request);
   if (slice.to == slice.from) throw RetriableError("the source's log became shorter while it was read");
-  stored_ids_.clear();
   co_return slice;
-}
-
-Async<std::optional<std::int64_t>> Recognition::stored_id_of(std::int64_t id) {
-  if (evidence_ == Evidence::ids && !stored_ids_.contains(id)) {
-    const auto stored_id = co_await route_.stored_id(logs_.destination.leader, id);
-    stored_ids_[id] = stored_id;
-  }
-  co_return stored_ids_[id];
 }
 
 // Goes on up to the first record that is not there. Returns whether it has found any.
@@ -94,15 +85,16 @@ Async<bool> Recognition::match(const Found& found) {
   while (rest_.from < rest_.to) {
     const auto slice = co_await read_source(rest_.from);
     auto plan = batches_.plan_whole(slice);
+    Matcher matcher(route_, logs_.destination.leader);
     auto next = slice.to;
     for (;;) {
       const auto write = co_await batches_.next(plan);
       if (!write) break;
       if (write->from >= rest_.to) co_return has_found;
       const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
-      const auto stored_id = co_await stored_id_of(header.producer_id);
-      const JoinedPlace place{sequence_of_offset(route_.from, write->from), rest_.to - write->from,
-                              [this] { return stored_id_of(joined_producer_id); }};
+      std::optional<std::int64_t> stored_id;
+      if (evidence_ == Evidence::ids) stored_id = co_await matcher.stored_id(header.producer_id);
+      const JoinedPlace place{matcher, {write->from, rest_.to}};
       const auto count = co_await scan_.find(write->batch, stored_id, &place);
       if (count == 0) co_return has_found;
       has_found = true;

@@ -39,7 +39,6 @@ class Recognition {
   Async<bool> match(const Found& found);
   Async<Result> look_ahead(std::int64_t end, bool is_shifted);
   Async<LogSlice> read_source(std::int64_t offset);
-  Async<std::optional<std::int64_t>> stored_id_of(std::int64_t id);
 
   const MergeRoute& route_;
   LogPair logs_;
@@ -48,7 +47,6 @@ class Recognition {
   OffsetRange rest_;
   std::int64_t destination_end_;
   DestinationScan scan_;
-  std::map<std::int64_t, std::optional<std::int64_t>> stored_ids_;  // of the slice at hand
 };
 
 }  // namespace proxy

@@ -3,6 +3,7 @@
 #include "codec/frame.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/own_id.hpp"
+#include "proxy/merge/matching/matcher.hpp"
 #include "proxy/merge/model/hashed_records.hpp"
 #include "proxy/merge/sending/outgoing_batches.hpp"
 
@@ -12,14 +13,6 @@ namespace {
 using StoredHeader = codec::RecordBatchHeader;
 
 constexpr std::int32_t sample_size = 128 << 10;
-
-std::vector<std::span<const std::byte>> batches_with_records(std::span<std::byte> records) {
-  std::vector<std::span<const std::byte>> batches;
-  for (auto batch = codec::take_batch(records); !batch.empty(); batch = codec::take_batch(records))
-    if (codec::load<codec::RecordsEntryHead>(batch).magic == 2 && !codec::load<StoredHeader>(batch).is_control())
-      batches.emplace_back(batch);
-  return batches;
-}
 
 bool is_mapped(std::span<const std::byte> batch) {
   return codec::load<StoredHeader>(batch).producer_id < mapping::no_producer_id.value;
@@ -74,15 +67,11 @@ using RecordKey = std::pair<std::int64_t, std::uint64_t>;
 Async<bool> is_copy_of(const MergeRoute& route, kafka::Leader leader, StoredHeader stored, StoredHeader original,
                        std::int64_t offset, Labelling labelling) {
   if (OwnId::is_one(stored.producer_id) || OwnId::is_one(original.producer_id)) co_return true;
-  auto label = label_of(original, original.base_offset, route.from, labelling.is_shifted);
-  if (const auto span = JoinedSpan::of(stored); span && span->covers(sequence_of_offset(route.from, offset)))
-    label.producer_id = joined_producer_id;
-  else if (stored.producer_epoch != label.epoch ||
-           sequences_between(label.sequence, stored.base_sequence) > original.last_offset_delta)
-    co_return false;
+  const auto id = Matcher(route, leader).sent_id(stored, original, offset, labelling.is_shifted);
+  if (!id) co_return false;
   if (labelling.has_any_salt)
-    co_return mapping::layout::producer_of({label.producer_id}) == mapping::layout::producer_of({stored.producer_id});
-  co_return co_await route.is_stored_as(leader, label.producer_id, stored.producer_id);
+    co_return mapping::layout::producer_of({*id}) == mapping::layout::producer_of({stored.producer_id});
+  co_return co_await route.is_stored_as(leader, *id, stored.producer_id);
 }
 
 using SampledRecords = std::map<RecordKey, std::vector<StoredHeader>>;

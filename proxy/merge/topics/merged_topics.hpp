@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/copy/model/selection.hpp"
 #include "proxy/merge/model/context.hpp"
-#include "proxy/merge/topics/history.hpp"
+#include "proxy/merge/topics/destination_admin.hpp"
 #include "proxy/merge/topics/renaming.hpp"
 
 namespace proxy {
@@ -32,7 +32,7 @@ class MergedTopics {
   Async<> pass(std::set<std::string> busy = {});
   // Gives compacted destination topics their segment.ms, which is suspended while old records are copied (see History).
   // `--once` calls this when all is copied. In a running merge, pass() does it once the group has caught up.
-  Async<> end_histories();
+  Async<> end_histories() { return admin_.end_histories(); }
 
   const std::map<std::string, Topic>& topics() const { return topics_; }
   // Null until the partition's destination is ready.
@@ -47,42 +47,23 @@ class MergedTopics {
   const std::string& problem() const { return problem_; }  // of the last pass
 
  private:
-  struct Source : SelectedTopic {
-    kafka::TopicConfig config;
-  };
-
-  struct Destination {
-    std::string name;
-    mapping::TopicId id;  // zero while it is only validated
-    std::int32_t partitions;
-    std::optional<kafka::TopicConfig> config;  // nothing: it may not be described
-  };
-
   Async<> judge_merge();
   bool is_settled(const std::string& destination, const SelectedTopic& source) const;
-  Async<bool> is_left_out(const Source& source);
+  Async<bool> is_left_out(const SourceTopic& source);
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
-  Async<> prepare(const std::string& name, const std::vector<Source>& sources);
-  Async<Source> describe_source(SelectedTopic topic);
-  Async<kafka::TopicMetadata> create(std::string destination, std::vector<Source> sources);
-  Async<std::int32_t> grow(const Destination& destination, std::int32_t needed);
-  Async<> admit(const Source& source, const Destination& destination);
-  Async<bool> is_foreign_table(const Source& source, const Destination& destination);
-  Async<> keep_as_much(const Source& source, Destination& destination);
-  std::string write_obstacle(const Destination& destination) const;
-  Async<> follow_history(std::string destination, std::vector<Source> sources);
+  Async<> prepare(const std::string& name, const std::vector<SourceTopic>& sources);
+  Async<> admit(const SourceTopic& source, const DestinationTopic& destination);
+  Async<> follow_history(std::string destination, std::vector<SourceTopic> sources);
   void refuse(const std::string& topic, const std::string& reason);
-  void warn(const std::string& topic, const std::string& text);
-  void publish(std::vector<Finding>& standing, std::vector<Finding> found) const;
 
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
+  TopicFindings found_{clusters_.config.name, mode_};
+  DestinationAdmin admin_{clusters_, mode_, found_};
   std::optional<Selection> selection_;
   std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;
-  std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
-  std::vector<Finding> findings_;                              // of the merge as a whole
-  std::map<std::string, std::vector<Finding>> found_;          // in this pass, by topic
+  std::vector<Finding> findings_;  // of the merge as a whole
   std::string problem_;
   std::size_t idle_turn_ = 0;
   bool is_all_idle_ = false;  // in the last pass

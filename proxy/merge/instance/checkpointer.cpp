@@ -1,0 +1,71 @@
+#include "proxy/merge/instance/checkpointer.hpp"
+
+#include "proxy/copy/reading/checkpoint.hpp"
+#include "proxy/merge/model/groups.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+
+// Beside the copying, which must not wait for these. What fails is tried again in the next round.
+Async<> Checkpointer::run() {
+  for (;;) {
+    co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(5s));
+    if (!state_.batches) continue;
+    try {
+      co_await state_.clusters.positions.refresh();
+      if (const auto conflict = position_copy_.detect_other_merge()) state_.note_doubt(*conflict);
+      if (state_.clusters.context().lease()) co_await store_position();
+      co_await look_for_late_batches();
+    } catch (const std::runtime_error& error) {
+      log::debug("the position is not stored at the destination", {{"reason", error.what()}});
+    }
+  }
+}
+
+// Nothing is sent before the next owner would know where to look for it, or while there may be a next owner.
+Async<> Checkpointer::await_commits() {
+  for (const auto usual_until = state_.scheduler.now() + 2s;;) {
+    state_.require_permission_to_write();
+    if (!state_.is_announced && state_.writer.may_send()) {
+      co_await store_position();
+      // For a departure that was stored meanwhile: see stop_former_source().
+      co_await state_.clusters.positions.refresh();
+      state_.require_permission_to_write();
+      state_.is_announced = co_await is_open_at_group(state_.route, state_.current_details());
+    }
+    if (state_.is_announced && state_.writer.may_send()) co_return;
+    const bool is_late = state_.scheduler.now() > usual_until;
+    if (is_late) state_.progress.retrying("commits to the group at the source do not succeed");
+    const auto pause = is_late ? 500ms : 50ms;
+    co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(pause));
+  }
+}
+
+Async<> Checkpointer::finish() {
+  try {
+    co_await finishes_within(state_.scheduler, 2s, look_for_late_batches());
+    co_await finishes_within(state_.scheduler, 3s, store_position());
+  } catch (const std::runtime_error& error) {  // the group has the position, and the last copy is only older
+    log::debug("the last position is not stored at the destination", {{"reason", error.what()}});
+  }
+}
+
+// The list can change during a request.
+Async<> Checkpointer::look_for_late_batches() {
+  const auto watches = state_.late_batches;
+  for (const auto& watch : watches) {
+    const bool is_doubled = co_await watch->look();
+    if (is_doubled) state_.note_doubt("a request has arrived after its batches were sent again");
+    if (watch->is_over()) std::erase(state_.late_batches, watch);
+  }
+}
+
+Async<> Checkpointer::store_position() {
+  const auto checkpoint = state_.batches ? checkpoint_of(state_.status()) : std::nullopt;
+  if (!checkpoint) co_return;
+  const kafka::CommittedOffset commit{checkpoint->offset, metadata_of(*checkpoint), state_.epoch};
+  co_await position_copy_.store(commit, state_.findings.all(state_.progress.status()));
+}
+
+}  // namespace proxy

@@ -1,0 +1,27 @@
+#pragma once
+#include "proxy/merge/instance/partition_state.hpp"
+#include "proxy/merge/position/position_copy.hpp"
+
+namespace proxy {
+
+// Stores what a partition's next owner needs: the position at the destination, and the doubts that late requests raise.
+class Checkpointer {
+ public:
+  explicit Checkpointer(PartitionState& state) : state_(state), position_copy_(state.route) {}
+
+  // Every few seconds, until it is cancelled.
+  Async<> run();
+  // Returns once the partition may send.
+  Async<> await_commits();
+  // The last checkpoint. It gives up after a few seconds.
+  Async<> finish();
+
+ private:
+  Async<> look_for_late_batches();
+  Async<> store_position();
+
+  PartitionState& state_;
+  PositionCopy position_copy_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,156 @@
+#include "proxy/merge/instance/partition_recovery.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/base/finally.hpp"
+#include "proxy/merge/position/takeover.hpp"
+#include "proxy/merge/recovery/recognition.hpp"
+
+namespace proxy {
+
+using kafka::OffsetSpec;
+
+Async<Tail> PartitionRecovery::run(LogPair logs) {
+  const auto tail = co_await check_source(logs);
+  if (state_.writer.is_uncertain())
+    co_await recognize(logs, tail.source_stable_offset);
+  else
+    co_await state_.note_destination_end(logs.destination);
+  // With nothing to copy, no write and no early Fetch response would show that the partition has started.
+  if (state_.progress.status().state == PartitionStatus::State::starting)
+    state_.progress.advanced(state_.progress.status().position);
+  co_return tail;
+}
+
+// Nothing changes unless all requests succeed.
+Async<> PartitionRecovery::resume(LogPair logs, const Tail& tail) {
+  auto takeover = co_await take_over(state_.route, logs, first_listed_);
+  std::vector<std::shared_ptr<LateBatches>> late_batches;
+  const auto watches = std::exchange(takeover.details.watches, {});
+  for (const auto& watch : watches) {
+    const OffsetRange offsets{std::max(watch.position, tail.source_start), tail.source_stable_offset};
+    auto batches = co_await first_batches(state_.route, logs, takeover.details.is_shifted, offsets);
+    late_batches.push_back(std::make_shared<LateBatches>(state_.route, watch, std::move(batches)));
+  }
+  state_.late_batches = std::move(late_batches);
+  state_.details = std::move(takeover.details);
+  state_.batches.emplace(state_.route, state_.details.is_shifted);
+  state_.epoch = takeover.leader_epoch;
+  state_.progress.recovered(takeover.position, tail);
+  const auto complete_at = std::exchange(state_.details.complete_at, 0);
+  state_.progress.had_all_tombstones_at(complete_at > 0 ? complete_at : state_.scheduler.timestamp());
+  if (takeover.is_recreated)
+    state_.progress.warn(
+        "the group's commit is for another or a recreated topic, so the partition is copied from its start", 0);
+  if (const auto stored = state_.clusters.positions.find(state_.route.key()); stored && !takeover.is_recreated)
+    for (const auto& dated : stored->findings)
+      if (dated.until > 0) state_.findings.restore(dated);
+  for (auto& finding : takeover.findings) state_.findings.add(std::move(finding));
+  state_.note_recognized(takeover.recognized);
+  if (!takeover.doubt.empty()) state_.note_doubt(takeover.doubt);
+  state_.writer.set_uncertain(takeover.is_uncertain);
+  state_.details.is_joining = state_.details.is_joining && takeover.is_uncertain;
+}
+
+Async<Tail> PartitionRecovery::check_source(LogPair logs) {
+  const auto& source = logs.source;
+  auto starting = source.log.list_offset(source.leader, OffsetSpec::log_start);
+  Tail tail;
+  tail.source_stable_offset = co_await source.log.list_offset(source.leader, OffsetSpec::last_stable);
+  tail.source_start = co_await starting;
+  if (!state_.batches) {
+    co_await resume(logs, tail);
+    // Reads the last stable offset again, because the previous owner or `start` may have seen a higher one meanwhile.
+    // The search for that owner's batches ends at this offset, so with a stale one the rest would be sent twice.
+    tail.source_stable_offset = co_await source.log.list_offset(source.leader, OffsetSpec::last_stable);
+  }
+  const auto end = co_await source.log.list_offset(source.leader, OffsetSpec::high_watermark);
+  state_.progress.saw_source_end(end);
+
+  if (state_.epoch >= 0 && state_.epoch < source.leader.epoch) {
+    const auto kept = co_await source.log.epoch_end(source.leader, state_.epoch);
+    if (kept.offset >= 0 && kept.offset < state_.progress.status().position) {
+      state_.findings.add(source_truncation(state_.progress.status().position - kept.offset));
+      state_.progress.rewound(kept.offset);
+      state_.epoch = kept.epoch;
+      ++state_.details.serial;
+      state_.late_batches.clear();
+      for (auto& mark : state_.details.marks) mark.position = std::min(mark.position, kept.offset);
+    }
+  }
+  if (state_.progress.status().position > end) {
+    const auto log_end = co_await log_end_offset(source);
+    if (state_.progress.status().position > log_end)
+      throw beyond_log_end(state_.clusters.group, state_.progress.status().position, log_end);
+  }
+  co_await check_destination(logs.destination);
+  if (state_.epoch < 0 || state_.progress.status().position < tail.source_start) state_.epoch = source.leader.epoch;
+  if (state_.progress.status().position < tail.source_start) {
+    state_.findings.add_logged(source_deletion(state_.progress.status().position, tail.source_start));
+    state_.progress.source_deleted_up_to(tail.source_start);
+    state_.progress.advanced(tail.source_start);
+  }
+  co_return tail;
+}
+
+// After an unclean election the partition goes back to a mark that the log still has, and searches on from there.
+Async<> PartitionRecovery::check_destination(LogView destination) {
+  auto& marks = state_.details.marks;
+  const auto kept = co_await last_kept_mark(destination, marks);
+  if (kept == marks.size() - 1) co_return;
+  const auto end = co_await log_end_offset(destination);
+  const auto permissions = co_await state_.clusters.destination.topic_permissions(state_.route.to.topic);
+  const bool can_search = !permissions.lacks(kafka::Permission::read);
+  if (!kept || !can_search) state_.findings.add(unrepaired_truncation(state_.route));
+  ++state_.details.serial;
+  state_.late_batches.clear();
+  const auto position = state_.progress.status().position;
+  auto mark = can_search ? marks[kept.value_or(0)] : Mark{position, end};
+  if (!kept) mark = {mark.position, std::min(mark.offset, end)};
+  marks.resize(can_search ? kept.value_or(0) : 0);
+  marks.push_back(mark);
+  state_.details.offset = mark.offset;
+  if (!can_search) co_return;
+  rewound_from_ = rewound_from_.value_or(position);
+  state_.progress.rewound(mark.position);
+  if (precedes_move(state_.route, mark))
+    state_.note_doubt(
+        "the destination has lost records soon after a move, and the earlier ones have other producer IDs");
+  state_.writer.set_uncertain(true);
+}
+
+Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
+  Recognition recognition(state_.route, logs, *state_.batches, {state_.progress.status().position, source_end},
+                          {state_.details.offset, INT64_MAX}, Evidence::ids);
+  std::uint64_t records = 0;
+  const Finally count([&] { state_.note_recognized(records); });
+  const Recognition::Found found = [&](std::int32_t count_found, std::int32_t source_epoch, const Mark& mark) {
+    records += static_cast<std::uint64_t>(count_found);
+    state_.progress.advanced(mark.position);
+    state_.epoch = source_epoch;
+    state_.details.offset = mark.offset;
+    add_mark(state_.details.marks, mark);
+  };
+  auto result = co_await recognition.run(state_.details.is_shifted, state_.writer.last_duration(), found);
+  if (const auto position = state_.progress.status().position;
+      position < std::exchange(rewound_from_, std::nullopt).value_or(0))
+    state_.findings.add(
+        {&merge_found::destination_truncated,
+         Severity::warning,
+         {},
+         fmt::format("the destination's log was truncated. What it has lost is copied again from offset {}",
+                     position)});
+  if (!result.doubt.empty()) state_.note_doubt(result.doubt);
+  if (!result.unseen.empty()) {
+    if (state_.late_batches.size() == watches_max) state_.late_batches.erase(state_.late_batches.begin());
+    const Watch watch{state_.progress.status().position, result.end,
+                      state_.scheduler.timestamp() + LateBatches::duration.count()};
+    state_.late_batches.push_back(std::make_shared<LateBatches>(state_.route, watch, std::move(result.unseen)));
+    state_.is_announced = false;
+  }
+  state_.details.offset = result.end;
+  state_.details.is_joining = false;
+  state_.writer.set_uncertain(false);
+}
+
+}  // namespace proxy

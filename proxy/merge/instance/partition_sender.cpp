@@ -1,0 +1,179 @@
+#include "proxy/merge/instance/partition_sender.hpp"
+
+#include <fmt/format.h>
+
+#include "codec/frame.hpp"
+#include "proxy/copy/model/invariant.hpp"
+#include "proxy/merge/sending/refusals.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+using kafka::Code;
+using kafka::Freshness;
+
+Finding joining_would_help(const MergeClusters& clusters) {
+  return {&merge_found::small_batches,
+          Severity::warning,
+          {},
+          "it is behind, because each of its small batches takes a request at the destination",
+          fmt::format("Set {} to join, or linger.ms at the producers", clusters.setting("batches"))};
+}
+
+std::size_t count_joinable(std::span<const Write> run) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      run, [](const Write& write) { return can_be_joined(codec::load<codec::RecordBatchHeader>(write.batch)); }));
+}
+
+}  // namespace
+
+// Ends only by an exception.
+Async<> PartitionSender::run(LogPair logs, Tail tail) {
+  SourceReader reader(logs, state_.progress.status().position, tail, changed_,
+                      [this](const kafka::Fetched& response) { state_.progress.fetched(response); });
+  BatchQueue queue(*state_.batches);
+  JoinAdvice advice;
+  for (auto next_look = state_.scheduler.next_tick(30s);;) {
+    // An idle partition gets no error from a deposed leader that is cut off.
+    const auto source = co_await logs.source.log.leader(Freshness::cached);
+    const auto destination = co_await logs.destination.log.leader(Freshness::cached);
+    if (source != logs.source.leader || destination != logs.destination.leader)
+      throw RetriableError("a leader changed");
+    state_.require_permission_to_write();
+    if (state_.scheduler.now() >= next_look) {
+      co_await state_.note_destination_end(logs.destination);
+      next_look = state_.scheduler.next_tick(30s);
+    }
+    if (queue.is_idle()) take_slice(reader, queue, logs.source);
+    if (queue.is_idle())
+      co_await state_.scheduler.wait(changed_, state_.scheduler.next_tick(kafka::idle_fetch_interval));
+    else
+      co_await copy_run(reader, queue, advice, logs);
+    if (state_.progress.status().position >= state_.progress.status().source_stable) advice.note_caught_up();
+    if (advice.applies() != state_.findings.has_condition())
+      state_.findings.set_condition(advice.applies() ? std::optional(joining_would_help(state_.clusters))
+                                                     : std::nullopt);
+  }
+}
+
+void PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogView source) {
+  const auto slice = reader.next();
+  if (!slice) return;
+  const auto* remedy = "Compare the keys of both topics, and write tombstones for those that the source lacks";
+  if (has_compaction_gaps(*slice) && state_.progress.met_compaction_gap(remedy))
+    state_.findings.add_logged({&merge_found::records_deleted,
+                                Severity::warning,
+                                {},
+                                "the source may have removed tombstones before they were merged",
+                                remedy});
+  queue.add(*slice, slice->last_batch.empty()
+                        ? source.leader.epoch
+                        : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value());
+}
+
+Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, JoinAdvice& advice, LogPair logs) {
+  co_await checkpointer_.await_commits();
+  const auto limit = state_.writer.limit();
+  co_await queue.fill(limit);
+  if (queue.is_short_of(limit) && reader.has_slice()) {
+    take_slice(reader, queue, logs.source);
+    co_await queue.fill(limit);
+  }
+  const auto candidates = queue.next_run(limit);
+  if (candidates.empty()) {
+    const auto end = queue.finish();
+    state_.progress.advanced(end.position);
+    state_.epoch = end.source_epoch;
+    co_return;
+  }
+  const auto joinable = state_.clusters.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
+  const auto began_at = state_.scheduler.now();
+  const auto position = state_.progress.status().position;
+  // Before Kafka 4.1, a Produce request would reach a recreated topic.
+  if (state_.writer.has_paused()) co_await state_.note_destination_end(logs.destination);
+  const auto length = co_await state_.writer.prepare(candidates, logs.destination.leader);
+  co_await send(candidates.first(length), logs.destination);
+  const auto& status = state_.progress.status();
+  advice.note_run({candidates.size(), joinable, status.position - position, state_.scheduler.now() - began_at},
+                  status.source_stable - status.position, state_.scheduler.now());
+  queue.remove(length);
+  reader.fetch_at_least(state_.writer.pace().fetch_size());
+}
+
+// Retries with the batch at hand, because a listener refuses a producer's first batch until it has stored its salt.
+// After a second it gives up the fetched records, whose memory other partitions need.
+Async<> PartitionSender::send(std::span<const Write> run, LogView destination) {
+  const auto position = state_.progress.status().position;
+  ensure(run.front().from >= position, "no record from before the position is sent");
+  ensure(newest_mark(state_.details.marks).position <= position, "no mark is ahead of the position");
+  state_.progress.sending(run.front());
+  const auto& last = run.back();
+  for (Scheduler::Duration backoff = 10ms;; backoff *= 2) {
+    try {
+      const auto stored = co_await state_.writer.write(run, destination, state_.details.offset);
+      note_stored(run, stored);
+      co_return;
+    } catch (const kafka::Error& error) {
+      if (state_.writer.is_uncertain()) throw RetriableError(error.what());
+      if (run.size() == 1 && is_too_large(error) &&
+          codec::load<codec::RecordBatchHeader>(last.batch).record_count > 1) {
+        state_.batches->split_below(last.batch.size());
+        state_.progress.warn(
+            "batches are split, because the destination topic's max.message.bytes is lower than the source's",
+            last.to - last.from);
+        throw RetriableError(error.what());
+      }
+      if (!error.is_retriable() || error.code() == Code::corrupt_message) {
+        // The records before a refused one still have to arrive, and the message has to name its batch.
+        if (is_about_records(error) && state_.batches->isolate(last)) throw RetriableError(error.what());
+        throw BlockedError(fmt::format("the batch at offset {}: {}{}{}", last.from, error.what(), remedy_for(error),
+                                       is_too_large(error) && !state_.clusters.config.origin_header.empty()
+                                           ? ", which needs room for the origin header"
+                                           : ""));
+      }
+      if (error.code() != Code::not_enough_replicas) throw;
+      if (state_.progress.failing_for() > 1s) {
+        state_.batches->isolate_first(last);
+        throw;
+      }
+      state_.progress.retrying(error.what());
+    }
+    co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(backoff));
+  }
+}
+
+// Throws unless the whole run is stored. The partition then goes on behind the part that is.
+void PartitionSender::note_stored(std::span<const Write> run, const RunWriter::Stored& stored) {
+  if ((stored.length > 0 ? stored.mark.offset : stored.end) <= newest_mark(state_.details.marks).offset) {
+    state_.note_doubt("the destination's topic was recreated or truncated during a write");
+    throw RetriableError("the destination's log has become shorter");
+  }
+  for (const auto& write : run.first(stored.length)) {
+    state_.progress.written(write);
+    state_.epoch = write.source_epoch;
+  }
+  if (stored.length > 0) add_mark(state_.details.marks, stored.mark);
+  state_.details.offset = stored.end;
+  if (!state_.writer.read_refusal().empty())
+    state_.findings.add(
+        {&merge_found::runs_unchecked,
+         Severity::warning,
+         {},
+         "batches with acks=0 cannot be read back, so one that is lost or reordered on the way can go unnoticed",
+         fmt::format("Set {} to off, or remove the cause: {}", state_.clusters.setting("pipelining"),
+                     state_.writer.read_refusal())});
+  if (stored.length == run.size()) return;
+  state_.clusters.may_pipeline = false;
+  state_.findings.add(
+      {&merge_found::run_damaged,
+       Severity::warning,
+       {},
+       "a request with acks=0 was lost or reordered on its way to the broker. The batches from there on are "
+       "sent again, and this instance sends no more such requests",
+       fmt::format("Set {} to off while a gateway does that", state_.clusters.setting("pipelining"))});
+  state_.note_doubt("a run of batches did not arrive as it was sent");
+  throw RetriableError("a run was damaged");
+}
+
+}  // namespace proxy

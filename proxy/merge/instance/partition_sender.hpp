@@ -1,0 +1,27 @@
+#pragma once
+#include "proxy/copy/reading/source_reader.hpp"
+#include "proxy/merge/instance/checkpointer.hpp"
+#include "proxy/merge/sending/batch_queue.hpp"
+#include "proxy/merge/sending/join_advice.hpp"
+
+namespace proxy {
+
+// Fetches a partition's batches from its position on, and writes them in runs.
+class PartitionSender {
+ public:
+  PartitionSender(PartitionState& state, Checkpointer& checkpointer) : state_(state), checkpointer_(checkpointer) {}
+
+  Async<> run(LogPair logs, Tail tail);
+
+ private:
+  void take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
+  Async<> copy_run(SourceReader& reader, BatchQueue& queue, JoinAdvice& advice, LogPair logs);
+  Async<> send(std::span<const Write> run, LogView destination);
+  void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
+
+  PartitionState& state_;
+  Checkpointer& checkpointer_;
+  Signal changed_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,76 @@
+#include "proxy/merge/instance/partition_state.hpp"
+
+#include "proxy/merge/position/position.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+
+PartitionState::PartitionState(MergeClusters& its_clusters, const TopicPartition& partition,
+                               const std::shared_ptr<const MergeSettings>& settings)
+    : clusters(its_clusters),
+      scheduler(clusters.scheduler),
+      link{clusters.context(), partition, settings, nullptr, nullptr},
+      route{clusters, partition, clusters.destination_of(partition), *settings} {}
+
+PartitionStatus PartitionState::status() const {
+  auto status = progress.status();
+  status.copy = topic_pair_id(*link.settings);
+  status.leader_epoch = epoch;
+  status.recognized = recognized;
+  status.doubts = doubts;
+  if (progress.failing_for() == 0s)
+    status.waiting_for = writer.is_in_flight() ? Bottleneck::destination : Bottleneck::link;
+  if (!batches) return status;
+  status.returning = batches->returning();
+  auto committed = current_details();
+  // Rounded, so that the commit of an idle partition rarely changes.
+  const auto step = std::max<std::int64_t>(link.settings->delete_retention_ms / 16, 1);
+  if (link.settings->is_source_compacted)
+    committed.complete_at = progress.tombstones_complete_at().value_or(0) / step * step;
+  status.commit_details = text_of(committed);
+  return status;
+}
+
+CommitDetails PartitionState::current_details() const {
+  auto current = details;
+  current.is_clean = writer.is_clean();
+  // The last owner's form counts until its batches are found.
+  current.is_joining =
+      clusters.config.batches == config::Batches::join || (current.is_joining && writer.is_uncertain());
+  for (const auto& late : late_batches) current.watches.push_back(late->watch());
+  return current;
+}
+
+void PartitionState::require_permission_to_write() const {
+  if (!route.settings.write_block.empty()) throw BlockedError(route.settings.write_block);
+  if (!batches) return;
+  if (const auto departure = departure_of(route, details.serial)) throw source_has_moved(route, *departure);
+}
+
+void PartitionState::note_recognized(std::uint64_t records) {
+  recognized += records;
+  if (records > 0)
+    log::info(
+        "found records at the destination, which are not sent again",
+        {{"mirror", link.context.mirror}, {"partition", to_string(link.name)}, {"records", std::to_string(records)}});
+}
+
+void PartitionState::note_doubt(const std::string& reason) {
+  ++doubts;
+  ++details.doubts;
+  log::warn("records may be stored twice: " + reason, {{"mirror", link.context.mirror},
+                                                       {"partition", to_string(link.name)},
+                                                       {"from_offset", std::to_string(progress.status().position)}});
+}
+
+// Keeps other writers' records out of the next search. It also shows that the leader is in its epoch, as a run needs.
+Async<> PartitionState::note_destination_end(LogView destination) {
+  const auto began_at = scheduler.now();
+  const auto end = co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
+  writer.pace().note_round_trip(scheduler.now() - began_at);
+  if (end < newest_mark(details.marks).offset) throw RetriableError("the destination's log has become shorter");
+  details.offset = end;
+}
+
+}  // namespace proxy

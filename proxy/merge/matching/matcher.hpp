@@ -1,0 +1,54 @@
+#pragma once
+#include "proxy/copy/reading/read.hpp"
+#include "proxy/merge/model/context.hpp"
+#include "proxy/merge/model/hashed_records.hpp"
+#include "proxy/merge/model/labels.hpp"
+
+// Whether a stored batch is a copy of the source's. The search after a failure, the watch for late requests and the
+// check of a first start all decide that here. `verify` does not, so that it can find their mistakes.
+namespace proxy {
+
+struct Likeness {
+  std::int32_t records = 0;  // how many of the sent batch's first records the stored one is
+  bool is_possible = false;  // it may hold these records or the next ones, but that cannot be proved
+};
+
+// Compares a batch in the destination's log with one that a merge sends. `stored_id` is what the proxy makes of the
+// latter's producer ID, if that is known. The destination may have recompressed the batch, or stamped it, and its
+// records may have an origin header.
+Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
+                         std::optional<std::int64_t> stored_id);
+
+// Stands for a stored batch's ID, epoch and sequence.
+std::uint64_t batch_key(const codec::RecordBatchHeader& header, std::int64_t stored_id);
+
+// Compares the content, and the timestamp unless the destination has replaced that.
+bool is_same_record(const HashedRecord& stored, const codec::RecordBatchHeader& stored_header,
+                    const HashedRecord& sent);
+
+// The batches of a Fetch response that have records in the present format.
+std::vector<std::span<const std::byte>> batches_with_records(std::span<std::byte> records);
+
+// Reads the labels of stored batches for one partition. It caches IDs, so it must not outlive one stretch of a log.
+class Matcher {
+ public:
+  Matcher(const MergeRoute& route, kafka::Leader leader) : route_(route), leader_(leader) {}
+
+  // See MergeRoute::stored_id().
+  Async<std::optional<std::int64_t>> stored_id(std::int64_t id);
+
+  // The source's offsets that a joined batch stands for, if it is this partition's. Sequences wrap, so these are the
+  // first ones that contain or follow `near`. Nothing: it is not joined.
+  std::optional<OffsetRange> joined_offsets(const codec::RecordBatchHeader& stored, std::int64_t near) const;
+
+  // The producer ID with which `stored` was sent, if its epoch and sequence make it a copy of the record at `offset`.
+  std::optional<std::int64_t> sent_id(const codec::RecordBatchHeader& stored, const codec::RecordBatchHeader& original,
+                                      std::int64_t offset, bool is_shifted) const;
+
+ private:
+  const MergeRoute& route_;
+  kafka::Leader leader_;
+  std::map<std::int64_t, std::optional<std::int64_t>> stored_ids_;
+};
+
+}  // namespace proxy

@@ -1,0 +1,83 @@
+#include "proxy/merge/topics/admission.hpp"
+
+#include <fmt/format.h>
+
+#include "config/patterns.hpp"
+#include "proxy/copy/topics/topic_config.hpp"
+#include "proxy/merge/position/position.hpp"
+#include "proxy/merge/recovery/traces.hpp"
+#include "proxy/merge/topics/destination_topic.hpp"
+
+namespace proxy {
+
+// A source without DescribeConfigs gets an empty configuration, so its topics count as not compacted. That is safe: if
+// such a log does end with a compaction gap, the partition waits there and loses no record.
+Async<SourceTopic> describe_source(MergeClusters& clusters, SelectedTopic topic) {
+  if (topic.partitions == 0) throw RetriableError("the source does not list the partitions of " + topic.name);
+  SourceTopic source{topic, {}};
+  try {
+    source.config = co_await clusters.source.describe_config(topic.name);
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unsupported_api) throw;
+  }
+  // A mirror's copy has its source's retention only in its record.
+  if (const auto record = clusters.source_moves.record_of(topic.name, topic.id); is_a_copy(record))
+    for (const auto& [key, value] : record->real_configs()) source.config.values[key] = value;
+  co_return source;
+}
+
+void require_valid_destination(const MergeClusters& clusters, const std::string& name, bool is_selected) {
+  if (clusters.renaming && (name.starts_with("__") || name == clusters.config.state_topic))
+    throw BlockedError(fmt::format("the name {} is reserved for internal topics. Change {}, or add the topic to {}",
+                                   name, clusters.setting("into"), clusters.setting("exclude")));
+  const bool is_same_cluster = clusters.source.metadata().cluster_id == clusters.destination.metadata().cluster_id;
+  if (is_same_cluster && is_selected && !clusters.renaming)
+    throw BlockedError(
+        fmt::format("topic {} would be copied into itself, because the source and the destination are one "
+                    "cluster. Check the addresses, or name a topic with {} that is not selected",
+                    name, clusters.setting("into")));
+  if (clusters.config.start.timestamp > clusters.scheduler.timestamp())
+    throw BlockedError(clusters.setting("start") + " is in the future: correct it, or wait until then");
+}
+
+// Why nothing may be written to the topic. Empty: it may.
+std::string write_obstacle(const MergeClusters& clusters, const DestinationTopic& destination) {
+  if (const auto record = clusters.destination_moves.record_of(destination.name, destination.id); is_a_copy(record))
+    return fmt::format(
+        "topic {} at the destination is a mirror's copy of cluster {}, which a merge's records would damage. Merge "
+        "into that cluster, or promote the copy",
+        destination.name, record->source_cluster_id);
+  if (destination.config && is_fenced(*destination.config))
+    return fmt::format(
+        "topic {} at the destination is fenced, because it moves to another cluster. Give the merge that cluster's "
+        "address once the topic is promoted",
+        destination.name);
+  return "";
+}
+
+// Whether the destination is a compacted topic with records that no merge has written, whose values this merge would
+// overwrite. A pattern easily selects such a topic by accident: every cluster has its own _schemas, for example. A
+// topic that `topics` or `into` names literally is exempt.
+Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination) {
+  const auto& config = clusters.config;
+  const auto is_its_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == source.name; };
+  const auto& settings = destination.config.value_or(source.config);
+  if ((!config.into.empty() && !clusters.renaming) || std::ranges::any_of(config.topics, is_its_name) ||
+      !is_compacted(settings) || (destination.config && is_created_by_merge(settings)) ||
+      !clusters.positions.sources_of(destination.name, destination.id).empty())
+    co_return false;
+  const MergeSettings ids{{source.id, destination.id}};
+  const MergeRoute first{clusters, {source.name, 0}, {destination.name, 0}, ids};
+  const auto choice = co_await find_position(first);
+  if (choice.position) co_return false;
+  std::vector<Async<Contents>> pending;
+  for (TopicPartition partition{destination.name}; partition.partition < destination.partitions; ++partition.partition)
+    pending.push_back(contents_of(clusters.destination, partition));
+  const auto contents = co_await gather(std::move(pending));
+  // Clients of a listener write with mapped producer IDs too. So such IDs are taken for a merge's only if the positions
+  // topic, which would have shown that merge, cannot be used.
+  const auto most = std::ranges::max(contents);
+  co_return most == Contents::foreign || (most == Contents::mapped && clusters.positions.refusal().empty());
+}
+
+}  // namespace proxy

@@ -1,0 +1,118 @@
+#include "proxy/merge/topics/destination_admin.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "proxy/copy/topics/topic_admin.hpp"
+#include "proxy/merge/topics/destination_topic.hpp"
+
+namespace proxy {
+
+using namespace std::chrono_literals;
+using kafka::AdminMode;
+
+// Brokers list no topic that may not be described, so the topic may exist, and another merge may create it meanwhile.
+Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, std::vector<SourceTopic> sources) {
+  const auto& model = *std::ranges::max_element(sources, {}, &SourceTopic::partitions);
+  for (const auto& source : sources)
+    if (!keeps_as_much(model.config, source.config) || !keeps_as_much(source.config, model.config))
+      throw BlockedError(fmt::format(
+          "topics {} and {} differ in cleanup.policy or retention, so create {} with the settings that it should have",
+          model.name, source.name, destination));
+  auto& client = clusters_.destination;
+  auto shape = co_await clusters_.source.topic(model.name, kafka::Freshness::cached);
+  shape.leaders.resize(static_cast<std::size_t>(clusters_.config.partitions.value_or(shape.partitions())));
+  const auto replicas = clusters_.config.replication_factor.value_or(replication_factor_of(shape));
+  auto settings = own_settings(model.config, std::min<std::int64_t>(replicas, std::ssize(client.metadata().brokers)));
+  if (is_compacted(model.config)) {
+    const auto permissions = co_await client.topic_permissions(destination);
+    if (!permissions.lacks(kafka::Permission::alter_configs)) settings.merge(history_settings());
+  }
+  const ConfigPolicy policy{Retention::source};
+  const auto adjustments =
+      co_await create_copy(clusters_.config, client, destination, shape, model.config, policy, mode_, settings);
+  for (const auto& line : describe_adjustments(adjustments))
+    found_.add_difference(model.name, fmt::format("topic {}: {}", destination, line));
+  shape.id = {};
+  if (mode_ == AdminMode::validate_only) co_return shape;
+  auto pending = client.retry([&](kafka::Freshness freshness) { return client.topic(destination, freshness); });
+  const auto created = co_await pending;
+  log::info("created a topic at the destination", {{"mirror", clusters_.config.name},
+                                                   {"topic", destination},
+                                                   {"partitions", std::to_string(created.partitions())}});
+  co_return created;
+}
+
+// Returns how many partitions the topic has now.
+Async<std::int32_t> DestinationAdmin::grow(const DestinationTopic& destination, std::int32_t needed) {
+  if (!destination.config || !is_created_by_merge(*destination.config)) co_return destination.partitions;
+  const auto permissions = co_await clusters_.destination.topic_permissions(destination.name);
+  if (permissions.lacks(kafka::Permission::alter)) co_return destination.partitions;
+  if (mode_ == AdminMode::validate_only) co_return needed;
+  const kafka::SendGuard none;
+  const bool has_added = co_await clusters_.destination.create_partitions(destination.name, needed, none);
+  if (has_added)
+    log::info("added partitions at the destination",
+              {{"mirror", clusters_.config.name}, {"topic", destination.name}, {"partitions", std::to_string(needed)}});
+  co_return needed;
+}
+
+// A topic that a merge has created follows its sources' retention upwards.
+Async<> DestinationAdmin::keep_as_much(const SourceTopic& source, DestinationTopic& destination) {
+  if (mode_ != AdminMode::apply || !destination.config || !is_created_by_merge(*destination.config) ||
+      source.config.values.empty())
+    co_return;
+  const auto settings = settings_to_keep(*destination.config, source.config);
+  if (settings.empty()) co_return;
+  try {
+    co_await alter_topic(clusters_.destination, destination.name, settings);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    found_.add_difference(source.name, fmt::format("topic {} at the destination cannot get its source's retention: {}",
+                                                   destination.name, error.what()));
+    co_return;
+  }
+  std::vector<std::string> changes;
+  for (const auto& [key, value] : settings) {
+    destination.config->values[key] = value;
+    changes.push_back(fmt::format("{}={}", key, value));
+  }
+  log::warn(fmt::format("topic {} at the destination gets {}, so that it keeps what its source keeps. To manage it "
+                        "yourself, delete its setting {}, which marks it as a merge's",
+                        destination.name, fmt::join(changes, ", "), creator_key),
+            {{"mirror", clusters_.config.name}, {"source_topic", source.name}});
+}
+
+Async<> DestinationAdmin::begin_history(const SourceTopic& source, const DestinationTopic& destination) {
+  if (destination.config && mode_ == AdminMode::apply && !histories_.contains(destination.name)) {
+    const auto history = co_await History::begin(clusters_, source.name, source.config, *destination.config);
+    if (history) histories_[destination.name] = history;
+  }
+}
+
+Async<> DestinationAdmin::follow_history(std::string destination, History::Partitions partitions) {
+  const auto history = histories_.at(destination);
+  const bool has_caught_up = co_await history->has_caught_up(partitions);
+  if (!has_caught_up) co_return;
+  // Another merge may still be copying old records into the topic, in bursts if its source has a rate limit. So the
+  // topic gets its segment.ms only after 30 s without an old record.
+  const bool has_ended = co_await history->end(30s);
+  if (has_ended) histories_.erase(destination);
+}
+
+Async<> DestinationAdmin::end_histories() {
+  const auto histories = std::exchange(histories_, {});
+  if (histories.empty()) co_return;
+  // History::end() looks for old records between two readings of the destination's high watermarks, so it can take two
+  // calls. If old records still arrive then, they are another merge's, which will restore segment.ms itself.
+  for (int round = 0; round < 2; ++round) {
+    if (round > 0) co_await clusters_.scheduler.sleep(2s);
+    std::vector<Async<bool>> ending;
+    ending.reserve(histories.size());
+    for (const auto& entry : histories) ending.push_back(entry.second->end(0s));
+    const auto have_ended = co_await gather(std::move(ending));
+    if (std::ranges::count(have_ended, false) == 0) co_return;
+  }
+}
+
+}  // namespace proxy

@@ -1,0 +1,34 @@
+#pragma once
+#include "proxy/merge/topics/admission.hpp"
+#include "proxy/merge/topics/history.hpp"
+#include "proxy/merge/topics/topic_findings.hpp"
+
+namespace proxy {
+
+// Creates a merge's topics at the destination, and alters those that a merge has created.
+class DestinationAdmin {
+ public:
+  DestinationAdmin(MergeClusters& clusters, kafka::AdminMode mode, TopicFindings& found)
+      : clusters_(clusters), mode_(mode), found_(found) {}
+
+  Async<kafka::TopicMetadata> create(std::string destination, std::vector<SourceTopic> sources);
+  Async<std::int32_t> grow(const DestinationTopic& destination, std::int32_t needed);
+  Async<> keep_as_much(const SourceTopic& source, DestinationTopic& destination);
+
+  // These suspend and restore segment.ms; see History.
+  Async<> begin_history(const SourceTopic& source, const DestinationTopic& destination);
+  bool has_history(const std::string& destination) const { return histories_.contains(destination); }
+  Async<> follow_history(std::string destination, History::Partitions partitions);
+  Async<> end_histories();
+  void forget_histories(const std::function<bool(const std::string&)>& is_gone) {
+    std::erase_if(histories_, [&](const auto& entry) { return is_gone(entry.first); });
+  }
+
+ private:
+  MergeClusters& clusters_;
+  kafka::AdminMode mode_;
+  TopicFindings& found_;
+  std::map<std::string, std::shared_ptr<History>> histories_;  // by destination
+};
+
+}  // namespace proxy

@@ -1,0 +1,29 @@
+#pragma once
+#include "proxy/clusters/client/types.hpp"
+#include "proxy/merge/model/findings.hpp"
+
+namespace proxy {
+
+// Collects the findings of a pass over the topics, and logs each when it begins.
+class TopicFindings {
+ public:
+  // With `validate_only` nothing is logged.
+  TopicFindings(std::string merge, kafka::AdminMode mode) : merge_(std::move(merge)), mode_(mode) {}
+
+  // Its one subject is the topic.
+  void add(const Finding& finding) { found_[*finding.subjects.begin()].push_back(finding); }
+  void add_difference(const std::string& topic, const std::string& text) {
+    add({&merge_found::topics_differ, Severity::warning, {topic}, text});
+  }
+  std::vector<Finding> take(const std::string& topic);
+
+  // Replaces `standing`.
+  void publish(std::vector<Finding>& standing, std::vector<Finding> found) const;
+
+ private:
+  std::string merge_;
+  kafka::AdminMode mode_;
+  std::map<std::string, std::vector<Finding>> found_;
+};
+
+}  // namespace proxy
