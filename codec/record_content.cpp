@@ -42,9 +42,10 @@ class ContentFields {
 
 std::optional<RecordContent> RecordContent::parse(std::span<const std::byte> content) {
   ContentFields fields(content);
-  fields.sized();
-  fields.sized();
   RecordContent parts;
+  fields.sized();
+  parts.key = content.first(content.size() - fields.rest().size());
+  fields.sized();
   parts.key_and_value = content.first(content.size() - fields.rest().size());
   parts.header_count = fields.number();
   parts.headers = fields.rest();

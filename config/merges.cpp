@@ -27,10 +27,10 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
 }
 
 Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
-  const Section section(
-      reader, node, node.place,
-      {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region", "listener", "group",
-       "rate_max", "memory_max", "session_timeout", "replication_factor", "pipelining", "batches", "origin_header"});
+  const Section section(reader, node, node.place,
+                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region",
+                         "listener", "group", "rate_max", "memory_max", "session_timeout", "replication_factor",
+                         "pipelining", "batches", "origin_header", "source_id"});
   Merge merge;
   read_copy(reader, node, section, config, names, merge);
   merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
@@ -39,6 +39,7 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
   section.read("chained", merge.chained, parse_chained);
   section.read("batches", merge.batches, parse_batches);
   section.read("origin_header", merge.origin_header, parse_header_name);
+  section.read("source_id", merge.source_id, parse_source_id);
   const auto region = section.read("region", merge.region, parse_region);
   if (const Entry* listener = section.find("listener"))
     merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
@@ -121,6 +122,15 @@ Parsed<std::string> parse_header_name(std::string_view text) {
   if (text.starts_with('-') || text.find('=') != std::string_view::npos || text == "true" || text == "false" ||
       text == "on" || text == "off")
     return {{}, "must be the header's name alone, such as origin. Leave the setting out for no header"};
+  return {std::string(text), {}};
+}
+
+// It is stored between colons, commas and spaces.
+Parsed<std::string> parse_source_id(std::string_view text) {
+  static const boost::regex form(R"((?!--)[A-Za-z0-9._-]{1,64})");
+  if (text.empty()) return parse_not_empty(text);
+  if (!boost::regex_match(text.begin(), text.end(), form))
+    return {{}, "is not a source's id: use up to 64 letters, digits, dots, hyphens and underscores, such as eu-1"};
   return {std::string(text), {}};
 }
 

@@ -16,6 +16,7 @@ Parsed<std::string> parse_merged_topic(std::string_view text);
 Parsed<std::int32_t> parse_partition_count(std::string_view text);
 Parsed<Chained> parse_chained(std::string_view text);
 Parsed<Batches> parse_batches(std::string_view text);
+Parsed<std::string> parse_source_id(std::string_view text);
 Parsed<std::string> parse_header_name(std::string_view text);
 // earliest, latest, a day (its beginning in UTC), or a time of RFC 3339.
 Parsed<Start> parse_start(std::string_view text);

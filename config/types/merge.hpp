@@ -22,6 +22,7 @@ struct Merge final : Copy {
   std::string origin_header = {};            // the name of a header that records get; empty: none
   std::optional<std::uint32_t> region = {};  // as a source's
   std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
+  std::string source_id = {};  // replaces the source's cluster id in all that a merge stores; empty: nothing does
 
   const char* kind() const override { return "merge"; }
 };

@@ -284,8 +284,8 @@ groups:
         annotations:
           summary: "The merge {{ $labels.merge }} cannot do its work."
           description: >-
-            `problem` in /api/v1/status of {{ $labels.instance }} says why: an unreachable cluster, a missing
-            permission, a refused topic, or no topic that matches.
+            `problem` or `findings` in /api/v1/status of {{ $labels.instance }} says why: an unreachable cluster, a
+            missing permission, a refused topic, no topic that matches, a stall, or lost records.
       # Several instances can report one topic, so the topic alerts leave out `instance`.
       - alert: MirrorpidMergeTopicRefused
         expr: max by (job, merge, topic, reason) (mirrorpid_merge_topic_problem{state="refused"})

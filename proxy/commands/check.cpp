@@ -15,6 +15,7 @@
 #include "proxy/commands/switch.hpp"
 #include "proxy/commands/trial.hpp"
 #include "proxy/logins/login_tests.hpp"
+#include "proxy/merge/model/identity.hpp"
 #include "proxy/server/forwarding_checks.hpp"
 #include "proxy/server/server.hpp"
 
@@ -119,7 +120,7 @@ preflight::MergeReport connect_merge(const config::Config& config, const config:
     kafka::WireClient source(loop, merge.source, "source");
     const auto target = &cluster == &config.destination ? kafka::Target::brokers : kafka::Target::listener;
     kafka::WireClient destination(loop, cluster, "destination",
-                                  {.target = target, .listener_of = &source.metadata().cluster_id});
+                                  {.target = target, .listener_of = &source_id_of(merge, source.metadata())});
     return run_preflight(loop, merge, source, destination);
   } catch (const std::runtime_error& error) {
     preflight::MergeReport report;

@@ -1,6 +1,7 @@
 // `status` and `verify` for merges.
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <boost/json/serialize.hpp>
 
 #include "proxy/clusters/wire/transport.hpp"
@@ -9,6 +10,7 @@
 #include "proxy/commands/presentation.hpp"
 #include "proxy/merge/inspect/status.hpp"
 #include "proxy/merge/inspect/verify.hpp"
+#include "proxy/merge/model/identity.hpp"
 
 namespace proxy {
 namespace {
@@ -64,9 +66,28 @@ std::string difference_text(const inspect::Difference& one) {
   const auto place =
       one.from == one.to ? fmt::format("offset {}", one.from) : fmt::format("offsets {} to {}", one.from, one.to);
   if (one.kind == Kind::missing) return fmt::format("{}: {} missing", place, one.records);
+  if (one.kind == Kind::undecided)
+    return fmt::format("{}: {} more equal records, near offset {} of the destination", place, one.records,
+                       one.destination_offset);
   return fmt::format("{}: {} {}, from offset {} of the destination", place, one.records,
                      one.kind == Kind::doubled ? "stored again" : "stored before an earlier record",
                      one.destination_offset);
+}
+
+std::vector<std::string> not_judged(std::span<const inspect::PartitionVerdict> verdicts) {
+  std::vector<std::string> parts;
+  const auto add = [&](const char* what, const auto& count_of) {
+    std::uint64_t sum = 0;
+    for (const auto& verdict : verdicts) sum += static_cast<std::uint64_t>(count_of(verdict));
+    if (sum > 0) parts.push_back(fmt::format("{} {}", sum, what));
+  };
+  add("offsets that the source has deleted", [](const auto& one) { return one.from; });
+  add("records before the merge's start", [](const auto& one) { return one.counts.skipped; });
+  add("records that the source still has and the destination has deleted",
+      [](const auto& one) { return one.counts.expired; });
+  add("records whose keys the destination has compacted", [](const auto& one) { return one.counts.compacted; });
+  add("records that are left out as chained", [](const auto& one) { return one.left_out; });
+  return parts;
 }
 
 std::string verdict_text(const inspect::PartitionVerdict& verdict) {
@@ -79,17 +100,12 @@ std::string verdict_text(const inspect::PartitionVerdict& verdict) {
   add(counts.missing, "missing");
   add(counts.doubled, "doubled");
   add(counts.out_of_order, "out of order");
-  add(verdict.left_out, "left out as chained");
-  if (verdict.is_by_content) line += " (by content)";
+  add(counts.undecided, "possibly doubled");
+  add(verdict.lost, "lost");
+  if (counts.by_content > 0) line += fmt::format(" ({} by content)", counts.by_content);
   auto text = line + "\n";
   for (const auto& one : counts.examples) text += wrap_text("  ", difference_text(one));
-  const auto not_judged = [&](std::uint64_t count, const char* why) {
-    if (count > 0) text += wrap_text("  not judged: ", fmt::format("{} {}", count, why));
-  };
-  not_judged(static_cast<std::uint64_t>(verdict.from), "offsets that the source has deleted");
-  not_judged(counts.skipped, "records before the merge's start");
-  not_judged(counts.expired, "records that the destination's retention may have deleted");
-  not_judged(counts.compacted, "records that the destination may have compacted");
+  for (const auto& part : not_judged(std::span(&verdict, 1))) text += wrap_text("  not judged: ", part);
   for (const auto& remedy : verdict.remedies) text += wrap_text("  ", remedy);
   return text;
 }
@@ -112,7 +128,7 @@ boost::json::object verdict_json(const inspect::PartitionVerdict& verdict) {
           {"from", verdict.from},
           {"to", verdict.to},
           {"records", counts.records},
-          {"differences", counts.differences()},
+          {"differences", verdict.differences()},
           {"missing", counts.missing},
           {"doubled", counts.doubled},
           {"out_of_order", counts.out_of_order},
@@ -120,26 +136,38 @@ boost::json::object verdict_json(const inspect::PartitionVerdict& verdict) {
           {"expired", counts.expired},
           {"compacted", counts.compacted},
           {"left_out", verdict.left_out},
-          {"by_content", verdict.is_by_content},
+          {"by_content", counts.by_content > 0},
+          {"undecided", counts.undecided},
+          {"lost", verdict.lost},
+          {"reset_to", or_null(verdict.reset_to)},
           {"examples", std::move(examples)},
           {"remedies", boost::json::array(verdict.remedies.begin(), verdict.remedies.end())}};
 }
 
-MergeReport report_of(const std::vector<inspect::PartitionVerdict>& verdicts) {
+MergeReport report_of(const inspect::MergeVerification& result) {
   std::string text;
   boost::json::array partitions;
-  std::uint64_t differences = 0, records = 0, excused = 0;
-  for (const auto& verdict : verdicts) {
+  std::uint64_t differences = 0, records = 0, by_content = 0;
+  for (const auto& verdict : result.partitions) {
     text += verdict_text(verdict);
     partitions.push_back(verdict_json(verdict));
-    differences += verdict.counts.differences();
+    differences += verdict.differences();
     records += verdict.counts.records;
-    excused += verdict.counts.skipped + verdict.counts.expired + verdict.counts.compacted;
+    by_content += verdict.counts.by_content;
   }
+  if (!result.reset_command.empty())
+    text += fmt::format("To set all these positions at once:\n  {}\n", log::printable(result.reset_command));
+  auto open = not_judged(result.partitions);
+  if (by_content > 0) open.push_back(fmt::format("who has copied {} of the records", by_content));
+  if (!result.left_out.empty())
+    open.push_back(fmt::format("the topics that the merge leaves out ({})", list_of(result.left_out)));
   text += differences > 0 ? fmt::format("{} difference{}", differences, differences == 1 ? "" : "s")
                           : fmt::format("{} records once and in order", records);
-  text += excused > 0 ? fmt::format(", {} not judged\n", excused) : "\n";
-  return {text, {{"partitions", std::move(partitions)}}, inspect::is_ok(verdicts)};
+  text += open.empty() ? "\n" : fmt::format("; not judged: {}\n", fmt::join(open, ", "));
+  return {text,
+          {{"partitions", std::move(partitions)},
+           {"left_out_topics", boost::json::array(result.left_out.begin(), result.left_out.end())}},
+          inspect::is_ok(result.partitions)};
 }
 
 // A merge that cannot be inspected does not hide the others.
@@ -156,8 +184,9 @@ int report_on_merges(std::vector<MergeCommand> commands, const Inspect& inspect)
     try {
       EventLoop loop;
       kafka::WireClient source(loop, command.merge.source, "source"),
-          destination(loop, command.destination, "destination",
-                      {.target = kafka::Target::either, .listener_of = &source.metadata().cluster_id});
+          destination(
+              loop, command.destination, "destination",
+              {.target = kafka::Target::either, .listener_of = &source_id_of(command.merge, source.metadata())});
       const auto report = report_of(loop.run(inspect(command.merge, source, destination)));
       entry["ok"] = report.is_ok;
       entry.insert(report.json.begin(), report.json.end());

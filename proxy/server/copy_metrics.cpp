@@ -98,8 +98,8 @@ void add_progress(CopySeries& series, const MirrorStatus& status, Date now) {
   series.gauge(
       "problem",
       "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not begun: the lag "
-      "says nothing.",
-      !is_lag_known);
+      "says nothing. Also while a finding of a merge is a problem.",
+      !is_lag_known || status.has_problem_finding());
   for (std::size_t i = 1; i < std::size(bottleneck_names); ++i)
     series.gauge("limited", "1 for the limit that a copy with a backlog has hit.",
                  i == static_cast<std::size_t>(status.bottleneck), {{"limit", bottleneck_names[i]}});

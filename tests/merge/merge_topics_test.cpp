@@ -14,19 +14,18 @@ TEST_CASE("a topic that a merge has created never keeps less than its source") {
   CHECK(pair.findings().empty());
 }
 
-TEST_CASE("two clusters with one ID may not be merged into one topic") {
-  using proxy::preflight::MergeReach;
-  const auto findings_beside = [](const MergeReach& earlier) {
+TEST_CASE("check reports two merges of a file whose sources have one id") {
+  using proxy::Severity;
+  const auto findings_beside = [](const proxy::preflight::MergeReach& earlier, bool has_begun = false) {
     proxy::preflight::MergeReport report;
-    report.reach = {"us", "default-id", {"us:9092"}, {{"orders", "all"}}};
+    report.reach = {"us", "default-id", {"us:9092"}, has_begun};
     proxy::preflight::check_distinct_sources(earlier, report);
-    return report.findings.all().size();
+    return report.findings;
   };
-  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, {{"orders", "all"}}}) == 1);
-  CHECK(findings_beside({"eu", "another-id", {"eu:9092"}, {{"orders", "all"}}}) == 0);
-  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, {{"orders", "eu-orders"}}}) == 0);
-  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, {{"visits", "all"}}}) == 0);
-  CHECK(findings_beside({"again", "default-id", {"us:9092"}, {{"orders", "all"}}}) == 0);
+  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}}).has(Severity::problem));
+  CHECK(findings_beside({"eu", "default-id", {"eu:9092"}, true}, true).has(Severity::warning));
+  CHECK(findings_beside({"eu", "another-id", {"eu:9092"}}).all().empty());
+  CHECK(findings_beside({"again", "default-id", {"us:9092"}}).all().empty());
 }
 
 TEST_CASE("an operator's topic has a finding for as long as it keeps less than its source") {

@@ -50,7 +50,8 @@ struct Merging : Pair {
   std::vector<proxy::inspect::PartitionVerdict> verify_merge(
       std::size_t sought_max = proxy::inspect::sought_records_max) {
     Clients clients(*this, forth);
-    return clock.run(proxy::inspect::verify_merge(options(), clients.source, clients.destination, sought_max));
+    return clock.run(proxy::inspect::verify_merge(options(), clients.source, clients.destination, sought_max))
+        .partitions;
   }
 
   // Batches of one record, of an idempotent producer.

@@ -11,7 +11,7 @@
 namespace proxy::cli {
 namespace {
 
-constexpr std::array settings_of_merges{"--into", "--partitions", "--start", "--chained"};
+constexpr std::array settings_of_merges{"--into", "--partitions", "--start", "--chained", "--source-id"};
 
 void refuse_mirror_options(const Arguments& arguments) {
   for (const auto* name : {"--mirror", "--prefix", "--groups", "--acls", "--quotas"})
@@ -69,15 +69,17 @@ void read_merge_options(const Arguments& arguments, config::Merge& merge) {
   arguments.read("--into", merge.into, config::parse_merged_topic);
   arguments.read("--partitions", merge.partitions, config::parse_partition_count);
   arguments.read("--chained", merge.chained, config::parse_chained);
+  arguments.read("--source-id", merge.source_id, config::parse_source_id);
 }
 
 std::vector<Option> merge_selection_options() {
   return {{"--merge", "NAME", "Which merge of the file (default: all, if it has no mirrors)"},
-          {"--merged", "", "The topics are merged, not mirrored. Each of the next four options implies that"},
+          {"--merged", "", "The topics are merged, not mirrored. Each of the next five options implies that"},
           {"--into", "TOPIC", "As given to `merge`"},
           {"--partitions", "K", "As given to `merge`"},
           {"--start", "earliest|latest|TIME", "As given to `merge`"},
-          {"--chained", "auto|copy|skip", "As given to `merge`"}};
+          {"--chained", "auto|copy|skip", "As given to `merge`"},
+          {"--source-id", "ID", "As given to `merge`"}};
 }
 
 std::vector<MergeCommand> read_merges(const Arguments& arguments, const std::optional<config::Config>& file) {

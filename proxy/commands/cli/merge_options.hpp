@@ -4,7 +4,7 @@
 // The readers throw UsageError.
 namespace proxy::cli {
 
-// --into, --partitions and --chained.
+// --into, --partitions, --chained and --source-id.
 void read_merge_options(const Arguments& arguments, config::Merge& merge);
 
 // What makes `status` and `verify` take merges.

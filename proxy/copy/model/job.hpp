@@ -31,6 +31,8 @@ class Job {
   // Whether the destination's addresses must be those of Kafka brokers, of a listener of the proxy, or may be either.
   virtual kafka::Target target() const { return kafka::Target::brokers; }
 
+  // The `cluster_id` that such a listener must have. The reference follows the metadata.
+  virtual const std::string& source_id(const kafka::Metadata& source) const { return source.cluster_id; }
   // One attempt to reach both clusters, without changing them. After any error but FatalError, the runner may try
   // again.
   virtual Async<> connect(kafka::Client& source, kafka::Client& destination) = 0;

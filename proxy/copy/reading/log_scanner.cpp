@@ -50,6 +50,7 @@ void LogScanner::accept(std::span<const std::byte> batch) {
   if (header.base_offset >= fetched_.high_watermark || (!is_first_batch_ && header.base_offset < position_))
     throw UnreadableLog(log_, position_, "the offsets of its batches are out of order");
   is_first_batch_ = false;
+  has_gaps_ = has_gaps_ || header.base_offset > position_ || header.record_count <= header.last_offset_delta;
   batch_from_ = std::max<std::int64_t>(position_, header.base_offset);
   position_ = header.last_offset() + 1;
   if (batch_from_ >= to_) return;

@@ -51,6 +51,8 @@ class LogScanner {
   std::int64_t start() const { return start_; }
   // The size of the batches so far, including markers and aborted ones.
   std::int64_t bytes() const { return bytes_; }
+  // Whether compaction has removed any of the offsets so far.
+  bool has_gaps() const { return has_gaps_; }
   // Where padding was first seen. Padding is not returned as records.
   std::optional<std::int64_t> padding_offset() const { return padding_offset_; }
 
@@ -63,6 +65,7 @@ class LogScanner {
   ReadShare& share_;
   std::int64_t position_, to_, start_;
   std::int64_t bytes_ = 0;
+  bool has_gaps_ = false;
   int fetches_ = 0;
   std::optional<std::int64_t> padding_offset_;
 

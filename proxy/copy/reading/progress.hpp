@@ -25,6 +25,7 @@ class PartitionProgress {
   // A merge goes back, because one of its logs was truncated.
   void rewound(std::int64_t position);
 
+  void forget_position() { status_.position = -1; }
   // The source begins at `source_start`, after the position.
   void source_deleted_up_to(std::int64_t source_start);
   // The next deletion at the source removes padding and loses no records.

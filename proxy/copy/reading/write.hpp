@@ -20,6 +20,7 @@ struct Write {
   bool precedes_records = false;           // the next write is a batch, and is ready
   // Set by the writer on markers that it sends together with the preceding batches, with no round trip in between.
   bool is_pipelined = false;
+  std::uint32_t source_crc = 0;  // of a merge: of the source batch that has the last record
 };
 
 }  // namespace proxy

@@ -161,6 +161,10 @@ Async<bool> InternalTopic::read(Table& table, Freshness freshness) {
       const auto records = codec::read_batch(batch);
       if (!records) throw BlockedError(fmt::format("{} is corrupt after offset {}", partition_.topic, slice.from));
       for (const auto& record : *records) {
+        if (record.key && record.key->starts_with(ordered_prefix)) {
+          std::erase(table.ordered_keys, *record.key);
+          if (!record.value.empty()) table.ordered_keys.push_back(*record.key);
+        }
         if (record.value.empty())
           table.values.erase(record.key.value_or(""));
         else

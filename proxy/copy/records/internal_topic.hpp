@@ -14,11 +14,15 @@ class InternalTopic {
   // A batch ends with the record that reaches so many bytes of keys and values.
   static constexpr std::size_t batch_size = 256 << 10;
 
+  static constexpr char ordered_prefix = ':';
+
   // The latest value of each key, as far as the topic has been read. An empty value deletes its key.
   struct Table {
     std::map<std::string, std::string> values;
     mapping::TopicId topic_id;
     std::int64_t offset = 0;
+    // The keys that begin with `ordered_prefix`, in the order of the log, which all readers agree on.
+    std::vector<std::string> ordered_keys = {};
   };
 
   // `mirror` and `consequence` are for the warning.

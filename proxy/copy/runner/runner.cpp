@@ -28,7 +28,7 @@ class Runner::Run {
         pins_{ClusterPin::of(config_.source.bootstrap_servers), ClusterPin::of(runner.destination_.bootstrap_servers)},
         source_(loop_, config_.source, "source", {config_.memory_max, config_.rate_max}),
         destination_(loop_, runner.destination_, "destination",
-                     {.target = job_.target(), .listener_of = &source_.metadata().cluster_id}) {}
+                     {.target = job_.target(), .listener_of = &job_.source_id(source_.metadata())}) {}
 
   void run() {
     const log::Tag tag(config_.kind(), config_.name);

@@ -78,9 +78,12 @@ Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
 }
 
 MergeReach reach_of(const MergeClusters& clusters, const Selection& selection) {
-  MergeReach reach{clusters.config.name, clusters.source.metadata().cluster_id};
+  MergeReach reach{clusters.config.name, clusters.source_id};
   for (const auto& broker : clusters.source.metadata().brokers) reach.brokers.insert(to_string(broker.second));
-  for (const auto& topic : selection.topics) reach.topics[topic.name] = clusters.destination_of(topic.name);
+  for (const auto& topic : selection.topics)
+    for (const auto& entry :
+         clusters.positions.of_partition(clusters.destination_of(topic.name), {topic.name, 0}, topic.id))
+      reach.has_begun = reach.has_begun || entry.first.source_id == clusters.source_id;
   return reach;
 }
 
@@ -110,16 +113,15 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
 void check_distinct_sources(const MergeReach& earlier, MergeReport& report) {
   const auto& own = report.reach;
   const auto is_shared = [&](const std::string& broker) { return earlier.brokers.contains(broker); };
-  if (own.cluster_id != earlier.cluster_id || std::ranges::any_of(own.brokers, is_shared)) return;
-  for (const auto& [topic, destination] : own.topics) {
-    const auto other = earlier.topics.find(topic);
-    if (other == earlier.topics.end() || other->second != destination) continue;
-    report.add(merge_found::same_cluster_id, Severity::problem, {topic},
-               fmt::format("merge {} writes to {} too, from other brokers with the same cluster ID {}. The two would "
-                           "share their positions, and skip or repeat records",
-                           earlier.name, destination, own.cluster_id),
-               "Give them different `into` topics");
-  }
+  if (own.source_id.empty() || own.source_id != earlier.source_id || std::ranges::any_of(own.brokers, is_shared) ||
+      report.findings.has(merge_found::same_cluster_id))
+    return;
+  const bool is_stopped = !own.has_begun || !earlier.has_begun;
+  report.add(
+      merge_found::same_cluster_id, is_stopped ? Severity::problem : Severity::warning, {},
+      fmt::format("merge {} reads from other brokers with the same id {}, so the two would get the same producer IDs",
+                  earlier.name, own.source_id),
+      "Give each a `source_id` of its own");
 }
 
 }  // namespace proxy::preflight

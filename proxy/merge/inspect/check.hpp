@@ -4,12 +4,12 @@
 
 namespace proxy::preflight {
 
-// What a merge reads, and where it writes that.
+// The source of a merge.
 struct MergeReach {
   std::string name;
-  std::string cluster_id = {};
-  std::set<std::string> brokers = {};              // of the source, as they advertise themselves
-  std::map<std::string, std::string> topics = {};  // each source topic's destination
+  std::string source_id = {};
+  std::set<std::string> brokers = {};  // of the source, as they advertise themselves
+  bool has_begun = false;
 };
 
 struct MergeReport : CopyReport {
@@ -19,8 +19,7 @@ struct MergeReport : CopyReport {
 // Takes the steps with which the merge would begin, without changing either cluster.
 Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination);
 
-// A position at the destination is keyed by the source's cluster ID. If two clusters have the same, as from one
-// container image, their merges into one topic would continue at each other's positions. This reports such a pair.
+// Reports two merges of one file whose sources have the same id, before either has claimed it.
 void check_distinct_sources(const MergeReach& earlier, MergeReport& report);
 
 }  // namespace proxy::preflight

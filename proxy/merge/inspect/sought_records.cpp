@@ -1,118 +1,274 @@
 #include "proxy/merge/inspect/sought_records.hpp"
 
-#include <algorithm>
+#include <bit>
 #include <ranges>
 
 namespace proxy::inspect {
+namespace {
 
-std::uint32_t kept_number(std::int16_t epoch, std::int32_t sequence, std::int64_t index) {
-  constexpr std::uint32_t spread = 0x9e3779b1;  // keeps the sequences of different epochs far apart
-  return static_cast<std::uint32_t>((sequence + index) & INT32_MAX) + static_cast<std::uint32_t>(epoch) * spread;
+constexpr std::uint32_t number_max = INT32_MAX;  // numbers wrap as sequences do
+
+std::uint32_t wrapped(std::int64_t number) {
+  return static_cast<std::uint32_t>(number) & number_max;
 }
 
-std::uint64_t SoughtRecords::key_of(std::uint64_t content, std::int64_t timestamp) const {
-  return basis_.has_timestamp ? hash_pair(content, static_cast<std::uint64_t>(timestamp)) : content;
+// Keeps the sequences of different producers and epochs far apart. Only a partition that keeps its number can be
+// unshifted, so that is a part of such a label; a shifted one has -1.
+std::uint32_t first_number(std::int64_t producer, std::int16_t epoch, std::int32_t sequence, std::int32_t partition) {
+  const auto hash = hash_pair(static_cast<std::uint64_t>(producer),
+                              static_cast<std::uint64_t>(partition * std::int64_t{1 << 16} + epoch));
+  return wrapped(std::int64_t{static_cast<std::uint32_t>(hash)} + sequence);
 }
 
-void SoughtRecords::add(const HashedRecord& record, const Numbers& numbers) {
-  sightings_.push_back({record.offset});
-  identities_.push_back(
-      {key_of(record.content, record.timestamp),
-       {basis_.has_sequence ? numbers.kept : 0, static_cast<std::uint32_t>(numbers.joined.value_or(0))}});
-  constexpr std::uint32_t gap_max = 1 << 16;  // more than a joined batch has
-  if (const auto number = identities_.back().numbers.back();
-      !stretches_.empty() && number - stretches_.back().second <= gap_max)
-    stretches_.back().second = number;
-  else
-    stretches_.emplace_back(number, number);
-  earliest_ = std::min(earliest_, record.timestamp);
-  latest_ = std::max(latest_, record.timestamp);
+std::uint64_t entry_key(std::uint64_t content, std::uint32_t number) {
+  return content << 32 | number;
 }
 
-const std::vector<SoughtRecords::Entry>& SoughtRecords::sorted(Form form) {
-  auto& entries = sorted_.at(static_cast<std::size_t>(form));
-  if (!entries.empty()) return entries;
-  entries.reserve(identities_.size());
-  for (std::uint32_t index = 0; index < identities_.size(); ++index)
-    entries.push_back({identities_[index].key, identities_[index].numbers.at(static_cast<std::size_t>(form)), index});
-  std::ranges::sort(entries);
-  for (std::size_t i = 1; i < entries.size(); ++i)
-    if (entries[i].key == entries[i - 1].key && entries[i].number == entries[i - 1].number)
-      sightings_[entries[i].index].has_twin = sightings_[entries[i - 1].index].has_twin = true;
-  return entries;
+}  // namespace
+
+SoughtRecords::SoughtRecords(mapping::Region source_region, Rivals rivals, std::size_t capacity)
+    : source_region_(source_region), rivals_(rivals) {
+  sightings_.reserve(capacity);
+  identities_.reserve(capacity);
 }
 
-// A stored joined batch was either joined by this merge, or joined by an earlier merge of a chain and copied unchanged.
-// So its records are looked up both by source offset and by producer epoch and sequence.
-SoughtRecords::Claims SoughtRecords::claims_of(const HashedRecord& stored, const Numbers& numbers) const {
-  constexpr std::uint32_t sequence_max = INT32_MAX;
-  Claims claims;
-  for (const auto content : {std::optional(stored.content), stored.bare}) {
-    if (!content) continue;
-    const auto key = key_of(*content, stored.timestamp);
-    if (basis_.has_sequence && numbers.joined) {
-      const auto first = static_cast<std::uint32_t>(*numbers.joined);
-      const auto last = first + static_cast<std::uint32_t>(numbers.gaps);
-      claims.push_back({Form::joined, key, first, last});
-      if (last > sequence_max) claims.push_back({Form::joined, key, 0, last & sequence_max});
-    }
-    const auto kept = basis_.has_sequence ? numbers.kept : 0;
-    claims.push_back({Form::kept, key, kept, kept});
+void SoughtRecords::clear() {
+  auto old = std::exchange(*this, {source_region_, rivals_, 0});
+  sightings_ = std::move(old.sightings_);
+  identities_ = std::move(old.identities_);
+  sightings_.clear();
+  identities_.clear();
+}
+
+void SoughtRecords::add(const TopicPartition& source, const codec::RecordBatchHeader& header,
+                        std::span<const HashedRecord> records, std::int64_t position) {
+  const std::int64_t base = header.base_offset;
+  const auto shifted = label_of(header, base, source, true), plain = label_of(header, base, source, false);
+  const auto producer =
+      plain.producer_id < 0 ? plain.producer_id : mapping::layout::producer_of({plain.producer_id}).value;
+  const std::array<std::int64_t, 3> firsts{first_number(producer, shifted.epoch, shifted.sequence, -1),
+                                           sequence_of_offset(source, base),
+                                           first_number(producer, plain.epoch, plain.sequence, source.partition)};
+  const bool is_mirrored = OwnId::is_one(header.producer_id);
+  producers_.insert(producer);
+  has_mirrored_ = has_mirrored_ || is_mirrored;
+  has_chained_ = has_chained_ || is_mirrored || producer < 0;
+  const std::int64_t removed =
+      std::max<std::int64_t>(std::int64_t{header.last_offset_delta} + 1 - header.record_count, 0);
+  compacted_max_ = std::max(compacted_max_, wrapped(removed));
+  for (std::int64_t before = 0; const auto& record : records) {
+    const auto place = record.offset - base;
+    sightings_.push_back(
+        {.offset = record.offset, .key = record.key, .is_tombstone = record.is_tombstone, .is_mirrored = is_mirrored});
+    identities_.push_back({record.content,
+                           static_cast<std::uint32_t>(record.timestamp),
+                           {wrapped(firsts[0] + place), wrapped(firsts[1] + place), wrapped(firsts[2] + place)},
+                           wrapped(std::min(place - before++, removed)),
+                           record.offset < position});
+    earliest_ = std::min(earliest_, record.timestamp);
+    latest_ = std::max(latest_, record.timestamp);
   }
-  return claims;
 }
 
-bool SoughtRecords::is_in_turn(const Claim& claim) const {
-  if (next_ >= identities_.size() || sightings_[next_].stored >= 0) return false;
-  const auto number = identities_[next_].numbers.at(static_cast<std::size_t>(claim.form));
-  return identities_[next_].key == claim.key && number >= claim.first && number <= claim.last;
+// A joined batch was either joined by this merge, or by an earlier merge of a chain and then copied unchanged.
+void SoughtRecords::begin_batch(const codec::RecordBatchHeader& header, std::int32_t partition, Author author) {
+  base_offset_ = header.base_offset;
+  readings_.clear();
+  unlabelled_ = Proof::none;
+  if (author == Author::client || author == Author::mirror) return;
+  const auto read_as = [&](std::int64_t producer) {
+    if (!producers_.contains(producer)) return;
+    readings_.push_back({Proof::shifted_label, first_number(producer, header.producer_epoch, header.base_sequence, -1),
+                         compacted_max_});
+    readings_.push_back({Proof::unshifted_label,
+                         first_number(producer, header.producer_epoch, header.base_sequence, partition),
+                         compacted_max_});
+  };
+  if (author == Author::source) {
+    if (const auto span = JoinedSpan::of(header))
+      readings_.push_back({Proof::joined_offset, wrapped(span->sequence), wrapped(span->gaps)});
+    read_as(mapping::layout::producer_of({header.producer_id}).value);
+  }
+  if (has_chained_) read_as(header.producer_id);
+  // What was merged from a mirror's copy of this source has the label of that copy.
+  if (author == Author::source &&
+      mapping::layout::producer_of({header.producer_id}) == mapping::layout::producer_of({source_region_.value}))
+    return;
+  unlabelled_ = has_mirrored_ && author != Author::other_source ? std::optional(Proof::source_id) : std::nullopt;
 }
 
-// Whether the stored record can just as well be an equal one that is not sought, such as one that the source has
-// deleted.
-bool SoughtRecords::is_at_edge(const Claim& claim) const {
-  return claim.first != claim.last && std::ranges::none_of(stretches_, [&](const auto& stretch) {
-           return claim.first >= stretch.first && claim.last <= stretch.second;
-         });
+bool SoughtRecords::is_equal(std::size_t index, std::uint64_t content, std::optional<std::uint32_t> timestamp) const {
+  return identities_[index].content == content && (!timestamp || identities_[index].timestamp == *timestamp);
 }
 
-// A record that fits and was not seen yet. If all that fit were seen, `taken` gets one of them unless it has one.
-std::optional<std::size_t> SoughtRecords::find_free(const Claim& claim, Sighting*& taken) {
-  const auto& entries = sorted(claim.form);
-  const std::ranges::subrange equal(std::ranges::lower_bound(entries, Entry{claim.key, claim.first, 0}),
-                                    std::ranges::upper_bound(entries, Entry{claim.key, claim.last, UINT32_MAX}));
+// It spares other writers' records the sorted lists.
+bool SoughtRecords::contains(std::uint64_t content) {
+  const auto slot_of = [this](std::uint64_t wanted) -> std::uint32_t& {
+    for (auto slot = wanted;; ++slot)
+      if (auto& held = contents_[slot & (contents_.size() - 1)]; held == 0 || identities_[held - 1].content == wanted)
+        return held;
+  };
+  if (contents_.empty()) {
+    contents_.resize(std::bit_ceil(2 * identities_.size() + 1));
+    for (std::uint32_t index = 0; index < identities_.size(); ++index) slot_of(identities_[index].content) = index + 1;
+  }
+  return slot_of(content) != 0;
+}
+
+std::vector<SoughtRecords::Entry>& SoughtRecords::sorted(Proof proof) {
+  auto& all = sorted_.at(static_cast<std::size_t>(proof));
+  if (!all.empty()) return all;
+  all.reserve(identities_.size());
+  for (std::uint32_t index = 0; index < identities_.size(); ++index)
+    if (proof != Proof::source_id || sightings_[index].is_mirrored)
+      all.push_back({entry_key(identities_[index].content, identities_[index].number(proof)), index, 0});
+  std::ranges::sort(all, [this](const Entry& a, const Entry& b) {
+    if (a.key != b.key) return a.key < b.key;
+    return std::pair(!identities_[a.index].is_due, a.index) < std::pair(!identities_[b.index].is_due, b.index);
+  });
+  return all;
+}
+
+std::span<SoughtRecords::Entry> SoughtRecords::entries(Proof proof, std::uint64_t content, std::uint32_t first,
+                                                       std::uint32_t last) {
+  auto& all = sorted(proof);
+  return {std::ranges::lower_bound(all, entry_key(content, first), {}, &Entry::key),
+          std::ranges::upper_bound(all, entry_key(content, last), {}, &Entry::key)};
+}
+
+// Whether the record can be at this place of the stored batch.
+bool SoughtRecords::fits(std::size_t index, const Reading& reading, std::uint32_t place) const {
+  const auto& identity = identities_[index];
+  const auto own_place = (identity.number(reading.proof) - reading.base) & number_max;
+  return own_place >= std::max(place, reading.next) &&
+         own_place - place <= (reading.proof == Proof::joined_offset ? reading.spread : identity.compacted);
+}
+
+// The first record that fits. Of several with one label, one without a copy.
+std::optional<std::size_t> SoughtRecords::find_by_label(const Reading& reading, std::uint32_t place,
+                                                        std::uint64_t content, std::optional<std::uint32_t> timestamp) {
+  if (reading.next > place + reading.spread) return std::nullopt;
+  const auto first = (reading.base + std::max(place, reading.next)) & number_max,
+             last = (reading.base + place + reading.spread) & number_max;
+  const std::array parts{entries(reading.proof, content, first, first <= last ? last : number_max),
+                         first <= last ? std::span<Entry>() : entries(reading.proof, content, 0, last)};
+  const Entry* taken = nullptr;
+  for (const auto& entry : parts | std::views::join) {
+    if (taken != nullptr && entry.key != taken->key) break;
+    if (!is_equal(entry.index, content, timestamp) || !fits(entry.index, reading, place)) continue;
+    if (!sightings_[entry.index].is_found()) return entry.index;
+    if (taken == nullptr || sightings_[entry.index].copy.proof > sightings_[taken->index].copy.proof) taken = &entry;
+  }
+  return taken != nullptr ? std::optional<std::size_t>(taken->index) : std::nullopt;
+}
+
+// An equal record without a copy, or else any equal one.
+std::optional<std::size_t> SoughtRecords::find_by_content(Proof proof, std::uint64_t content,
+                                                          std::optional<std::uint32_t> timestamp) {
+  const auto equal = entries(proof, content, timestamp.value_or(0), timestamp.value_or(UINT32_MAX));
   if (equal.empty()) return std::nullopt;
-  auto& last = sightings_[equal.back().index];
-  if (taken == nullptr) taken = &last;
-  if (last.surplus > 0) return std::nullopt;
-  const auto is_free = [this](const Entry& entry) { return sightings_[entry.index].stored < 0; };
-  auto found = equal.end();
-  if (claim.first == claim.last)
-    found = std::find_if(std::ranges::lower_bound(equal, next_, {}, &Entry::index), equal.end(), is_free);
-  if (found == equal.end()) found = std::ranges::find_if(equal, is_free);
-  return found == equal.end() ? std::nullopt : std::optional<std::size_t>(found->index);
+  auto& skip = equal.front().skip;
+  while (skip < equal.size() && sightings_[equal[skip].index].is_found()) ++skip;
+  for (const auto& entry : equal | std::views::drop(skip))
+    if (!sightings_[entry.index].is_found() && is_equal(entry.index, content, timestamp)) return entry.index;
+  for (const auto& entry : equal | std::views::reverse)
+    if (is_equal(entry.index, content, timestamp)) return entry.index;
+  return std::nullopt;
 }
 
-void SoughtRecords::see(const HashedRecord& stored, const Numbers& numbers, std::int64_t holes) {
-  const auto claims = claims_of(stored, numbers);
-  std::optional<std::size_t> index;
-  if (std::ranges::any_of(claims, [this](const Claim& claim) { return is_in_turn(claim); })) index = next_;
-  Sighting* taken = nullptr;
-  for (const auto& claim : claims)
-    if (!index) index = find_free(claim, taken);
-  const auto& first = claims.front();
-  if (index) {
-    if (is_at_edge(first)) ++uncertain_[first.key];
-    sightings_[*index].stored = stored.offset;
-    sightings_[*index].holes = holes;
-    next_ = *index + 1;
+void SoughtRecords::see(const HashedRecord& record, StoredCopy copy) {
+  if (readings_.empty() && !unlabelled_) return;
+  const auto timestamp = copy.is_stamped ? std::nullopt : std::optional(static_cast<std::uint32_t>(record.timestamp));
+  const auto place = wrapped(record.offset - base_offset_);
+  const auto take = [&](std::size_t index, Proof proof) {
+    copy.proof = proof;
+    assign(index, copy);
+  };
+  const auto take_labelled = [&](std::size_t index, Reading& reading) {
+    reading.next = ((identities_[index].number(reading.proof) - reading.base) & number_max) + 1;
+    take(index, reading.proof);
+  };
+  // The origin header may have had any name, or none, so a record counts with and without its last header.
+  const std::array both{record.content, record.bare.value_or(0)};
+  const auto contents = std::span(both).first(record.bare ? 2 : 1);
+  const bool is_next =
+      next_ < identities_.size() && !sightings_[next_].is_found() &&
+      (identities_[next_].is_due || !rivals_.has_partitions) &&
+      std::ranges::any_of(contents, [&](std::uint64_t content) { return is_equal(next_, content, timestamp); });
+
+  for (auto& reading : readings_)
+    if (is_next && fits(next_, reading, place)) return take_labelled(next_, reading);
+  for (auto& reading : readings_)
+    for (const auto content : contents)
+      if (const auto index = contains(content) ? find_by_label(reading, place, content, timestamp) : std::nullopt)
+        return take_labelled(*index, reading);
+  if (!unlabelled_) return;
+  if (is_next && (*unlabelled_ == Proof::none || sightings_[next_].is_mirrored)) return take(next_, *unlabelled_);
+  for (const auto content : contents)
+    if (const auto index = contains(content) ? find_by_content(*unlabelled_, content, timestamp) : std::nullopt)
+      return take(*index, *unlabelled_);
+}
+
+// A record keeps the copy with the stronger proof. The other one goes to an equal record that has none.
+void SoughtRecords::assign(std::size_t index, StoredCopy copy) {
+  auto& sighting = sightings_[index];
+  if (!sighting.is_found()) {
+    sighting.copy = copy;
+    next_ = index + 1;
     return;
   }
-  if (taken == nullptr || is_at_edge(first)) return;
-  if (const auto excuse = uncertain_.find(first.key); excuse != uncertain_.end() && excuse->second > 0)
-    --excuse->second;
-  else if (taken->surplus++ == 0)
-    taken->again = stored.offset;
+  if (copy.proof >= sighting.copy.proof || sighting.copy.proof < Proof::unshifted_label)
+    return note_surplus(sighting, copy);
+  std::swap(copy, sighting.copy);
+  const auto& identity = identities_[index];
+  const auto timestamp = copy.is_stamped ? std::nullopt : std::optional(identity.timestamp);
+  const auto twin = copy.is_by_content()
+                        ? find_by_content(copy.proof, identity.content, timestamp)
+                        : find_by_label({copy.proof, identity.number(copy.proof), 0}, 0, identity.content, timestamp);
+  if (twin && !sightings_[*twin].is_found())
+    sightings_[*twin].copy = copy;
+  else
+    note_surplus(sighting, copy);
+}
+
+void SoughtRecords::note_surplus(Sighting& sighting, const StoredCopy& copy) {
+  if (!copy.can_be_surplus) return;
+  if (copy.is_lookalike() || sighting.copy.is_lookalike()) {
+    sighting.has_lookalike = true;
+    return;
+  }
+  const auto can_be_rivals = [this](const StoredCopy& one) {
+    if (!one.is_by_content() || one.author == Author::client) return false;
+    return one.is_stamped || rivals_.has_partitions || (rivals_.has_sources && one.author != Author::source);
+  };
+  has_unsure_surplus_ =
+      has_unsure_surplus_ || copy.is_by_content() || (copy.proof == Proof::unshifted_label && rivals_.has_partitions);
+  ++(can_be_rivals(copy) || can_be_rivals(sighting.copy) ? sighting.undecided : sighting.surplus);
+  if (sighting.again < 0)
+    sighting.again =
+        copy.partition == sighting.copy.partition ? std::max(copy.offset, sighting.copy.offset) : copy.offset;
+}
+
+// Without a sorted list all have come in turn, and so are in order.
+void SoughtRecords::find_twins() {
+  if (contents_.empty()) return;
+  for (const auto proof : {Proof::unshifted_label, Proof::source_id, Proof::none}) {
+    const auto depends = [&](const Sighting& one) {
+      return (one.is_found() && one.copy.proof == proof) || (one.has_lookalike && proof == Proof::none);
+    };
+    if ((proof == Proof::unshifted_label && !rivals_.has_partitions) || std::ranges::none_of(sightings_, depends))
+      continue;
+    const auto& all = sorted(proof);
+    for (std::size_t i = 1; i < all.size(); ++i) {
+      if (all[i].key >> 32 != all[i - 1].key >> 32) continue;
+      for (auto* sighting : {&sightings_[all[i - 1].index], &sightings_[all[i].index]}) {
+        if (proof == Proof::none) sighting->has_lookalike = false;
+        const auto& copy = sighting->copy;
+        if (copy.proof == proof && (all[i].key == all[i - 1].key || (copy.is_stamped && copy.is_by_content())))
+          sighting->has_twin = true;
+      }
+    }
+  }
 }
 
 }  // namespace proxy::inspect

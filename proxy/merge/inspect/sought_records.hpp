@@ -1,97 +1,103 @@
 #pragma once
-#include <array>
 #include <boost/container/static_vector.hpp>
-#include <cstddef>
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <vector>
+#include <unordered_set>
 
+#include "proxy/merge/inspect/sighting.hpp"
 #include "proxy/merge/model/hashed_records.hpp"
+#include "proxy/merge/model/labels.hpp"
 
 // Finds a part of the source's records among those of the destination.
 namespace proxy::inspect {
 
-// What tells records apart, beside key, value and headers.
-struct Basis {
-  bool has_sequence = true;  // and epoch. A mirror, or compaction at the source, changes them
-  bool has_timestamp = true;
+// Who else can have stored records that equal the sought ones.
+struct Rivals {
+  bool has_sources = false;
+  bool has_partitions = false;  // of this source, in the same partition of the destination
 };
 
-// A record's batch gives it a number, which tells it from equal ones.
-struct Numbers {
-  std::uint32_t kept = 0;  // from its producer's epoch and its sequence
-  // From its offset in the source, as sequence_of_offset() gives it. Nothing: a stored batch is not joined.
-  std::optional<std::int32_t> joined = {};
-  // How many source offsets a stored joined batch has skipped. The record's true number can exceed `joined` by that.
-  std::int32_t gaps = 0;
-};
-
-// For a record of a batch that has this label, `index` offsets behind the batch's first.
-std::uint32_t kept_number(std::int16_t epoch, std::int32_t sequence, std::int64_t index);
-
-// A record of the source, and where the destination has it.
-struct Sighting {
-  std::int64_t offset = 0;
-  std::int64_t stored = -1, again = -1;  // the first two offsets at the destination
-  std::int64_t holes = 0;                // the offsets before `stored` that have no record
-  std::uint32_t surplus = 0;             // copies after the first
-  bool has_twin = false;                 // an equal record is sought too, so `stored` may be that one's
-};
-
+// A stored record is a copy if its content and timestamp are equal. Labels only tell whose copy it is, and every label
+// counts that any settings would have given.
 class SoughtRecords {
  public:
-  explicit SoughtRecords(Basis basis) : basis_(basis) {}
+  // `source_region` is in the producer ID of the source's mirrors.
+  SoughtRecords(mapping::Region source_region, Rivals rivals, std::size_t capacity);
 
-  void add(const HashedRecord& record, const Numbers& numbers);
-  // Looks for equal records now. Otherwise that waits until one is met out of turn.
-  void find_twins() { sorted(Form::kept); }
-  // Takes the destination's records in their order. Equal ones are assigned in turn.
-  void see(const HashedRecord& stored, const Numbers& numbers, std::int64_t holes);
+  // `records` are those of one batch. Of equal ones, those before `position` get a copy first.
+  void add(const TopicPartition& source, const codec::RecordBatchHeader& header, std::span<const HashedRecord> records,
+           std::int64_t position);
+
+  // Keeps the memory of the records.
+  void clear();
+
+  // Takes the destination's batches in their order, and after each its records.
+  void begin_batch(const codec::RecordBatchHeader& header, std::int32_t partition, Author author);
+  void see(const HashedRecord& record, StoredCopy copy);
+  // After the last one.
+  void find_twins();
 
   // Whether a record with a timestamp between these two can be one of them.
   bool overlaps(std::int64_t earliest, std::int64_t latest) const { return earliest <= latest_ && latest >= earliest_; }
-  const std::vector<Sighting>& sightings() const { return sightings_; }
+  // Whether some can be stored with a third cluster's ID.
+  bool has_chained() const { return has_chained_; }
+  // Whether a surplus copy could belong to an equal record that is sought another time.
+  bool has_unsure_surplus() const { return has_unsure_surplus_; }
+  std::span<Sighting> sightings() { return sightings_; }
 
  private:
-  enum class Form : std::size_t { kept, joined };
+  static constexpr std::size_t proofs = static_cast<std::size_t>(Proof::none) + 1;
 
   struct Identity {
-    std::uint64_t key;                     // a hash of the content, and of the timestamp if the basis counts it
-    std::array<std::uint32_t, 2> numbers;  // by form
+    std::uint64_t content;
+    std::uint32_t timestamp;               // its low bits
+    std::array<std::uint32_t, 3> numbers;  // by each label
+    std::uint32_t compacted;  // offsets before it in its batch. A rebuilt batch has lowered its number by up to that
+    bool is_due;
+
+    std::uint32_t number(Proof proof) const {
+      return proof < Proof::source_id ? numbers.at(static_cast<std::size_t>(proof)) : timestamp;
+    }
   };
   struct Entry {
-    std::uint64_t key;
-    std::uint32_t number, index;  // the latter in `sightings_`
-
-    auto operator<=>(const Entry&) const = default;
+    std::uint64_t key;    // the low bits of the content, and the number
+    std::uint32_t index;  // in `sightings_`
+    std::uint32_t skip;   // so many entries from this one on are known to be found
   };
-  // One thing that a stored record can be: a record with this key, and a number in this range.
-  struct Claim {
-    Form form;
-    std::uint64_t key;
-    std::uint32_t first, last;
+  // One way to read the label of the batch at hand.
+  struct Reading {
+    Proof proof;
+    std::uint32_t base;      // the number of its first record
+    std::uint32_t spread;    // by how much a record's true number can be higher
+    std::uint32_t next = 0;  // counted from `base`. Two records of a batch are never copies of one
   };
-  using Claims = boost::container::static_vector<Claim, 6>;
 
-  std::uint64_t key_of(std::uint64_t content, std::int64_t timestamp) const;
-  Claims claims_of(const HashedRecord& stored, const Numbers& numbers) const;
-  bool is_in_turn(const Claim& claim) const;
-  bool is_at_edge(const Claim& claim) const;
-  std::optional<std::size_t> find_free(const Claim& claim, Sighting*& taken);
-  const std::vector<Entry>& sorted(Form form);
+  bool is_equal(std::size_t index, std::uint64_t content, std::optional<std::uint32_t> timestamp) const;
+  bool contains(std::uint64_t content);
+  std::vector<Entry>& sorted(Proof proof);
+  std::span<Entry> entries(Proof proof, std::uint64_t content, std::uint32_t first, std::uint32_t last);
+  bool fits(std::size_t index, const Reading& reading, std::uint32_t place) const;
+  std::optional<std::size_t> find_by_label(const Reading& reading, std::uint32_t place, std::uint64_t content,
+                                           std::optional<std::uint32_t> timestamp);
+  std::optional<std::size_t> find_by_content(Proof proof, std::uint64_t content,
+                                             std::optional<std::uint32_t> timestamp);
+  void assign(std::size_t index, StoredCopy copy);
+  void note_surplus(Sighting& sighting, const StoredCopy& copy);
 
-  Basis basis_;
+  mapping::Region source_region_;
+  Rivals rivals_;
   std::vector<Sighting> sightings_;
   std::vector<Identity> identities_;
-  std::array<std::vector<Entry>, 2> sorted_;  // by form, once it is needed
-  std::vector<std::pair<std::uint32_t, std::uint32_t>>
-      stretches_;  // the first and last joined number of each partition
-  // By key, how many stored records were matched although they may be copies of equal records that are not sought (see
-  // is_at_edge()). The true copies may still follow, and must not count as duplicates.
-  std::map<std::uint64_t, std::int64_t> uncertain_;
-  std::size_t next_ = 0;  // follows the last one that was found
+  std::unordered_set<std::int64_t> producers_;
+  std::uint32_t compacted_max_ = 0;
   std::int64_t earliest_ = INT64_MAX, latest_ = INT64_MIN;
+  bool has_chained_ = false, has_mirrored_ = false, has_unsure_surplus_ = false;
+  // These two are built when a record comes out of turn.
+  std::vector<std::uint32_t> contents_;  // a hash table of indexes plus one
+  std::array<std::vector<Entry>, proofs> sorted_;
+
+  std::size_t next_ = 0;  // follows the last one that was found
+  std::int64_t base_offset_ = 0;
+  boost::container::static_vector<Reading, 5> readings_;
+  std::optional<Proof> unlabelled_;  // what holds for the batch's records whose label fits nothing
 };
 
 }  // namespace proxy::inspect

@@ -33,26 +33,36 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
   else if (std::max(next, partition.stable_end) >= partition.end)
     lag.behind_ms = 0;
 
-  if (const auto position = partition.position();
-      position && *position < partition.log_start && !partition.is_being_merged)
-    state.findings.push_back(source_deletion(*position, partition.log_start));
+  const auto route = partition.route(clusters);
+  if (auto lost = source_deletion(route, loss_of(clusters, partition))) state.findings.push_back(std::move(*lost));
   const auto obstacle = co_await find_obstacle(clusters, partition);
   if (obstacle) state.findings.push_back(*obstacle);
   // A stored finding without an expiry time describes the state of a running instance. So it is shown only while the
   // topic is being merged, and only if find_obstacle() has found no more recent cause.
-  if (const auto stored = clusters.positions.find(partition.route(clusters).key()))
-    for (const auto& [finding, until] : stored->findings)
-      if (until > 0 ? until > clusters.scheduler.timestamp() : partition.is_being_merged && !obstacle)
-        state.findings.push_back(finding);
+  const bool is_reset = partition.choice.position && !partition.choice.position->commit.pair;
+  bool is_explained = obstacle.has_value();
+  if (const auto stored = clusters.positions.find(route.key()); stored && !partition.choice.outdated)
+    for (const auto& [finding, until] : stored->findings) {
+      const bool is_problem = finding.severity == Severity::problem;
+      if (is_problem && (is_reset || finding.is(merge_found::records_deleted))) continue;  // the commit tells
+      if (until > 0 ? until <= clusters.scheduler.timestamp() : !partition.is_being_merged || obstacle) continue;
+      state.findings.push_back(finding);
+      is_explained = is_explained || (is_problem && until == 0);
+    }
+  if (partition.is_being_merged && !is_explained && partition.details() != nullptr && partition.details()->is_stalled)
+    state.findings.push_back(stall());
   // The stored findings trail the commits by seconds.
   if (lag.offsets == 0)
-    std::erase_if(state.findings, [](const Finding& one) { return one.is(merge_found::small_batches); });
+    std::erase_if(state.findings, [](const Finding& one) {
+      return one.is(merge_found::small_batches) || one.is(merge_found::throttled);
+    });
   co_return state;
 }
 
 void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
   const auto explains = [&](const Finding& one) {
-    return one.severity == Severity::problem && one.subjects.contains(topic.name);
+    return one.severity == Severity::problem && one.subjects.contains(topic.name) &&
+           !one.is(merge_found::records_deleted) && !one.is(merge_found::destination_truncated);
   };
   if (!topic.is_being_merged && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains))
     findings.add(merge_found::not_running, Severity::problem, {topic.name},
@@ -63,6 +73,19 @@ void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
         merge_found::doubts, Severity::warning, {topic.name},
         fmt::format("records may be stored twice: the merge was in doubt {} time{}", doubts, doubts == 1 ? "" : "s"),
         "`mirrorpid verify` finds the duplicates of records that the source still has");
+}
+
+// An instance commits that it is stalled, unless it is of release 0.5 or has never found its position. So partitions
+// whose records have long been waiting are watched until one of them advances.
+Async<bool> makes_progress(MergeClusters& clusters, std::map<TopicPartition, std::int64_t> positions) {
+  const kafka::Group group{clusters.group};
+  for (const auto deadline = clusters.scheduler.now() + stall_limit; clusters.scheduler.now() < deadline;) {
+    const auto commits = co_await clusters.source.group_offsets(group);
+    for (const auto& [partition, position] : positions)
+      if (const auto commit = find_commit(*commits, partition); commit && commit->position > position) co_return true;
+    co_await clusters.scheduler.sleep(std::chrono::milliseconds(500));
+  }
+  co_return false;
 }
 
 }  // namespace
@@ -94,23 +117,31 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
     if (!entry.second.delay.empty()) throw RetriableError(entry.second.delay);
   MergeStatus status{{}, Findings(topics.findings())};
   const auto& selection = *topics.selection();
-  if (!selection.unmatched.empty())
-    status.findings.add(merge_found::unmatched, Severity::problem, {}, selection.unmatched_message());
-
+  if (const auto unmatched = unmatched_topics(selection)) status.findings.add(*unmatched);
   const auto partitions = co_await survey(*clusters, selection);
   verification::ReadBudget budget(clusters->scheduler);
   const verification::JobPool<PartitionReport> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
     return source.retry([&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget); });
   });
+  std::map<TopicPartition, std::int64_t> overdue;
   for (std::size_t index = 0; index < partitions.size(); ++index) {
     const auto& partition = partitions[index];
     const auto state = co_await states.result(index);
     if (partition.from.partition == 0)
       status.topics.push_back({partition.from.topic, partition.to.topic, partition.is_being_merged});
     status.topics.back().partitions.push_back(state.lag);
+    if (partition.is_being_merged && state.lag.behind_ms > std::chrono::milliseconds(stall_limit).count())
+      overdue[partition.from] = state.lag.position.value_or(-1);
     for (const auto& finding : state.findings) status.findings.add(of_topic(finding, partition.from));
   }
   for (const auto& topic : status.topics) judge_topic(topic, status.findings);
+  bool is_advancing = true;
+  if (status.is_ok() && !overdue.empty()) is_advancing = co_await makes_progress(*clusters, overdue);
+  if (!is_advancing) {
+    auto finding = stall();
+    for (const auto& entry : overdue) finding.subjects.insert(entry.first.topic);
+    status.findings.add(std::move(finding));
+  }
   co_return status;
 }
 

@@ -3,8 +3,12 @@
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/model/verdict.hpp"
+#include "proxy/merge/position/after_move.hpp"
+#include "proxy/merge/position/first_start.hpp"
 #include "proxy/merge/position/takeover.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
+#include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/renaming.hpp"
 
 namespace proxy::inspect {
@@ -49,12 +53,12 @@ Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, Sele
   settings->source_id = topic.id;
   settings->destination_id = target.id;
   const auto config = co_await config_of(clusters.source, topic.name);
-  settings->is_source_compacted = config && is_compacted(*config);
   const auto renaming = co_await judge_renaming(clusters, topic, config.value_or(kafka::TopicConfig()));
-  if (renaming != Renaming::allowed) co_return std::vector<SurveyedPartition>();
+  const auto copy = co_await judge_mirror_copy(clusters, topic);
+  if (copy || renaming != Renaming::allowed) co_return std::vector<SurveyedPartition>();
   std::optional<kafka::TopicConfig> target_config;
   if (target.partitions() > 0) target_config = co_await config_of(clusters.destination, name);
-  settings->is_stamped = target_config && is_stamped(*target_config);
+  read_configs(*settings, config.value_or(kafka::TopicConfig()), target_config);
   std::vector<Async<SurveyedPartition>> pending;
   for (TopicPartition from{topic.name}; from.partition < topic.partitions; ++from.partition) {
     const auto to = clusters.destination_of(from);
@@ -94,19 +98,29 @@ Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const Surve
                         Severity::problem,
                         {},
                         beyond_log_end(clusters.group, *partition.position(), partition.end).what()};
+    if (partition.choice.position) co_await require_complete_move(route, *partition.choice.position);
     if (partition.position() || !partition.has_destination) co_return std::nullopt;
     KafkaLog<> source(clusters.source, route.from), destination(clusters.destination, route.to);
     const auto source_leader = co_await source.leader(kafka::Freshness::cached);
     const auto destination_leader = co_await destination.leader(kafka::Freshness::cached);
     const LogPair logs{{clusters.scheduler, source, source_leader, route.settings.is_source_compacted, "source"},
                        {clusters.scheduler, destination, destination_leader, false, "destination"}};
-    co_await require_first_start(route, logs, clusters.config.start);
+    const auto start = partition.choice.outdated ? config::Start() : clusters.config.start;
+    co_await first_position(route, logs, partition.choice, start);
   } catch (const FindingError& error) {
     co_return Finding{&error.type(), Severity::problem, {}, error.what()};
   } catch (const BlockedError& error) {
     co_return Finding{&merge_found::blocked, Severity::problem, {}, error.what()};
   }
   co_return std::nullopt;
+}
+
+Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition) {
+  const auto* details = partition.details();
+  const auto loss = details != nullptr && details->loss.until > clusters.scheduler.timestamp() ? details->loss : Loss();
+  // The commit of a merge that runs trails what it has sent.
+  if (!partition.position() || (partition.is_being_merged && !(details != nullptr && details->is_stalled))) return loss;
+  return with_deletion(partition.route(clusters), loss, *partition.position(), partition.log_start);
 }
 
 }  // namespace proxy::inspect

@@ -36,4 +36,7 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
 // What would keep a new owner from beginning.
 Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition);
 
+// What the source has deleted before it was merged, also since the last commit.
+Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition);
+
 }  // namespace proxy::inspect

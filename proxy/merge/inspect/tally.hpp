@@ -1,14 +1,14 @@
 #pragma once
 #include <optional>
 
-#include "proxy/merge/inspect/sought_records.hpp"
+#include "proxy/merge/inspect/sighting.hpp"
 
 // The verdict on one partition of the source, from the sightings of its records.
 namespace proxy::inspect {
 
 // Consecutive records with the same fault.
 struct Difference {
-  enum class Kind { missing, doubled, out_of_order };
+  enum class Kind { missing, doubled, undecided, out_of_order };
 
   Kind kind;
   std::int64_t from, to;  // the offsets of the first and the last one at the source
@@ -23,12 +23,20 @@ const char* name_of(Difference::Kind kind);
 struct Counts {
   std::uint64_t records = 0;  // that are there once, and in order
   std::uint64_t missing = 0, doubled = 0, out_of_order = 0;
+  std::uint64_t undecided = 0;   // see Sighting
+  std::uint64_t by_content = 0;  // of the records that were found: no label shows whose copies they are
   // Absent for a reason, so not judged.
   std::uint64_t skipped = 0, expired = 0, compacted = 0;
   std::vector<Difference> examples = {};  // the first few
-  std::int64_t first_missing = -1;        // an offset at the source, which may lie behind the examples
 
-  std::uint64_t differences() const { return missing + doubled + out_of_order; }
+  // Offsets at the source; -1: there is none.
+  std::int64_t first_missing = -1;
+  std::int64_t last_found = -1;
+  std::int64_t last_foreign = -1;  // that was found as another tool has copied it
+  std::int64_t next_missing = -1;  // the first after `last_found`
+
+  bool has_gap() const { return first_missing != next_missing; }
+  std::uint64_t differences() const { return missing + doubled + out_of_order + undecided; }
 };
 
 // Why a record may be absent. The merge's position only narrows the excuses, and never proves that a record is there.
@@ -37,32 +45,48 @@ struct Excuses {
   std::int64_t skipped_to = 0;    // `start` may have left out the offsets before this one
   std::int64_t expired_to = 0;    // the destination's retention may have deleted them
   std::uint64_t expired_max = 0;  // that it has deleted in all
-  bool is_compacted = false;      // the destination; then each of its holes excuses one record
   // The merge's position. Records from there on are not merged yet, so compaction does not excuse their absence.
   // Without a position, no excuse holds unless at least one record is found.
   std::optional<std::int64_t> position = {};
+  std::int64_t merged_from = INT64_MAX;  // from there on, a client's lookalike does not pass for a copy
 };
 
 class Tally {
  public:
-  explicit Tally(const Excuses& excuses) : excuses_(excuses) {}
+  // The merge writes to `partition` now, whose log begins at `log_start`.
+  Tally(const Excuses& excuses, std::int32_t partition, std::int64_t log_start)
+      : excuses_(excuses), partition_(partition), log_start_(log_start) {}
 
   // In the order of the source.
   void add(const Sighting& sighting);
-  // `holes`: of the destination's whole log.
+  // `holes`: the offsets without a record in that whole log.
   Counts finish(std::int64_t holes);
 
+  const std::optional<StoredCopy>& last_copy() const { return last_copy_; }
+
  private:
-  void close_gap(std::int64_t holes);
+  // The absent records since the last one that was found.
+  struct Gap {
+    std::optional<Difference> all;
+    // Those that compaction does not excuse, if a later record is found, and if none is.
+    std::optional<Difference> if_followed, if_last;
+  };
+
+  void add_absent(const Sighting& sighting);
+  std::optional<std::int64_t> holes_before(const std::optional<StoredCopy>& copy) const;
+  std::int64_t close_gap(std::optional<Difference> missing, std::optional<std::int64_t> holes);
   void note(const Difference& difference);
 
   Excuses excuses_;
+  std::int32_t partition_;
+  std::int64_t log_start_;
   Counts counts_;
   std::optional<Difference> all_;  // the records so far, while none is found
-  std::optional<Difference> gap_;  // the absent records since the last one that was found
-  std::uint64_t unmerged_ = 0;     // of those, from the position on
-  std::optional<Sighting> found_;  // the last one
-  std::int64_t highest_ = -1;      // offset at the destination so far
+  Gap gap_;
+  std::optional<StoredCopy> last_copy_;
+  // The highest offset so far, by partition and by whether the records can be the destination's own originals.
+  std::map<std::pair<std::int32_t, bool>, std::int64_t> highest_;
+  int lookalikes_ = 0;  // in a row
   bool continues_example_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include "proxy/copy/reading/checkpoint.hpp"
 #include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/position/after_move.hpp"
 
 namespace proxy {
 
@@ -14,7 +15,12 @@ Async<> Checkpointer::run() {
     if (!state_.batches) continue;
     try {
       co_await state_.clusters.positions.refresh();
-      if (const auto conflict = position_copy_.detect_other_merge()) state_.note_doubt(*conflict);
+      if (auto conflict = position_copy_.detect_other_merge(state_.details.broker)) {
+        if (conflict->is(merge_found::doubts))
+          state_.note_doubt(conflict->message);
+        else
+          state_.findings.add(std::move(*conflict));
+      }
       if (state_.clusters.context().lease()) co_await store_position();
       co_await look_for_late_batches();
     } catch (const std::runtime_error& error) {
@@ -65,7 +71,8 @@ Async<> Checkpointer::store_position() {
   const auto checkpoint = state_.batches ? checkpoint_of(state_.status()) : std::nullopt;
   if (!checkpoint) co_return;
   const kafka::CommittedOffset commit{checkpoint->offset, metadata_of(*checkpoint), state_.epoch};
-  co_await position_copy_.store(commit, state_.findings.all(state_.progress.status()));
+  co_await position_copy_.store(commit, state_.findings.all(state_.progress, state_.details.loss));
+  co_await confirm_departure(state_.route, state_.details.serial);
 }
 
 }  // namespace proxy

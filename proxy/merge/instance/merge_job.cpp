@@ -14,7 +14,7 @@ kafka::Target MergeJob::target() const {
 }
 
 Async<> MergeJob::prepare(kafka::Client& source, kafka::Client& destination) {
-  mapper_ = destination.cluster().is_listener() ? nullptr : make_mapper_(source.metadata().cluster_id);
+  mapper_ = destination.cluster().is_listener() ? nullptr : make_mapper_(source_id(source.metadata()));
   if (!mapper_) co_return;
   try {
     co_await mapper_->load(source.scheduler());

@@ -2,6 +2,7 @@
 #include "config/types/merge.hpp"
 #include "proxy/copy/model/job.hpp"
 #include "proxy/merge/model/id_mapper.hpp"
+#include "proxy/merge/model/identity.hpp"
 
 namespace proxy {
 
@@ -15,6 +16,7 @@ class MergeJob final : public Job {
   const config::Copy& config() const override { return config_; }
   const char* activity() const override { return "merging"; }
   kafka::Target target() const override;
+  const std::string& source_id(const kafka::Metadata& source) const override { return source_id_of(config_, source); }
   Async<> connect(kafka::Client& source, kafka::Client& destination) override;
   Async<> prepare(kafka::Client& source, kafka::Client& destination) override;
   std::string group(const std::string& destination_id) const override;

@@ -117,9 +117,17 @@ Async<bool> Merger::finish(MirrorOutcome) {
 Async<MirrorOutcome> Merger::copy_once() {
   CatchUp catch_up(*this, *this, clusters_.source, clusters_.config.name);
   const auto result = co_await catch_up.run();
-  if (result.failed > 0 || !first_topics_->is_complete)
-    throw FatalError("not everything is copied: the lines above say why");
-  co_await topics_.end_histories();
+  bool has_failed = result.failed > 0 || !first_topics_->is_complete;
+  topic_task_ = {};
+  if (!has_failed) co_await topics_.finish();
+  for (const auto& finding : status("").findings) {
+    if (!fails_once(finding)) continue;
+    if (!finding.is(merge_found::not_merged) &&
+        !finding.is(merge_found::same_cluster_id))  // those are logged as errors
+      log::error(finding.text(), {{"mirror", clusters_.config.name}, {"code", finding.type->code}});
+    has_failed = true;
+  }
+  if (has_failed) throw FatalError("not everything is copied: the lines above say why");
   co_return result.outcome();
 }
 
@@ -139,7 +147,7 @@ std::optional<PartitionStatus> Merger::owned(const TopicPartition& partition) co
 }
 
 // Another instance's partition counts by its commit.
-Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition, std::int64_t) {
+Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition, std::int64_t target) {
   const auto settings = topics_.settings(partition);
   if (settings != first_topics_->ready.at(partition.topic).settings)
     throw FatalError("a topic was deleted or recreated meanwhile. Repeat the command");
@@ -155,6 +163,10 @@ Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition,
     const auto position = commit && commit->is_for(*settings) ? commit->position : -1;
     const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
     if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
+    if (position >= target && commit->details) {
+      const MergeRoute route{clusters_, partition, clusters_.destination_of(partition), *settings};
+      if (const auto lost = source_deletion(route, commit->details->loss)) throw FatalError(lost->explanation());
+    }
     co_return position;
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
@@ -184,13 +196,15 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   }
   status.total = retired_;
   status.findings = topics_.findings();
-  std::set<std::pair<std::string, const FindingType*>> listed;  // one partition stands for its topic
+  if (auto unmatched = topics_.selection() ? unmatched_topics(*topics_.selection()) : std::nullopt)
+    status.findings.push_back(std::move(*unmatched));
+  std::set<std::tuple<std::string, const FindingType*, Severity>> listed;  // one partition stands for its topic
   for (const auto& [partition, slot] : slots_) {
     auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
     if (slot.merger) one = slot.merger->status();
     status.total += one;
     for (auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
-      if (listed.emplace(partition.topic, finding.type).second)
+      if (listed.emplace(partition.topic, finding.type, finding.severity).second)
         status.findings.push_back(of_topic(std::move(finding), partition));
     if (one.reason.empty()) continue;
     const auto state =

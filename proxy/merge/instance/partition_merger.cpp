@@ -20,7 +20,8 @@ PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& 
 
 std::vector<Finding> PartitionMerger::findings() const {
   std::vector<Finding> findings;
-  for (auto& dated : state_.findings.all(state_.progress.status())) findings.push_back(std::move(dated.finding));
+  for (auto& dated : state_.findings.all(state_.progress, state_.details.loss))
+    findings.push_back(std::move(dated.finding));
   return findings;
 }
 
@@ -42,6 +43,7 @@ Async<bool> PartitionMerger::close() {
 Async<> PartitionMerger::run() {
   while (state_.progress.status().state != PartitionStatus::State::stopped) {
     try {
+      if (state_.must_start_over()) state_.forget_position();
       const auto logs = co_await find_leaders();
       const auto tail = co_await recovery_.run(logs);
       co_await sender_.run(logs, tail);

@@ -44,7 +44,8 @@ Async<> PartitionRecovery::resume(LogPair logs, const Tail& tail) {
         "the group's commit is for another or a recreated topic, so the partition is copied from its start", 0);
   if (const auto stored = state_.clusters.positions.find(state_.route.key()); stored && !takeover.is_recreated)
     for (const auto& dated : stored->findings)
-      if (dated.until > 0) state_.findings.restore(dated);
+      if (dated.until > 0 && !(takeover.is_reset && dated.finding.severity == Severity::problem))
+        state_.findings.restore(dated);
   for (auto& finding : takeover.findings) state_.findings.add(std::move(finding));
   state_.note_recognized(takeover.recognized);
   if (!takeover.doubt.empty()) state_.note_doubt(takeover.doubt);
@@ -73,6 +74,8 @@ Async<Tail> PartitionRecovery::check_source(LogPair logs) {
       state_.findings.add(source_truncation(state_.progress.status().position - kept.offset));
       state_.progress.rewound(kept.offset);
       state_.epoch = kept.epoch;
+      state_.details.last = {};
+      state_.unconfirmed_mark.reset();
       ++state_.details.serial;
       state_.late_batches.clear();
       for (auto& mark : state_.details.marks) mark.position = std::min(mark.position, kept.offset);
@@ -86,7 +89,8 @@ Async<Tail> PartitionRecovery::check_source(LogPair logs) {
   co_await check_destination(logs.destination);
   if (state_.epoch < 0 || state_.progress.status().position < tail.source_start) state_.epoch = source.leader.epoch;
   if (state_.progress.status().position < tail.source_start) {
-    state_.findings.add_logged(source_deletion(state_.progress.status().position, tail.source_start));
+    state_.details.loss =
+        with_deletion(state_.route, state_.details.loss, state_.progress.status().position, tail.source_start);
     state_.progress.source_deleted_up_to(tail.source_start);
     state_.progress.advanced(tail.source_start);
   }
@@ -97,11 +101,19 @@ Async<Tail> PartitionRecovery::check_source(LogPair logs) {
 Async<> PartitionRecovery::check_destination(LogView destination) {
   auto& marks = state_.details.marks;
   const auto kept = co_await last_kept_mark(destination, marks);
-  if (kept == marks.size() - 1) co_return;
+  if (kept == marks.size() - 1) {
+    if (!state_.unconfirmed_mark) co_return;
+    auto mark = *state_.unconfirmed_mark;
+    mark.epoch = co_await epoch_before(destination, mark.offset);
+    state_.unconfirmed_mark.reset();
+    add_mark(marks, mark);
+    if (mark.epoch >= 0) co_return;
+  }
+  state_.unconfirmed_mark.reset();
   const auto end = co_await log_end_offset(destination);
   const auto permissions = co_await state_.clusters.destination.topic_permissions(state_.route.to.topic);
   const bool can_search = !permissions.lacks(kafka::Permission::read);
-  if (!kept || !can_search) state_.findings.add(unrepaired_truncation(state_.route));
+  if ((!kept && marks.front().position > 0) || !can_search) state_.findings.add(unrepaired_truncation(state_.route));
   ++state_.details.serial;
   state_.late_batches.clear();
   const auto position = state_.progress.status().position;
@@ -113,7 +125,7 @@ Async<> PartitionRecovery::check_destination(LogView destination) {
   if (!can_search) co_return;
   rewound_from_ = rewound_from_.value_or(position);
   state_.progress.rewound(mark.position);
-  if (precedes_move(state_.route, mark))
+  if (precedes_move(state_.route, mark) || mark.position < state_.details.id_changed_at)
     state_.note_doubt(
         "the destination has lost records soon after a move, and the earlier ones have other producer IDs");
   state_.writer.set_uncertain(true);
@@ -124,10 +136,11 @@ Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
                           {state_.details.offset, INT64_MAX}, Evidence::ids);
   std::uint64_t records = 0;
   const Finally count([&] { state_.note_recognized(records); });
-  const Recognition::Found found = [&](std::int32_t count_found, std::int32_t source_epoch, const Mark& mark) {
+  const Recognition::Found found = [&](std::int32_t count_found, const Write& write, const Mark& mark) {
     records += static_cast<std::uint64_t>(count_found);
     state_.progress.advanced(mark.position);
-    state_.epoch = source_epoch;
+    state_.epoch = write.source_epoch;
+    state_.details.last = {write.from, write.source_crc};
     state_.details.offset = mark.offset;
     add_mark(state_.details.marks, mark);
   };

@@ -13,12 +13,38 @@ using namespace std::chrono_literals;
 using kafka::Code;
 using kafka::Freshness;
 
-Finding joining_would_help(const MergeClusters& clusters) {
-  return {&merge_found::small_batches,
-          Severity::warning,
-          {},
-          "it is behind, because each of its small batches takes a request at the destination",
-          fmt::format("Set {} to join, or linger.ms at the producers", clusters.setting("batches"))};
+std::optional<Finding> slowness(const MergeClusters& clusters, const FindingType* cause) {
+  if (cause == nullptr) return std::nullopt;
+  if (cause == &merge_found::throttled)
+    return Finding{
+        cause,
+        Severity::warning,
+        {},
+        "it is behind, because a quota at the destination throttles it",
+        "Raise producer_byte_rate, consumer_byte_rate or request_percentage for the merge's user or client id there"};
+  return Finding{cause,
+                 Severity::warning,
+                 {},
+                 "it is behind, because each of its small batches takes a request at the destination",
+                 fmt::format("Set {} to join, or linger.ms at the producers", clusters.setting("batches"))};
+}
+
+// Brokers delete segments in order, and by their highest timestamp.
+std::optional<Finding> future_timestamp(const MergeRoute& route, std::span<const Write> run) {
+  if (route.settings.is_stamped || route.settings.destination_retention.ms < 0) return std::nullopt;
+  const auto limit = route.clusters.scheduler.timestamp() + 24h / 1ms;
+  for (const auto& write : run)
+    if (const std::int64_t timestamp = codec::load<codec::RecordBatchHeader>(write.batch).max_timestamp;
+        timestamp > limit)
+      return Finding{&merge_found::future_timestamp,
+                     Severity::warning,
+                     {},
+                     fmt::format("the batch at offset {} has the timestamp {}, which is in the future. Until then "
+                                 "retention.ms deletes no later record of {} at the destination, of any source",
+                                 write.from, timestamp, to_string(route.to)),
+                     "Make its producer use milliseconds, and set retention.bytes there or delete old records with "
+                     "kafka-delete-records.sh"};
+  return std::nullopt;
 }
 
 std::size_t count_joinable(std::span<const Write> run) {
@@ -33,7 +59,7 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
   SourceReader reader(logs, state_.progress.status().position, tail, changed_,
                       [this](const kafka::Fetched& response) { state_.progress.fetched(response); });
   BatchQueue queue(*state_.batches);
-  JoinAdvice advice;
+  LagCause lag;
   for (auto next_look = state_.scheduler.next_tick(30s);;) {
     // An idle partition gets no error from a deposed leader that is cut off.
     const auto source = co_await logs.source.log.leader(Freshness::cached);
@@ -49,11 +75,10 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
     if (queue.is_idle())
       co_await state_.scheduler.wait(changed_, state_.scheduler.next_tick(kafka::idle_fetch_interval));
     else
-      co_await copy_run(reader, queue, advice, logs);
-    if (state_.progress.status().position >= state_.progress.status().source_stable) advice.note_caught_up();
-    if (advice.applies() != state_.findings.has_condition())
-      state_.findings.set_condition(advice.applies() ? std::optional(joining_would_help(state_.clusters))
-                                                     : std::nullopt);
+      co_await copy_run(reader, queue, lag, logs);
+    if (state_.progress.status().position >= state_.progress.status().source_stable) lag.note_caught_up();
+    if (lag.cause() != state_.findings.condition())
+      state_.findings.set_condition(slowness(state_.clusters, lag.cause()));
   }
 }
 
@@ -72,7 +97,7 @@ void PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogVie
                         : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value());
 }
 
-Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, JoinAdvice& advice, LogPair logs) {
+Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs) {
   co_await checkpointer_.await_commits();
   const auto limit = state_.writer.limit();
   co_await queue.fill(limit);
@@ -95,8 +120,9 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, JoinA
   const auto length = co_await state_.writer.prepare(candidates, logs.destination.leader);
   co_await send(candidates.first(length), logs.destination);
   const auto& status = state_.progress.status();
-  advice.note_run({candidates.size(), joinable, status.position - position, state_.scheduler.now() - began_at},
-                  status.source_stable - status.position, state_.scheduler.now());
+  lag.note_run({candidates.size(), joinable, status.position - position, state_.scheduler.now() - began_at,
+                state_.writer.was_throttled()},
+               status.source_stable - status.position, state_.scheduler.now());
   queue.remove(length);
   reader.fetch_at_least(state_.writer.pace().fetch_size());
 }
@@ -153,8 +179,15 @@ void PartitionSender::note_stored(std::span<const Write> run, const RunWriter::S
     state_.progress.written(write);
     state_.epoch = write.source_epoch;
   }
-  if (stored.length > 0) add_mark(state_.details.marks, stored.mark);
   state_.details.offset = stored.end;
+  if (stored.length > 0) state_.details.last = {run[stored.length - 1].to - 1, run[stored.length - 1].source_crc};
+  if (!state_.findings.has(merge_found::future_timestamp))
+    if (auto finding = future_timestamp(state_.route, run)) state_.findings.add(std::move(*finding));
+  if (!stored.is_epoch_known) {
+    state_.unconfirmed_mark = stored.mark;
+    throw RetriableError("the destination's leader epoch has changed");
+  }
+  if (stored.length > 0) add_mark(state_.details.marks, stored.mark);
   if (!state_.writer.read_refusal().empty())
     state_.findings.add(
         {&merge_found::runs_unchecked,

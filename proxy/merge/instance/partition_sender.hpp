@@ -2,7 +2,7 @@
 #include "proxy/copy/reading/source_reader.hpp"
 #include "proxy/merge/instance/checkpointer.hpp"
 #include "proxy/merge/sending/batch_queue.hpp"
-#include "proxy/merge/sending/join_advice.hpp"
+#include "proxy/merge/sending/lag_cause.hpp"
 
 namespace proxy {
 
@@ -15,7 +15,7 @@ class PartitionSender {
 
  private:
   void take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
-  Async<> copy_run(SourceReader& reader, BatchQueue& queue, JoinAdvice& advice, LogPair logs);
+  Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs);
   Async<> send(std::span<const Write> run, LogView destination);
   void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
 

@@ -39,12 +39,21 @@ CommitDetails PartitionState::current_details() const {
   current.is_joining =
       clusters.config.batches == config::Batches::join || (current.is_joining && writer.is_uncertain());
   for (const auto& late : late_batches) current.watches.push_back(late->watch());
+  if (current.last.offset >= progress.status().position) current.last = {};
+  if (current.loss.until <= scheduler.timestamp()) current.loss = {};
+  current.is_stalled = !current.is_clean && findings.obstacle(progress);
   return current;
+}
+
+bool PartitionState::must_start_over() const {
+  const auto departure = batches ? departure_of(route, details.serial) : std::nullopt;
+  return departure && departure->copy;
 }
 
 void PartitionState::require_permission_to_write() const {
   if (!route.settings.write_block.empty()) throw BlockedError(route.settings.write_block);
   if (!batches) return;
+  if (must_start_over()) throw RetriableError("a merge from a mirror's copy of the topic has begun at the same time");
   if (const auto departure = departure_of(route, details.serial)) throw source_has_moved(route, *departure);
 }
 

@@ -16,8 +16,15 @@ struct PartitionState {
 
   PartitionStatus status() const;
   CommitDetails current_details() const;
+  // Whether a new takeover has to take the partition back from a mirror's copy.
+  bool must_start_over() const;
   void require_permission_to_write() const;
 
+  void forget_position() {
+    batches.reset();
+    progress.forget_position();
+    is_announced = false;
+  }
   void note_recognized(std::uint64_t records);
   void note_doubt(const std::string& reason);
   Async<> note_destination_end(LogView destination);
@@ -31,6 +38,7 @@ struct PartitionState {
   RunWriter writer{route};
   std::optional<OutgoingBatches> batches;  // once the position is known
   CommitDetails details;                   // likewise; it has a mark from then on
+  std::optional<Mark> unconfirmed_mark;    // of the last batch, until its leader epoch is known
   std::vector<std::shared_ptr<LateBatches>> late_batches;
   bool is_announced = false;  // the group and the destination know that this owner may send
   std::int32_t epoch = -1;    // in which the source had the records before the position

@@ -160,7 +160,7 @@ Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sen
     if (stored.empty()) {
       const bool has_more = co_await fetch();
       if (!has_more) break;
-    } else if (!header_.is_control()) {
+    } else if (!header_.is_control() && (!is_candidate_ || is_candidate_(header_.producer_id))) {
       open_records(stored, from);
     }
   }

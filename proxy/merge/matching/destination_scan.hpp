@@ -29,6 +29,8 @@ class DestinationScan {
                   std::int32_t fetch_size = usual_fetch_size)
       : view_(destination), evidence_(evidence), fetch_size_(fetch_size), offset_(from) {}
 
+  // A comparison by content passes over the batches whose producer ID this refuses.
+  void restrict_to(std::function<bool(std::int64_t)> is_candidate) { is_candidate_ = std::move(is_candidate); }
   // `end` must not be above the high watermark.
   void extend_to(std::int64_t end);
   // Returns how many of the batch's first records it has found. 0: the scan has reached its end, or cannot go on.
@@ -63,6 +65,7 @@ class DestinationScan {
 
   LogView view_;
   Evidence evidence_;
+  std::function<bool(std::int64_t)> is_candidate_;
   std::int32_t fetch_size_;
   std::int64_t offset_;
   std::int64_t end_ = 0, found_to_ = -1;

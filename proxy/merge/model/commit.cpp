@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <fmt/ranges.h>
 #include <charconv>
+#include <ranges>
 
 #include "proxy/copy/model/invariant.hpp"
 
@@ -24,6 +26,10 @@ bool take_number(std::string_view& text, Number& number) {
   return error == std::errc();
 }
 
+bool take_numbers(std::string_view& text, auto&... numbers) {
+  return (take_number(text, numbers) && ...);
+}
+
 bool may_follow(const Mark& earlier, const Mark& later) {
   return earlier.position <= later.position && earlier.offset <= later.offset;
 }
@@ -38,16 +44,14 @@ void add_stored_mark(Marks& marks, const Mark& mark) {
 // POSITION:OFFSET:EPOCH,...
 Marks parse_marks(std::string_view text) {
   Marks marks;
-  for (Mark mark; take_number(text, mark.position) && take_number(text, mark.offset) && take_number(text, mark.epoch);)
-    add_stored_mark(marks, mark);
+  for (Mark mark; take_numbers(text, mark.position, mark.offset, mark.epoch);) add_stored_mark(marks, mark);
   return marks;
 }
 
 // POSITION:OFFSET:UNTIL,...
 std::vector<Watch> parse_watches(std::string_view text) {
   std::vector<Watch> watches;
-  for (Watch watch; watches.size() < watches_max && take_number(text, watch.position) &&
-                    take_number(text, watch.offset) && take_number(text, watch.until);)
+  for (Watch watch; watches.size() < watches_max && take_numbers(text, watch.position, watch.offset, watch.until);)
     watches.push_back(watch);
   return watches;
 }
@@ -63,17 +67,27 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   const auto joining = number("joining");
   const auto partition = joining >= 0 ? joining : number("partition"), offset = number("offset");
   if (partition < 0 || partition > INT32_MAX || offset < 0) return std::nullopt;
-  return CommitDetails{static_cast<std::int32_t>(partition),
-                       offset,
-                       number("shifted") == 1,
-                       number("clean") == 1,
-                       std::max<std::int64_t>(number("complete"), 0),
-                       static_cast<std::int32_t>(std::clamp<std::int64_t>(number("first"), 0, INT32_MAX)),
-                       std::clamp<std::int64_t>(number("serial"), 0, INT64_MAX / 2),
-                       static_cast<std::uint64_t>(std::max<std::int64_t>(number("doubts"), 0)),
-                       parse_marks(value_of(text, "marks")),
-                       parse_watches(value_of(text, "watches")),
-                       joining >= 0};
+  CommitDetails details{static_cast<std::int32_t>(partition),
+                        offset,
+                        number("shifted") == 1,
+                        number("clean") == 1,
+                        std::max<std::int64_t>(number("complete"), 0),
+                        static_cast<std::int32_t>(std::clamp<std::int64_t>(number("first"), 0, INT32_MAX)),
+                        std::clamp<std::int64_t>(number("serial"), 0, INT64_MAX / 2),
+                        static_cast<std::uint64_t>(std::max<std::int64_t>(number("doubts"), 0)),
+                        parse_marks(value_of(text, "marks")),
+                        parse_watches(value_of(text, "watches")),
+                        joining >= 0};
+  details.source_id = value_of(text, "source");
+  for (const auto id : std::views::split(value_of(text, "former"), ','))
+    details.former_ids.emplace_back(id.begin(), id.end());
+  details.id_changed_at = std::max<std::int64_t>(number("changed"), 0);
+  details.broker = static_cast<std::uint32_t>(std::max<std::int64_t>(number("broker"), 0));
+  if (auto rest = value_of(text, "last"); !take_numbers(rest, details.last.offset, details.last.crc)) details.last = {};
+  auto& loss = details.loss;
+  if (auto rest = value_of(text, "lost"); !take_numbers(rest, loss.offsets, loss.from, loss.to, loss.until)) loss = {};
+  details.is_stalled = number("stalled") == 1;
+  return details;
 }
 
 }  // namespace
@@ -130,6 +144,15 @@ std::string text_of(const CommitDetails& details) {
   for (const auto* lead = " watches="; const auto& watch : details.watches)
     fmt::format_to(std::back_inserter(text), "{}{}:{}:{}", std::exchange(lead, ","), watch.position, watch.offset,
                    watch.until);
+  const auto out = std::back_inserter(text);
+  if (!details.source_id.empty()) fmt::format_to(out, " source={}", details.source_id);
+  if (!details.former_ids.empty())
+    fmt::format_to(out, " former={} changed={}", fmt::join(details.former_ids, ","), details.id_changed_at);
+  if (details.broker != 0) fmt::format_to(out, " broker={}", details.broker);
+  if (details.last.offset >= 0) fmt::format_to(out, " last={}:{}", details.last.offset, details.last.crc);
+  if (const auto& loss = details.loss; loss.offsets > 0)
+    fmt::format_to(out, " lost={}:{}:{}:{}", loss.offsets, loss.from, loss.to, loss.until);
+  if (details.is_stalled) text += " stalled=1";
   return text;
 }
 

@@ -31,6 +31,23 @@ struct Watch {
 };
 inline constexpr std::size_t watches_max = 8;
 
+// The source's batch that has the last merged record.
+struct LastBatch {
+  std::int64_t offset = -1;  // of that record; -1: unknown
+  std::uint32_t crc = 0;
+
+  bool operator==(const LastBatch&) const = default;
+};
+
+// Offsets that the source has deleted before they were merged.
+struct Loss {
+  std::int64_t offsets = 0;
+  std::int64_t from = 0, to = 0;  // they lie within this range
+  std::int64_t until = 0;         // when it is no longer reported, in milliseconds since 1970
+
+  bool operator==(const Loss&) const = default;
+};
+
 // What the next owner of a partition needs to find the batches that were sent after the commit.
 struct CommitDetails {
   std::int32_t partition = 0;         // at the destination
@@ -44,6 +61,13 @@ struct CommitDetails {
   Marks marks = {};                   // none: release 0.4 has made the commit
   std::vector<Watch> watches = {};    // the oldest first
   bool is_joining = false;            // batches from the position on may be stored joined
+  std::string source_id = {};         // empty: the source's cluster id
+  std::vector<std::string> former_ids = {};  // under which earlier records were merged, the oldest first
+  std::int64_t id_changed_at = 0;            // the position at the last such change
+  std::uint32_t broker = 0;                  // see broker_checksum()
+  LastBatch last = {};
+  Loss loss = {};
+  bool is_stalled = false;  // the source's group can take this while the destination is out of reach
 
   bool operator==(const CommitDetails&) const = default;
 };

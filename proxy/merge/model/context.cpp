@@ -28,8 +28,10 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       mapper(std::move(id_mapper)),
       renaming(config::TopicTemplate::parse(merge.into)),
       group(group_of(merge, destination.metadata().cluster_id)),
-      origin(source, destination.metadata().cluster_id, merge.state_topic),
-      own_ids(destination, source.metadata().cluster_id, merge.state_topic),
+      source_id(source_id_of(merge, source.metadata())),
+      destination_region(natural_source(destination.metadata().cluster_id).region),
+      source_origins(source, merge.state_topic),
+      destination_origins(destination, merge.state_topic),
       positions(destination, merge.name),
       source_positions(source, merge.name),
       source_moves(source, merge.name),
@@ -56,28 +58,43 @@ std::string group_of(const config::Merge& config, const std::string& destination
   return config.group.empty() ? merge_group(destination_id, new_name(config)) : config.group;
 }
 
+bool MergeClusters::names_literally(const std::string& topic) const {
+  return std::ranges::any_of(config.topics,
+                             [&](const auto& pattern) { return config::as_topic_name(pattern) == topic; });
+}
+
+bool MergeClusters::is_one_cluster() const {
+  if (source.metadata().cluster_id != destination.metadata().cluster_id) return false;
+  const auto traits = traits_of(source.metadata());
+  return traits.topic_ids.empty() || kinship(traits, destination.metadata()) != Kinship::other;
+}
+
+bool MergeClusters::is_from_destination(const PositionKey& key, const StoredPosition& position) const {
+  const auto& cluster = destination.metadata();
+  const auto topic_id = position.source_topic_id();
+  const bool has_id = topic_id != mapping::TopicId();
+  if (const auto topic = cluster.topics.find(key.source.topic); has_id && topic != cluster.topics.end()) {
+    const auto record = destination_moves.record_of(topic->first, topic->second.id);
+    if (topic->second.id == topic_id || (record && record->source_topic_id == topic_id)) return true;
+  }
+  const auto claim = source_positions.claim(key.source_id);
+  if (!has_id) return (claim ? claim->cluster.cluster_id : key.source_id) == cluster.cluster_id;
+  return claim && kinship(claim->cluster, cluster) != Kinship::other;
+}
+
 std::string MergeClusters::setting(std::string_view key) const {
-  return config.is_from_file() ? fmt::format("`{}`", key) : fmt::format("--{}", key);
+  if (config.is_from_file()) return fmt::format("`{}`", key);
+  auto flag = fmt::format("--{}", key);
+  std::ranges::replace(flag, '_', '-');
+  return flag;
 }
 
 Async<std::optional<std::int64_t>> MergeRoute::stored_id(kafka::Leader leader, std::int64_t id) const {
+  if (former_ids != nullptr) co_return former_ids->mapped(leader.topic_id, to.partition, {id}).value;
   if (!clusters.mapper) co_return co_await clusters.destination.stored_id(to, leader, id);
   const mapping::ProducerId producer{id};
   const auto mapped = co_await clusters.mapper->map(clusters.scheduler, leader.topic_id, to.partition, producer);
   co_return mapped.value;
-}
-
-Async<bool> MergeRoute::is_stored_as(kafka::Leader leader, std::int64_t id, std::int64_t stored) const {
-  if (stored >= mapping::no_producer_id.value ||
-      mapping::layout::producer_of({id}) != mapping::layout::producer_of({stored}))
-    co_return false;
-  if (id < 0) co_return id == stored;
-  if (clusters.mapper || clusters.destination.cluster().is_listener()) {
-    const auto actual = co_await stored_id(leader, id);
-    co_return actual == stored;
-  }
-  co_await clusters.own_ids.refresh();
-  co_return clusters.own_ids.may_have(leader.topic_id, to.partition, {stored});
 }
 
 std::string MergeRoute::reset_command(const std::string& where) const {

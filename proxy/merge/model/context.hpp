@@ -32,6 +32,12 @@ class MergeClusters {
   std::string default_group(const std::string& into) const {
     return merge_group(destination.metadata().cluster_id, into);
   }
+  // Whether `topics` has the name itself, and not only a pattern that matches it.
+  bool names_literally(const std::string& topic) const;
+  // Whether the source is the destination, or cannot be told from it.
+  bool is_one_cluster() const;
+  // Whether one of `source_positions` is that of a merge from the destination.
+  bool is_from_destination(const PositionKey& key, const StoredPosition& position) const;
   // How the user writes a setting: as a flag, or as a key of the file.
   std::string setting(std::string_view key) const;
 
@@ -42,13 +48,11 @@ class MergeClusters {
   const std::unique_ptr<IdMapper> mapper;
   const std::optional<config::TopicTemplate> renaming;  // `into`, if it is a template
   const std::string group;                              // the instances' consumer group at the source
-  // Recognises the mapped producer IDs in the source's logs that belong to the destination's producers.
-  Origin origin;
-  // Recognises the mapped producer IDs in the destination's logs that belong to the source's producers. Commands such
-  // as `verify` need it, because they have no mapper.
-  Origin own_ids;
-  PositionStore positions;         // at the destination
-  PositionStore source_positions;  // of the merges into the source
+  const std::string source_id;                          // see source_id_of()
+  const mapping::Region destination_region;             // by its cluster id, as in the producer IDs of its mirrors
+  Origins source_origins, destination_origins;          // of the mapped producer IDs in each cluster's logs
+  PositionStore positions;                              // at the destination
+  PositionStore source_positions;                       // of the merges into the source
   Moves source_moves, destination_moves;
   // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
   bool may_pipeline;
@@ -60,10 +64,19 @@ class MergeClusters {
   ReplicationContext context_;
 };
 
+// -1: unlimited.
+struct RetentionLimits {
+  std::int64_t ms = -1, bytes = -1;
+};
+
 // What the topic task tells the partitions of one topic. Its `write_block` holds all of them.
 struct MergeSettings : TopicSettings {
   bool is_stamped = false;    // the destination has LogAppendTime
+  bool is_readable = true;    // the destination, when the topic was admitted
   std::string shortage = {};  // why the partitions wait that the destination lacks
+  RetentionLimits source_retention = {}, destination_retention = {};
+  RetentionLimits default_retention =
+      {};  // those of the destination's that are its brokers' defaults, and below the source's
 };
 
 // A partition of the source, and the one that it is merged into.
@@ -71,15 +84,14 @@ struct MergeRoute {
   MergeClusters& clusters;
   TopicPartition from, to;
   const MergeSettings& settings;
+  const OriginTable* former_ids = nullptr;  // set to search for what was merged under another source id
 
-  PositionKey key() const { return {to.topic, clusters.source.metadata().cluster_id, from}; }
+  PositionKey key() const { return {to.topic, clusters.source_id, from}; }
   // The command with which an operator sets the position.
   std::string reset_command(const std::string& where) const;
 
   // The ID that the destination stores for a batch that is sent with this one. Nothing: the listener cannot tell.
   Async<std::optional<std::int64_t>> stored_id(kafka::Leader leader, std::int64_t id) const;
-  // Whether a batch that is sent with `id` is stored with `stored`.
-  Async<bool> is_stored_as(kafka::Leader leader, std::int64_t id, std::int64_t stored) const;
 };
 
 // Nothing: the topic may not be described.

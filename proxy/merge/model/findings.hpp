@@ -13,6 +13,9 @@ inline constexpr FindingType position_not_kept{"position_not_kept"};
 inline constexpr FindingType not_merged{"not_merged"};
 inline constexpr FindingType topics_differ{"topics_differ"};
 inline constexpr FindingType topic_left_out{"topic_left_out"};
+inline constexpr FindingType unmatched{"unmatched"};
+inline constexpr FindingType same_cluster_id{"same_cluster_id"};
+inline constexpr FindingType source_fenced{"source_moved"};
 
 // Of a partition.
 inline constexpr FindingType position_missing{"position_missing"};
@@ -26,16 +29,35 @@ inline constexpr FindingType records_deleted{"records_deleted"};
 inline constexpr FindingType run_damaged{"run_damaged"};
 inline constexpr FindingType runs_unchecked{"unchecked"};
 inline constexpr FindingType small_batches{"small_batches"};
+inline constexpr FindingType stalled{"stalled"};
+inline constexpr FindingType position_unconfirmed{"position_unconfirmed"};
+inline constexpr FindingType records_would_expire{"records_would_expire"};
+inline constexpr FindingType records_would_return{"records_would_return"};
+inline constexpr FindingType records_skipped{"records_skipped"};
+inline constexpr FindingType future_timestamp{"future_timestamp"};
+inline constexpr FindingType throttled{"throttled"};
 // These are stored with the partition's position, for `status`.
-inline constexpr std::array of_partitions{&position_missing, &source_moved,          &blocked,      &position_inferred,
-                                          &source_truncated, &destination_truncated, &run_damaged,  &runs_unchecked,
-                                          &position_reset,   &records_deleted,       &small_batches};
-
-// Only of `check`.
-inline constexpr FindingType same_cluster_id{"same_cluster_id"};
+inline constexpr std::array of_partitions{&position_missing,
+                                          &source_moved,
+                                          &blocked,
+                                          &position_inferred,
+                                          &source_truncated,
+                                          &destination_truncated,
+                                          &run_damaged,
+                                          &runs_unchecked,
+                                          &position_reset,
+                                          &records_deleted,
+                                          &small_batches,
+                                          &same_cluster_id,
+                                          &stalled,
+                                          &position_unconfirmed,
+                                          &records_would_expire,
+                                          &records_would_return,
+                                          &records_skipped,
+                                          &future_timestamp,
+                                          &throttled};
 
 // Only of `status`.
-inline constexpr FindingType unmatched{"unmatched"};
 inline constexpr FindingType not_running{"not_running"};
 inline constexpr FindingType doubts{"doubts"};
 

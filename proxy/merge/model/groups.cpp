@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "config/patterns.hpp"
+#include "proxy/copy/model/job.hpp"
 #include "proxy/merge/model/findings.hpp"
 
 namespace proxy {
@@ -42,6 +43,18 @@ Async<bool> has_subscriber(const MergeRoute& route, std::string group) {
   }
   co_return std::ranges::any_of(
       members, [&](const auto& member) { return !member.topics || member.topics->contains(route.from.topic); });
+}
+
+// Nothing also if the group may not be described.
+Async<std::optional<MergeCommit>> commit_at(kafka::Client& cluster, std::string name, TopicPartition partition) {
+  const kafka::Group group{std::move(name)};
+  try {
+    const auto commits = co_await cluster.group_offsets(group);
+    co_return find_commit(*commits, partition);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+    co_return std::nullopt;
+  }
 }
 
 }  // namespace
@@ -132,35 +145,40 @@ Async<bool> needs_shift(const MergeRoute& route) {
   co_return peer.has_value();
 }
 
-Async<bool> has_opposite_merge(const MergeRoute& route) {
-  const auto& clusters = route.clusters;
-  std::vector names{std::string(), route.from.topic};
-  const auto &own = route.from.topic, &other = route.to.topic;
-  for (auto at = own.find(other); at != std::string::npos && own != other; at = own.find(other, at + 1))
-    names.push_back(std::string(own).replace(at, other.size(), config::topic_placeholder));
+Async<std::optional<MergeCommit>> opposite_commit(MergeClusters& clusters, TopicPartition partition,
+                                                  TopicRecord::Upstream target) {
+  const auto &name = target.topic, &original = partition.topic;
+  std::vector names{name};
+  if (name == original) names.emplace_back();
+  for (auto at = name.find(original); at != std::string::npos && name != original; at = name.find(original, at + 1))
+    names.push_back(std::string(name).replace(at, original.size(), config::topic_placeholder));
+  std::optional<MergeCommit> furthest;
   for (const auto& into : names) {
-    const kafka::Group group{merge_group(clusters.source.metadata().cluster_id, into)};
-    try {
-      const auto commits = co_await clusters.destination.group_offsets(group);
-      const auto commit = find_commit(*commits, route.to);
-      if (commit && commit->pair == topic_pair_id(route.settings)) co_return true;
-    } catch (const kafka::Error& error) {
-      if (error.is_retriable()) throw;
-    }
+    const auto commit = co_await commit_at(clusters.destination, merge_group(target.cluster_id, into), partition);
+    if (commit && commit->pair && (!furthest || commit->position > furthest->position)) furthest = commit;
   }
-  co_return false;
+  co_return furthest;
 }
 
-Async<bool> is_merged_on(const MergeRoute& route) {
+Async<OnwardCopies> onward_copies(const MergeRoute& route) {
   auto& destination = route.clusters.destination;
   const auto listing = co_await destination.list_groups();
-  if (!listing.errors.empty()) throw RetriableError(listing.errors.front().what());
+  for (const auto& error : listing.errors)
+    if (error.is_retriable()) throw RetriableError(error.what());
+  OnwardCopies copies;
   for (const auto& group : listing.groups) {
-    if (!group.id.starts_with(merge_group("", ""))) continue;
-    const auto commits = co_await destination.group_offsets(group);
-    if (find_commit(*commits, route.to)) co_return true;
+    if (!group.id.starts_with(mirror_group_prefix)) continue;
+    const auto commit = co_await commit_at(destination, group.id, route.to);
+    if (!commit) continue;
+    if (!group.id.starts_with(merge_group("", ""))) {
+      copies.is_mirrored = true;
+      continue;
+    }
+    const auto details = commit->details.value_or(CommitDetails());
+    copies.source_ids.insert(details.source_id.empty() ? destination.metadata().cluster_id : details.source_id);
+    copies.former_ids.insert(details.former_ids.begin(), details.former_ids.end());
   }
-  co_return false;
+  co_return copies;
 }
 
 Async<std::optional<Finding>> judge_group(MergeClusters& clusters) {
@@ -205,7 +223,7 @@ Async<bool> is_open_at_group(const MergeRoute& route, CommitDetails details) {
   if (!commit || !commit->details || !commit->is_for(route.settings)) co_return false;
   const auto& stored = *commit->details;
   co_return !stored.is_clean && stored.partition == details.partition && stored.is_shifted == details.is_shifted &&
-      stored.is_joining == details.is_joining &&
+      stored.source_id == details.source_id && stored.is_joining == details.is_joining &&
       (details.watches.empty() || std::ranges::count(stored.watches, details.watches.back()) > 0);
 }
 

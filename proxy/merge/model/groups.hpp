@@ -30,11 +30,16 @@ Async<std::optional<TopicPartition>> find_unshifted_peer(const MergeRoute& route
 // that writes to its destination.
 Async<bool> needs_shift(const MergeRoute& route);
 
-// Whether a default group at the destination has merged the partition there into this topic.
-Async<bool> has_opposite_merge(const MergeRoute& route);
+// The commit with which a default group at the destination has merged `partition` into a topic of another cluster.
+Async<std::optional<MergeCommit>> opposite_commit(MergeClusters& clusters, TopicPartition partition,
+                                                  TopicRecord::Upstream target);
 
-// Whether any default group at the destination reads the partition there.
-Async<bool> is_merged_on(const MergeRoute& route);
+// Who copies a partition of the destination elsewhere, in a default group.
+struct OnwardCopies {
+  std::set<std::string> source_ids, former_ids;  // of merges
+  bool is_mirrored = false;
+};
+Async<OnwardCopies> onward_copies(const MergeRoute& route);
 
 // A finding if `group` names an application's group: a problem while it has members, and otherwise a warning.
 Async<std::optional<Finding>> judge_group(MergeClusters& clusters);

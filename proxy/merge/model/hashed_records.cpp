@@ -42,6 +42,8 @@ HashedRecord hash_record(codec::RecordReader& reader, const codec::RecordHead& h
   };
   HashedRecord record{head.offset, head.timestamp, with(parts.headers.size()), std::nullopt};
   if (parts.header_count > 0) record.bare = with(parts.headers.size() - parts.last_header_size);
+  if (!parts.has_null_key()) record.key = hash_bytes(parts.key);
+  record.is_tombstone = parts.has_null_value();
   return record;
 }
 

@@ -15,6 +15,8 @@ struct HashedRecord {
   std::int64_t offset, timestamp;
   std::uint64_t content;              // of key, value and headers
   std::optional<std::uint64_t> bare;  // the same without the last header, if there is one
+  std::uint64_t key = 0;              // 0: null, or the record is too large
+  bool is_tombstone = false;
 
   // The origin header may have had any name, or none, when a record was merged. So any last header counts as that.
   bool has_content_of(const HashedRecord& original) const {

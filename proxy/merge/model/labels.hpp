@@ -1,6 +1,7 @@
 #pragma once
 #include "codec/record_batch.hpp"
 #include "mapping/producer_id.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/reading/write.hpp"
 
@@ -10,6 +11,10 @@ namespace proxy {
 // The IDs at the source of the batches that have none there, and of joined ones. No cluster's allocator gets that far.
 inline constexpr std::int64_t anonymous_producer_id = mapping::layout::producer_max - 1;
 inline constexpr std::int64_t joined_producer_id = mapping::layout::producer_max - 2;
+
+inline bool is_mirrored_from(mapping::Region region, std::int64_t producer_id) {
+  return OwnId::is_one(producer_id) && OwnId::region_of(producer_id) == region;
+}
 
 struct Label {
   std::int64_t producer_id;

@@ -4,6 +4,22 @@
 
 namespace proxy {
 
+// The topics that a record's topic was copied from, the nearest first.
+inline std::vector<TopicRecord::Upstream> originals_of(const TopicRecord& record) {
+  auto originals = record.upstream;
+  originals.insert(originals.begin(), {record.source_cluster_id, record.source_topic});
+  return originals;
+}
+
+// Their cluster ids, and those from before earlier moves.
+inline std::set<std::string> former_clusters(const std::optional<TopicRecord>& record) {
+  std::set<std::string> ids;
+  if (!record) return ids;
+  for (const auto& list : {originals_of(*record), record->ancestors})
+    for (const auto& one : list) ids.insert(one.cluster_id);
+  return ids;
+}
+
 // What the mirror's topic records say about a cluster's topics: whether one is a copy, or has moved here.
 class Moves {
  public:

@@ -19,12 +19,21 @@ void OriginTable::apply(std::int32_t log_partition, const mapping::Decoded& reco
     const bool is_its = registration->key.source_cluster_id == cluster_id_;
     is_owner_.try_emplace({log_partition, registration->key.region}, is_its);
     log_partitions_ = std::max(registration->value->partitions, 1);
+    regions_[registration->key.source_cluster_id] = registration->key.region;
     if (is_its) region_ = registration->key.region;
   }
   // A salt is kept after its deletion, because the batches with its ID stay in the log.
-  if (const auto* salt = std::get_if<mapping::SaltRecord>(&record);
-      salt && salt->value && salt->key.source_cluster_id == cluster_id_ &&
-      salt->key.original_pid.value > mapping::layout::producer_max) {
+  const auto* salt = std::get_if<mapping::SaltRecord>(&record);
+  if (salt == nullptr || !salt->value) return;
+  constexpr std::size_t entries_max = 100'000;
+  const bool is_large = salt->key.original_pid.value > mapping::layout::producer_max;
+  if (const auto region = regions_.find(salt->key.source_cluster_id);
+      is_large && region != regions_.end() && large_ids_.size() < entries_max)
+    large_ids_.insert(
+        mapping::layout::pack(mapping::salted(region->second, salt->value->salt), salt->key.original_pid));
+  if (salt->key.source_cluster_id != cluster_id_) return;
+  if (salted_topics_.size() < entries_max) salted_topics_.insert(salt->key.topic_id);
+  if (is_large) {
     constexpr std::size_t salts_max = 10'000;  // of a partition
     auto& salts = salts_[{salt->key.topic_id, salt->key.partition}];
     if (salts.size() == salts_max) salts.erase(salts.begin());
@@ -46,6 +55,22 @@ bool OriginTable::has(const mapping::TopicId& topic, std::int32_t partition, map
   const auto salts = salts_.find({topic, partition});
   return salts != salts_.end() &&
          std::ranges::any_of(salts->second, [&](const auto& entry) { return is_slot(entry.first, entry.second); });
+}
+
+bool OriginTable::is_third_clusters(const mapping::TopicId& topic, std::int32_t partition,
+                                    mapping::ProducerId mapped) const {
+  const auto owner = is_owner_.find(
+      {mapping::log_partition_of(topic, partition, log_partitions_), mapping::layout::region_of(mapped)});
+  return owner != is_owner_.end() && !owner->second;
+}
+
+mapping::ProducerId OriginTable::mapped(const mapping::TopicId& topic, std::int32_t partition,
+                                        mapping::ProducerId id) const {
+  if (id.value < 0) return id;
+  const auto region = region_.value_or(natural_source(cluster_id_).region);
+  const auto plain = mapping::layout::pack(region, id);
+  if (id.value <= mapping::layout::producer_max && !is_third_clusters(topic, partition, plain)) return plain;
+  return mapping::layout::pack(mapping::salted(region, mapping::draw_salt({topic, partition, cluster_id_, id}, 0)), id);
 }
 
 Origin::Origin(kafka::Client& cluster, const std::string& other_id, std::string state_topic)

@@ -15,6 +15,15 @@ class OriginTable {
 
   // Without a registration of the ID's region, the other cluster's natural region decides.
   bool has(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId mapped) const;
+  // Whether a third cluster owns the ID's region.
+  bool is_third_clusters(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId mapped) const;
+  // What the other cluster's producer is mapped to.
+  mapping::ProducerId mapped(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId id) const;
+  const std::set<mapping::TopicId>& salted_topics() const { return salted_topics_; }
+  // Of all registered clusters.
+  const std::map<std::string, mapping::Region>& regions() const { return regions_; }
+  // Whether any cluster's ID from 2^31 up is mapped to this one.
+  bool has_large_id(mapping::ProducerId mapped) const { return large_ids_.contains(mapped); }
   bool is_registered() const { return region_.has_value(); }
 
  private:
@@ -24,6 +33,9 @@ class OriginTable {
   std::optional<mapping::Region> region_;  // as registered
   std::int32_t log_partitions_ = 1;
   std::map<std::pair<std::int32_t, mapping::Region>, bool> is_owner_;  // by log partition
+  std::map<std::string, mapping::Region> regions_;
+  std::set<mapping::ProducerId> large_ids_;
+  std::set<mapping::TopicId> salted_topics_;
   // Of IDs from 2^31 up, whose salts cannot be drawn again from a mapped ID.
   std::map<Place, std::map<mapping::ProducerId, std::int64_t>> salts_;
 };
@@ -39,10 +51,8 @@ class Origin {
   Async<bool> has(mapping::TopicId topic, std::int32_t partition, mapping::ProducerId id, Scheduler::Time fetched_at);
 
   Async<> refresh() { co_await read_(); }
-  // As last read. If the other cluster is not registered there, any ID may be one of its own.
-  bool may_have(const mapping::TopicId& topic, std::int32_t partition, mapping::ProducerId id) const {
-    return !table_.is_registered() || table_.has(topic, partition, id);
-  }
+  // As last read.
+  const OriginTable& table() const { return table_; }
 
  private:
   Async<kafka::Nothing> update();
@@ -58,6 +68,21 @@ class Origin {
   Scheduler::Time read_at_ = Scheduler::Time::min();  // the table has what was stored before
   std::optional<kafka::Error> denial_;                // of that reading
   Coalesced<kafka::Nothing> read_;
+};
+
+// One for each source id that is asked for.
+class Origins {
+ public:
+  Origins(kafka::Client& cluster, std::string state_topic) : cluster_(cluster), state_topic_(std::move(state_topic)) {}
+
+  Origin& of(const std::string& source_id) {
+    return all_.try_emplace(source_id, cluster_, source_id, state_topic_).first->second;
+  }
+
+ private:
+  kafka::Client& cluster_;
+  std::string state_topic_;
+  std::map<std::string, Origin> all_;
 };
 
 }  // namespace proxy

@@ -1,6 +1,8 @@
 #pragma once
+#include "proxy/copy/reading/progress.hpp"
 #include "proxy/merge/model/context.hpp"
 #include "proxy/merge/model/findings.hpp"
+#include "proxy/merge/model/verdict.hpp"
 
 namespace proxy {
 
@@ -15,27 +17,37 @@ class PartitionFindings {
     if (last == events_.end() || last->second.finding.message != finding.message) write_to_log(finding);
     add_logged(std::move(finding));
   }
-  // The end is rounded, so that a finding that recurs does not change the stored position each time.
   void add_logged(Finding finding) {
-    constexpr std::int64_t hour = 3'600'000;
-    restore({std::move(finding), (route_.clusters.scheduler.timestamp() / hour + 25) * hour});
+    restore({std::move(finding), reported_until(route_.clusters.scheduler.timestamp())});
+  }
+  bool has(const FindingType& type) const {
+    const auto found = events_.find(type.code);
+    return found != events_.end() && route_.clusters.scheduler.timestamp() < found->second.until;
   }
   void restore(const DatedFinding& dated) { events_.insert_or_assign(dated.finding.type->code, dated); }
 
   // A finding that holds only while this owner sees its cause. It is logged when it begins.
   void set_condition(std::optional<Finding> finding) {
-    if (finding && !condition_) write_to_log(*finding);
+    if (finding && finding->type != condition()) write_to_log(*finding);
     condition_ = std::move(finding);
   }
-  bool has_condition() const { return condition_.has_value(); }
+  const FindingType* condition() const { return condition_ ? condition_->type : nullptr; }
 
   // The type of whatever the partition waits for next.
   void set_obstacle(const FindingType& type) { obstacle_ = &type; }
 
-  std::vector<DatedFinding> all(const PartitionStatus& status) const {
-    std::vector<DatedFinding> all;
+  // Why the partition does not advance, if that is a problem.
+  std::optional<Finding> obstacle(const PartitionProgress& progress) const {
+    const auto& status = progress.status();
     if (status.is_stuck || status.state == PartitionStatus::State::stopped)
-      all.push_back({{obstacle_, Severity::problem, {}, status.reason}});
+      return Finding{obstacle_, Severity::problem, {}, status.reason};
+    return progress.failing_for() >= stall_limit ? std::optional(stall(status.reason)) : std::nullopt;
+  }
+
+  std::vector<DatedFinding> all(const PartitionProgress& progress, const Loss& loss) const {
+    std::vector<DatedFinding> all;
+    for (const auto& finding : {obstacle(progress), source_deletion(route_, loss)})
+      if (finding) all.push_back({*finding});
     if (condition_) all.push_back({*condition_});
     for (const auto& entry : events_)
       if (route_.clusters.scheduler.timestamp() < entry.second.until) all.push_back(entry.second);
@@ -52,7 +64,7 @@ class PartitionFindings {
   const MergeRoute& route_;
   const FindingType* obstacle_ = &merge_found::blocked;
   std::optional<Finding> condition_;
-  std::map<std::string, DatedFinding> events_;  // by code
+  std::map<std::string_view, DatedFinding> events_;  // by code
 };
 
 // A partition's finding as one of its topic.

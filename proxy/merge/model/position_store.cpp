@@ -4,8 +4,11 @@
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <charconv>
 
+#include "codec/crc32c.hpp"
 #include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/model/commit.hpp"
 #include "proxy/merge/model/findings.hpp"
 
 namespace proxy {
@@ -16,7 +19,7 @@ constexpr std::string_view departure_suffix = ":moved";
 
 // No topic's name has a colon.
 std::string text_of(const PositionKey& key) {
-  return fmt::format("{}:{}:{}:{}", key.destination, key.source_cluster_id, key.source.topic, key.source.partition);
+  return fmt::format("{}:{}:{}:{}", key.destination, key.source_id, key.source.topic, key.source.partition);
 }
 
 std::string string_at(const boost::json::value& json, const char* key) {
@@ -43,7 +46,35 @@ auto parse_value(const std::string& key, const std::string& text, const Read& re
   }
 }
 
+std::optional<StoredPosition> position_if_understood(const std::string& key, const std::string& text) {
+  try {
+    return parse_position(key, text);
+  } catch (const BlockedError&) {
+    return std::nullopt;
+  }
+}
+
+// No position's key begins like this, so release 0.5 never reads a claim.
+std::string claim_prefix(const std::string& source_id) {
+  return fmt::format("{}{}:", InternalTopic::ordered_prefix, source_id);
+}
+
+std::string text_of(const SourceClaim& claim) {
+  const auto& cluster = claim.cluster;
+  return boost::json::serialize(
+      boost::json::object{{"version", positions_version},
+                          {"cluster_id", cluster.cluster_id},
+                          {"offsets_topic_id", cluster.offsets_topic_id},
+                          {"topic_ids", boost::json::array(cluster.topic_ids.begin(), cluster.topic_ids.end())},
+                          {"brokers", boost::json::array(cluster.brokers.begin(), cluster.brokers.end())},
+                          {"group", claim.group}});
+}
+
 }  // namespace
+
+mapping::TopicId StoredPosition::source_topic_id() const {
+  return topic_pair_id(parse_commit(commit).pair.value_or(destination_id), destination_id);
+}
 
 std::string serialize(const StoredPosition& position) {
   boost::json::object json{{"version", positions_version},
@@ -60,6 +91,7 @@ std::string serialize(const StoredPosition& position) {
                         {"message", finding.message},
                         {"remedy", finding.remedy},
                         {"until", until}});
+  if (position.retention_bytes) json["retention_bytes"] = *position.retention_bytes;
   return boost::json::serialize(json);
 }
 
@@ -79,12 +111,15 @@ StoredPosition parse_position(const std::string& key, const std::string& text) {
               {{type, severity, {}, string_at(finding, "message"), string_at(finding, "remedy")},
                finding.at("until").as_int64()});
     }
+    if (const auto* bytes = json.as_object().if_contains("retention_bytes"))
+      position.retention_bytes = bytes->as_int64();
     return position;
   });
 }
 
 PositionStore::PositionStore(kafka::Client& client, std::string merge)
-    : topic_(client, std::move(merge), positions_topic_name,
+    : scheduler_(client.scheduler()),
+      topic_(client, std::move(merge), positions_topic_name,
              {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
              "the merge's positions are only in its group at the source"),
       refresh_(client.scheduler(), [this] { return read(); }) {}
@@ -111,8 +146,11 @@ std::optional<Departure> PositionStore::departure(const PositionKey& key) const 
   if (found == table_.values.end()) return std::nullopt;
   return parse_value(found->first, found->second, [](const boost::json::value& json) {
     const auto* generation = json.as_object().if_contains("generation");
-    return Departure{string_at(json, "cluster_id"), topic_id_at(json, "topic_id"), json.at("serial").as_int64(),
-                     generation != nullptr ? generation->as_int64() : 0};
+    Departure departure{string_at(json, "cluster_id"), topic_id_at(json, "topic_id"), json.at("serial").as_int64(),
+                        generation != nullptr ? generation->as_int64() : 0};
+    if (const auto* copy = json.as_object().if_contains("copy"))
+      departure.copy = {string_at(*copy, "source_id"), string_at(*copy, "topic"), topic_id_at(*copy, "topic_id")};
+    return departure;
   });
 }
 
@@ -123,22 +161,84 @@ bool PositionStore::any_position(const std::string& prefix, const Predicate& pre
   return false;
 }
 
-std::set<std::pair<std::string, std::string>> PositionStore::sources_of(const std::string& destination,
-                                                                        const mapping::TopicId& id) const {
-  std::set<std::pair<std::string, std::string>> sources;
+PositionStore::Positions PositionStore::sources_of(const std::string& destination, const mapping::TopicId& id) const {
+  Positions positions;
   const auto prefix = destination + ":";
   for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix); ++at) {
-    if (at->first.ends_with(departure_suffix) || parse_position(at->first, at->second).destination_id != id) continue;
-    const auto source = at->first.substr(prefix.size(), at->first.rfind(':') - prefix.size());
+    const auto& text = at->first;
+    if (text.ends_with(departure_suffix)) continue;
+    auto position = position_if_understood(text, at->second);
+    if (!position || position->destination_id != id) continue;
+    const auto source = text.substr(prefix.size(), text.rfind(':') - prefix.size());
     const auto colon = source.rfind(':');
-    sources.emplace(source.substr(0, colon), source.substr(colon + 1));
+    PositionKey key{destination, source.substr(0, colon), {source.substr(colon + 1)}};
+    std::from_chars(text.data() + text.rfind(':') + 1, text.data() + text.size(), key.source.partition);
+    positions.emplace(std::move(key), std::move(*position));
   }
-  return sources;
+  return positions;
 }
 
-bool PositionStore::is_fed_without(const std::string& destination, const std::string& source_cluster_id,
+std::vector<std::string> PositionStore::source_ids(const std::string& destination) const {
+  std::vector<std::string> ids;
+  const auto prefix = destination + ":";
+  for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix);) {
+    const auto source_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
+    ids.push_back(source_prefix.substr(prefix.size()));
+    at = table_.values.lower_bound(source_prefix + ";");  // the character after the colon skips this source's keys
+  }
+  return ids;
+}
+
+PositionStore::Positions PositionStore::of_partition(const std::string& destination, const TopicPartition& source,
+                                                     const mapping::TopicId& id) const {
+  Positions positions;
+  if (id == mapping::TopicId()) return positions;
+  for (const auto& source_id : source_ids(destination)) {
+    const PositionKey key{destination, source_id, source};
+    const auto found = table_.values.find(text_of(key));
+    if (found == table_.values.end()) continue;
+    auto position = position_if_understood(found->first, found->second);
+    if (position && position->source_topic_id() == id) positions.emplace(key, std::move(*position));
+  }
+  return positions;
+}
+
+std::vector<std::string> PositionStore::claim_keys(const std::string& source_id) const {
+  auto keys = table_.ordered_keys;
+  std::erase_if(keys, [prefix = claim_prefix(source_id)](const std::string& key) { return !key.starts_with(prefix); });
+  return keys;
+}
+
+std::optional<SourceClaim> PositionStore::claim(const std::string& source_id) const {
+  const auto keys = claim_keys(source_id);
+  if (keys.empty()) return std::nullopt;
+  return parse_value(keys.front(), table_.values.at(keys.front()), [](const boost::json::value& json) {
+    SourceClaim claim{{string_at(json, "cluster_id"), string_at(json, "offsets_topic_id")}, string_at(json, "group")};
+    for (const auto& id : json.at("topic_ids").as_array()) claim.cluster.topic_ids.emplace(id.as_string());
+    for (const auto& address : json.at("brokers").as_array()) claim.cluster.brokers.emplace(address.as_string());
+    return claim;
+  });
+}
+
+// Each attempt has its own key, because writing a key again would move it behind a rival's.
+Async<bool> PositionStore::add_claim(const std::string& source_id, const SourceClaim& claim) {
+  const auto value = text_of(claim);
+  return write(fmt::format("{}{}-{}", claim_prefix(source_id), codec::crc32c(std::as_bytes(std::span(value))),
+                           scheduler_.now().time_since_epoch().count()),
+               value);
+}
+
+Async<> PositionStore::renew_claim(std::string source_id, SourceClaim claim) {
+  const auto keys = claim_keys(source_id);
+  for (auto index = keys.size(); index-- > 0;) {
+    const auto value = index == 0 ? text_of(claim) : "";
+    co_await write(keys[index], value);
+  }
+}
+
+bool PositionStore::is_fed_without(const std::string& destination, const std::string& source_id,
                                    const std::string& source_topic) const {
-  const auto prefix = fmt::format("{}:{}:", destination, source_cluster_id);
+  const auto prefix = fmt::format("{}:{}:", destination, source_id);
   const auto any = [](const StoredPosition&) { return true; };
   const auto selects = [&](const StoredPosition& one) { return matches(one.patterns, source_topic, true); };
   return any_position(prefix, any) && !any_position(prefix + source_topic + ":", any) && !any_position(prefix, selects);
@@ -149,11 +249,13 @@ Async<bool> PositionStore::put(const PositionKey& key, std::string value) {
 }
 
 Async<bool> PositionStore::put(const PositionKey& key, const Departure& departure) {
-  const boost::json::object json{{"version", positions_version},
-                                 {"cluster_id", departure.cluster_id},
-                                 {"topic_id", departure.topic_id.text()},
-                                 {"serial", departure.serial},
-                                 {"generation", departure.generation}};
+  boost::json::object json{{"version", positions_version},
+                           {"cluster_id", departure.cluster_id},
+                           {"topic_id", departure.topic_id.text()},
+                           {"serial", departure.serial},
+                           {"generation", departure.generation}};
+  if (const auto& copy = departure.copy)
+    json["copy"] = {{"source_id", copy->source_id}, {"topic", copy->topic}, {"topic_id", copy->id.text()}};
   return write(text_of(key) + std::string(departure_suffix), boost::json::serialize(json));
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/merge/model/commit.hpp"
+#include "proxy/merge/model/identity.hpp"
 
 namespace proxy {
 
@@ -9,8 +10,10 @@ inline constexpr const char* positions_topic_name = "__mirrorpid_merges";
 // A source partition, and the topic that it is merged into.
 struct PositionKey {
   std::string destination;
-  std::string source_cluster_id;
+  std::string source_id;
   TopicPartition source;
+
+  auto operator<=>(const PositionKey&) const = default;
 };
 
 struct DatedFinding {
@@ -26,6 +29,9 @@ struct StoredPosition {
   std::string group;
   std::vector<std::string> patterns = {};  // those of the merge's `topics` that are no names
   std::vector<DatedFinding> findings = {};
+  std::optional<std::int64_t> retention_bytes = {};  // of the source topic; -1: unlimited
+
+  mapping::TopicId source_topic_id() const;
 };
 
 // The partition is merged from another cluster now.
@@ -34,6 +40,22 @@ struct Departure {
   mapping::TopicId topic_id;    // of the topic that was left
   std::int64_t serial = 0;      // with which the partition continues at `cluster_id`
   std::int64_t generation = 0;  // of the topic record at `cluster_id`
+
+  // The topic at `cluster_id`, while that is a mirror's copy. A merge from the original takes the partition back then.
+  struct Copy {
+    std::string source_id, topic;
+    mapping::TopicId id;
+  };
+  std::optional<Copy> copy = {};
+};
+
+// The generation of the departure with which an original takes a partition back. Any promotion outranks it.
+inline constexpr std::int64_t original_generation = -1;
+
+// Says which cluster a source id stands for.
+struct SourceClaim {
+  ClusterTraits cluster;
+  std::string group;  // of the merge that has stored it
 };
 
 std::string serialize(const StoredPosition& position);
@@ -50,16 +72,26 @@ class PositionStore {
   Async<> refresh();
   std::optional<StoredPosition> find(const PositionKey& key) const;
   std::optional<Departure> departure(const PositionKey& key) const;
-  // The cluster ids and names of the topics from which a merge has a position in this topic.
-  std::set<std::pair<std::string, std::string>> sources_of(const std::string& destination,
-                                                           const mapping::TopicId& id) const;
+  // Those with a position or a departure under this topic's name.
+  std::vector<std::string> source_ids(const std::string& destination) const;
+  using Positions = std::map<PositionKey, StoredPosition>;
+  // All positions in this topic. This and the next one leave out what a newer release has stored.
+  Positions sources_of(const std::string& destination, const mapping::TopicId& id) const;
+  // The positions of one source partition under any source id. None if its topic has no id.
+  Positions of_partition(const std::string& destination, const TopicPartition& source,
+                         const mapping::TopicId& id) const;
+  // The first one in the log, so that of two sources that begin together one goes on.
+  std::optional<SourceClaim> claim(const std::string& source_id) const;
   // Whether merges from that cluster write to `destination`, and none of them selects `source_topic`.
-  bool is_fed_without(const std::string& destination, const std::string& source_cluster_id,
+  bool is_fed_without(const std::string& destination, const std::string& source_id,
                       const std::string& source_topic) const;
 
   // `value` is a serialized StoredPosition. False: the cluster refuses.
   Async<bool> put(const PositionKey& key, std::string value);
   Async<bool> put(const PositionKey& key, const Departure& departure);
+  Async<bool> add_claim(const std::string& source_id, const SourceClaim& claim);
+  // Replaces the claim that counts, and deletes the others.
+  Async<> renew_claim(std::string source_id, SourceClaim claim);
 
   // Why positions cannot be read or written. Empty: they can, as far as that was tried.
   const std::string& refusal() const { return read_refusal_.empty() ? write_refusal_ : read_refusal_; }
@@ -67,9 +99,11 @@ class PositionStore {
  private:
   Async<kafka::Nothing> read();
   Async<bool> write(std::string key, std::string value);
+  std::vector<std::string> claim_keys(const std::string& source_id) const;
   template <typename Predicate>
   bool any_position(const std::string& prefix, const Predicate& predicate) const;
 
+  Scheduler& scheduler_;
   InternalTopic topic_;
   InternalTopic::Table table_;
   std::string read_refusal_, write_refusal_;

@@ -4,6 +4,8 @@
 
 #include "codec/frame.hpp"
 #include "proxy/copy/reading/own_id.hpp"
+#include "proxy/merge/model/authors.hpp"
+#include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/recovery/recognition.hpp"
 
 namespace proxy {
@@ -14,9 +16,11 @@ using namespace std::chrono_literals;
 // Returns false if the source has lost what the last owner may have sent.
 Async<bool> follow_source(LogView source, FormerTopic former, Takeover& takeover) {
   takeover.leader_epoch = -1;
+  takeover.details.last = {};
   if (!former.cutover) {
     const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::high_watermark);
-    if (end < takeover.position) throw RetriableError("the source is a copy that has not reached the merge's position");
+    if (end < takeover.position)
+      throw RetriableError("the source has not reached the position of the merge from its copy");
     co_return true;
   }
   if (takeover.position <= *former.cutover) co_return true;
@@ -35,7 +39,8 @@ bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover&
   details.offset = std::min(details.offset, cutover);
   if (newest_mark(marks).offset <= cutover) return false;
   while (marks.size() > 1 && marks.back().offset > cutover) marks.pop_back();
-  if (marks.back().offset > cutover) takeover.findings.push_back(unrepaired_truncation(route));
+  if (marks.back().offset > cutover && marks.back().position > 0)
+    takeover.findings.push_back(unrepaired_truncation(route));
   marks.back().offset = details.offset = std::min(marks.back().offset, cutover);
   takeover.position = std::min(takeover.position, marks.back().position);
   return true;
@@ -45,17 +50,19 @@ bool follow_destination(const MergeRoute& route, std::int64_t cutover, Takeover&
 // finish before the first commit: that commit replaces the position from before the move, so the next owner would
 // search by producer ID, find nothing and send the records again.
 Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::optional<std::int64_t> source_end,
-               std::int64_t destination_end, Takeover& takeover) {
+               std::int64_t destination_end, Takeover& takeover, std::function<bool(std::int64_t)> is_candidate) {
   auto& details = takeover.details;
   const auto stable = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::last_stable);
   const auto start = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::log_start);
   const OffsetRange rest{std::max(takeover.position, start), std::min(stable, source_end.value_or(stable))};
   OutgoingBatches batches(route, details.is_shifted);
   Recognition recognition(route, logs, batches, rest, {details.offset, destination_end}, evidence);
-  const Recognition::Found found = [&](std::int32_t records, std::int32_t source_epoch, const Mark& mark) {
+  recognition.restrict_to(std::move(is_candidate));
+  const Recognition::Found found = [&](std::int32_t records, const Write& write, const Mark& mark) {
     takeover.recognized += static_cast<std::uint64_t>(records);
     takeover.position = mark.position;
-    takeover.leader_epoch = source_epoch;
+    takeover.leader_epoch = write.source_epoch;
+    details.last = {write.from, write.source_crc};
     add_mark(details.marks, mark);
   };
   const auto result = co_await recognition.run(details.is_shifted, 0s, found);
@@ -66,19 +73,10 @@ Async<> search(const MergeRoute& route, LogPair logs, Evidence evidence, std::op
 // False: the destination refuses to store it.
 Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std::int64_t serial) {
   const auto key = key_at(route, former);
-  const Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial, former.generation};
+  Departure departure{route.clusters.source.metadata().cluster_id, former.id, serial, former.generation};
+  if (!former.cutover && former.generation != original_generation)
+    departure.copy = {route.clusters.source_id, route.from.topic, route.settings.source_id};
   co_return co_await route.clusters.positions.put(key, departure);
-}
-
-// The leader epoch of the batch before `offset`, or -1 if the log ends earlier.
-Async<std::int32_t> epoch_before(LogView view, std::int64_t offset) {
-  std::int32_t found = -1;
-  for (auto epoch = view.leader.epoch; epoch >= 0; epoch = found - 1) {
-    const auto end = co_await view.log.epoch_end(view.leader, epoch);
-    if (end.offset < offset) break;
-    found = end.epoch;
-  }
-  co_return found;
 }
 
 // Where the mirrored part of the log ends now. An unclean election since the move may have cut it, and other writers
@@ -114,13 +112,65 @@ Async<> mark_cutover(LogView destination, std::int64_t cutover, Takeover& takeov
   takeover.details.offset = std::max(takeover.details.offset, cutover);
 }
 
+// Whether a merge from the destination has written to the former source behind `position`. The mirror has replaced the
+// producer IDs by which those records would be left out.
+Async<bool> may_have_returning_records(const MergeRoute& route, FormerTopic former, std::int64_t position) {
+  if (position >= former.cutover.value_or(0) || route.clusters.config.chained == config::Chained::copy) co_return false;
+  const TopicRecord::Upstream target{former.cluster_id, former.name};
+  const auto opposite = co_await opposite_commit(route.clusters, route.to, target);
+  if (!opposite) co_return false;
+  const auto& details = opposite->details;
+  co_return !details || !details->is_clean || details->marks.empty() ||
+      (details->marks.size() > 1 && details->marks.back().offset > position);
+}
+
 }  // namespace
+
+Async<> require_complete_move(const MergeRoute& route, Position position) {
+  if (!position.source || position.source->generation == original_generation) co_return;
+  const auto& former = *position.source;
+  if (!former.cutover)
+    throw BlockedError(fmt::format(
+        "the topic is a copy of cluster {}, from which it is merged until the copy is promoted", former.cluster_id));
+  if (!former.is_drained) co_return;
+  const bool may_return = co_await may_have_returning_records(route, former, position.commit.position);
+  if (!may_return) co_return;
+  throw FindingError(
+      merge_found::records_would_return,
+      fmt::format("the source has moved before the offsets {} to {} were merged. They can have records of the "
+                  "destination, which only the former source can tell from its own",
+                  position.commit.position, *former.cutover - 1),
+      fmt::format("Run the merge once more with the address of cluster {}. If that is gone, stop the merge and let "
+                  "those records return: {}",
+                  former.cluster_id, route.reset_command(fmt::format("--to-offset {}", position.commit.position))));
+}
+
+Async<> confirm_departure(const MergeRoute& route, std::int64_t serial) {
+  if (serial == 0 || departure_of(route, serial)) co_return;
+  const auto former = former_source_of(route);
+  if (!former || !former->cutover) co_return;
+  const auto departure = route.clusters.positions.departure(key_at(route, *former));
+  if (departure && departure->copy) co_await announce_departure(route, *former, departure->serial);
+}
+
+Async<> follow_id_change(const MergeRoute& route, LogPair logs, std::string former_id, Takeover& takeover) {
+  auto& origin = route.clusters.destination_origins.of(former_id);
+  co_await origin.refresh();
+  auto former = route;
+  former.former_ids = &origin.table();
+  const bool was_watching = !std::exchange(takeover.details.watches, {}).empty();
+  co_await search(former, logs, Evidence::ids, std::nullopt, INT64_MAX, takeover, nullptr);
+  if (takeover.details.is_clean && takeover.recognized == 0) takeover.doubt.clear();
+  if (was_watching || (!takeover.details.is_clean && !origin.table().is_registered()))
+    takeover.doubt = "the source's id has changed while a request may have been in flight";
+}
 
 // A merge from there stores its position before it reads the departures, so one of the two sees the other.
 Async<> stop_former_source(const MergeRoute& route, SourceToStop source) {
   co_await announce_departure(route, source.topic, source.serial);
   const auto choice = co_await find_position(route);
-  if (choice.position) throw RetriableError("a merge from the former source has begun meanwhile");
+  if (choice.position && choice.position->source)
+    throw RetriableError("a merge from the former source has begun meanwhile");
 }
 
 // An instance at the former source must stop before its last position counts. It looks for a departure every few
@@ -159,7 +209,13 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
     const auto evidence = route.settings.is_stamped ? Evidence::content_without_time : Evidence::content;
     // Behind the cutover there are only other writers' records, and an equal one would pass for this partition's.
     const auto destination_end = position.destination ? cutover : INT64_MAX;
-    co_await search(route, logs, evidence, source_end, destination_end, takeover);
+    const std::set ids{source_id_of(route, position)};
+    const auto authors = co_await Authors::read(route, ids);
+    const std::function is_candidate = [&](std::int64_t id) {
+      const auto author = authors.of(route.to.partition, id);
+      return author != Author::client && author != Author::other_source;
+    };
+    co_await search(route, logs, evidence, source_end, destination_end, takeover, is_candidate);
   }
   if (cutover > 0 && newest_mark(takeover.details.marks).offset <= cutover)
     co_await mark_cutover(logs.destination, cutover, takeover);
@@ -175,7 +231,13 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
                                              *position.source->cutover),
                                  "If their producers write them again, the merged topic has them twice"});
   }
-  if (has_lost && takeover.position < before)
+  if (position.source && takeover.doubt.empty()) {
+    const bool may_return = co_await may_have_returning_records(route, *position.source, before);
+    if (may_return) takeover.doubt = "the source has failed over with records of the destination, which return to it";
+  }
+  const bool is_reported =
+      std::ranges::count(takeover.findings, &merge_found::destination_truncated, &Finding::type) > 0;
+  if (has_lost && takeover.position < before && !is_reported)
     takeover.findings.push_back(
         {&merge_found::destination_truncated,
          Severity::warning,
@@ -191,7 +253,7 @@ Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Ta
          fmt::format("after the move, {} records before offset {} were found at the destination by their content "
                      "alone. If another writer has stored equal records, some are missing or doubled",
                      takeover.recognized, takeover.position),
-         "`mirrorpid verify` shows doubled ones. It can miss the others, so compare how often both topics have them"});
+         "`mirrorpid verify` shows them, and says which it cannot judge"});
 }
 
 }  // namespace proxy

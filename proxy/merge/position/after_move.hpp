@@ -13,4 +13,11 @@ Async<Position> await_departure(const MergeRoute& route, PositionChoice choice, 
 // Cuts the takeover back to what has survived, and looks for the records that were sent after the position.
 Async<> follow_move(const MergeRoute& route, LogPair logs, Position position, Takeover& takeover);
 
+// Throws unless the partition may continue here at a position from its former source.
+Async<> require_complete_move(const MergeRoute& route, Position position);
+// Once a copy that is merged has been promoted, keeps its original from taking the partition back.
+Async<> confirm_departure(const MergeRoute& route, std::int64_t serial);
+// Looks for the records that were sent after the position under another source id, or that a clone has merged.
+Async<> follow_id_change(const MergeRoute& route, LogPair logs, std::string former_id, Takeover& takeover);
+
 }  // namespace proxy

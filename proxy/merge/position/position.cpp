@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/position/confirmation.hpp"
 
 namespace proxy {
 namespace {
@@ -47,13 +48,7 @@ bool has_returned(const FormerTopic& former, const Departure& departure, const m
   return former.cutover && (departure.topic_id != source_id || former.generation >= departure.generation);
 }
 
-}  // namespace
-
-PositionKey key_at(const MergeRoute& route, const FormerTopic& source) {
-  return {route.to.topic, source.cluster_id, {source.name, route.from.partition}};
-}
-
-PositionChoice choose_position(const PositionFacts& facts) {
+PositionChoice choose_among(const PositionFacts& facts) {
   std::vector<Position> known;
   auto commits = facts.former_groups;
   if (facts.own) commits.insert(commits.begin(), *facts.own);
@@ -81,6 +76,8 @@ PositionChoice choose_position(const PositionFacts& facts) {
     PositionChoice choice{.outdated = facts.own, .serial = departed_at};
     if (!facts.own && !facts.stored.empty()) choice.outdated = facts.stored.front();
     if (facts.former_source) choice.to_stop = {*facts.former_source, facts.former_serial + 1};
+    // This position must outrank that of a former source which begins at the same time, and has sent nothing.
+    if (choice.to_stop) choice.serial = std::max(choice.serial, choice.to_stop->serial);
     return choice;
   }
 
@@ -99,6 +96,46 @@ PositionChoice choose_position(const PositionFacts& facts) {
   return {chosen, {}, chosen.source || chosen.destination ? highest + 1 : highest};
 }
 
+// Adds the copies at the destination that were taken from this source topic. Those under another source id count only
+// if the group has nothing, because they can also be a clone's. Returns the position of its own if that is left out.
+Async<std::optional<std::int64_t>> add_stored(const MergeRoute& route, PositionStore::Positions copies,
+                                              PositionFacts& facts) {
+  if (facts.own && facts.own->pair) copies.clear();
+  if (const auto stored = route.clusters.positions.find(route.key())) copies.emplace(route.key(), *stored);
+  std::optional<std::int64_t> contradicted;
+  for (const auto& entry : copies) {
+    const auto copy = parse_commit(entry.second.commit);
+    const bool is_own = entry.first == route.key();
+    const auto serial = Position{copy}.serial();
+    bool is_left_out = !is_own && !copy.is_for(route.settings);
+    if (copy.is_for(route.settings) && !confirms(facts.own, copy)) is_left_out = co_await is_contradicted(route, copy);
+    if (!is_left_out) facts.stored.push_back(copy);
+    if (is_own && is_left_out) contradicted = copy.position;
+    // With `source_id`, the clusters before and after a move share this key.
+    if (is_own && (route.clusters.config.source_id.empty() || entry.second.source_topic_id() == facts.source_id))
+      facts.last_serial = serial;
+  }
+  co_return contradicted;
+}
+
+}  // namespace
+
+PositionKey key_at(const MergeRoute& route, const FormerTopic& source) {
+  return {route.to.topic, source.source_id, {source.name, route.from.partition}};
+}
+
+PositionChoice choose_position(PositionFacts facts) {
+  if (!facts.departure || !facts.departure->copy) return choose_among(facts);
+  // A departure to a mirror's copy stops nobody. Instead the original stops the merge from that copy.
+  const auto departed_at = std::exchange(facts.departure, std::nullopt)->serial;
+  auto choice = choose_among(facts);
+  choice.serial = std::max(choice.serial, departed_at);
+  if (!facts.former_source || facts.former_source->generation != original_generation) return choice;
+  choice.serial = std::max({choice.serial, departed_at + 1, facts.former_serial + 1});
+  if (!choice.position || !choice.position->source) choice.to_stop = {*facts.former_source, choice.serial};
+  return choice;
+}
+
 Async<PositionChoice> find_position(const MergeRoute& route) {
   auto& clusters = route.clusters;
   auto reading = clusters.positions.refresh(), source = clusters.source_moves.refresh(),
@@ -108,22 +145,66 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   co_await reading;
   co_await source;
   co_await destination;
-  facts.former_source =
-      former_topic(clusters.source_moves.record_of(route.from.topic, facts.source_id), route.from.partition);
+  facts.former_source = former_source_of(route);
   facts.former_destination =
       former_topic(clusters.destination_moves.record_of(route.to.topic, facts.destination_id), route.to.partition);
   if (const auto former = facts.former_destination)
     facts.former_groups = co_await read_former_commits(route, former->cluster_id, former->name);
-  if (const auto stored = clusters.positions.find(route.key())) facts.stored.push_back(parse_commit(stored->commit));
-  if (!facts.stored.empty()) facts.last_serial = Position{facts.stored.front()}.serial();
+  const auto copies = clusters.positions.of_partition(route.to.topic, route.from, facts.source_id);
+  const auto contradicted = co_await add_stored(route, copies, facts);
   if (facts.own) facts.last_serial = std::max(facts.last_serial, Position{*facts.own}.serial());
+  if (contradicted && facts.own && facts.own->details &&
+      is_from_other_brokers(facts.own->details->broker, clusters.source.metadata()))
+    facts.own.reset();  // it has come with a cloned disk
+  const auto departure = departure_of(route, -1);
+  if (departure && departure->copy && facts.last_serial < departure->serial)
+    facts.former_source = {.cluster_id = departure->cluster_id,
+                           .name = departure->copy->topic,
+                           .id = departure->copy->id,
+                           .cutover = {},
+                           .generation = original_generation,
+                           .source_id = departure->copy->source_id};
+  facts.departure = departure;
   if (const auto stored =
           facts.former_source ? clusters.positions.find(key_at(route, *facts.former_source)) : std::nullopt) {
     facts.stored.push_back(parse_commit(stored->commit));
     facts.former_serial = Position{facts.stored.back()}.serial();
   }
-  facts.departure = departure_of(route, -1);
-  co_return choose_position(facts);
+  auto choice = choose_position(facts);
+  choice.contradicted = contradicted;
+
+  auto& ids = choice.source_ids = former_clusters(clusters.source_moves.record_of(route.from.topic, facts.source_id));
+  ids.insert(clusters.source_id);
+  if (facts.former_source) ids.insert(facts.former_source->source_id);
+  for (const auto& entry : copies) ids.insert(entry.first.source_id);
+  if (const auto& known = choice.replaced ? choice.replaced : choice.position; known && known->commit.pair) {
+    ids.insert(source_id_of(route, *known));
+    if (const auto& details = known->commit.details) ids.insert(details->former_ids.begin(), details->former_ids.end());
+  }
+  co_return choice;
+}
+
+std::string source_id_of(const MergeRoute& route, const Position& position) {
+  if (const auto& details = position.commit.details; details && !details->source_id.empty()) return details->source_id;
+  return position.source ? position.source->cluster_id : route.clusters.source.metadata().cluster_id;
+}
+
+std::optional<FormerTopic> former_source_of(const MergeRoute& route) {
+  const auto& clusters = route.clusters;
+  auto former =
+      former_topic(clusters.source_moves.record_of(route.from.topic, route.settings.source_id), route.from.partition);
+  if (!former) return former;
+  former->source_id = former->cluster_id;
+  // Clusters that share a `source_id` hold their claim together; otherwise this id is new with this cluster.
+  if (const auto claim = clusters.positions.claim(clusters.source_id);
+      !clusters.config.source_id.empty() && claim && claim->cluster.cluster_id != clusters.source.metadata().cluster_id)
+    former->source_id = clusters.source_id;
+  auto positions = clusters.positions.of_partition(route.to.topic, {former->name, route.from.partition}, former->id);
+  const auto rank = [](const auto& entry) {
+    return std::pair(Position{parse_commit(entry.second.commit)}.serial(), entry.second.commit.offset);
+  };
+  if (!positions.empty()) former->source_id = std::ranges::max_element(positions, {}, rank)->first.source_id;
+  return former;
 }
 
 bool precedes_move(const MergeRoute& route, const Mark& mark) {

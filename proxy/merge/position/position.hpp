@@ -14,6 +14,7 @@ struct FormerTopic {
   bool is_drained = false;              // a promotion has fenced it, so it has nothing beyond the cutover
   std::int64_t reversed_at = 0;         // the records before this offset are not a mirror's
   std::int64_t generation = 0;          // of the record that names it
+  std::string source_id = {};           // under which a former source was merged
 };
 
 // Of the partition's position while it was merged from that former source.
@@ -54,14 +55,22 @@ struct PositionChoice {
   std::int64_t serial = 0;                   // the CommitDetails::serial for the new owner's commits
   std::optional<Position> replaced = {};     // by an operator's commit
   std::optional<Departure> departure = {};   // the partition must not continue here
-  std::optional<SourceToStop> to_stop = {};  // only without a position
+  std::optional<SourceToStop> to_stop = {};  // unless the position is from there
+  // A position at the destination that is left out, because the source has other records before it.
+  std::optional<std::int64_t> contradicted = {};
+  std::set<std::string> source_ids = {};  // all under which the partition's records can have been merged
 };
 
 // An operator's commit wins. Otherwise the highest serial does, then a position for the present topics over one from
 // before a move, and then the highest offset. Among equals the group's commit wins.
-PositionChoice choose_position(const PositionFacts& facts);
+PositionChoice choose_position(PositionFacts facts);
 
 Async<PositionChoice> find_position(const MergeRoute& route);
+
+// The source id under which the position was taken.
+std::string source_id_of(const MergeRoute& route, const Position& position);
+// As last read: the topic that the source is or was a copy of.
+std::optional<FormerTopic> former_source_of(const MergeRoute& route);
 
 // As last read: whether records from this mark on can have been merged before either side moved. A mirror replaces
 // producer IDs, so a search by ID does not find those.

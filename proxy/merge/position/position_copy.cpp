@@ -3,19 +3,35 @@
 #include <fmt/format.h>
 
 #include "config/patterns.hpp"
+#include "proxy/merge/model/verdict.hpp"
+#include "proxy/merge/position/position.hpp"
 
 namespace proxy {
 namespace {
 
-bool is_for_other_source_topic(const MergeRoute& route, const StoredPosition& stored) {
-  return stored.destination_id == route.settings.destination_id && !parse_commit(stored.commit).is_for(route.settings);
+bool is_from_other_log(const MergeRoute& route, const StoredPosition& stored, std::uint32_t own_broker) {
+  if (stored.destination_id != route.settings.destination_id) return false;
+  const auto commit = parse_commit(stored.commit);
+  const auto broker = commit.details ? commit.details->broker : 0;
+  return !commit.is_for(route.settings) ||
+         (broker != own_broker && is_from_other_brokers(broker, route.clusters.source.metadata()));
+}
+
+// With `source_id`, a forgotten instance at the former source has the same key as the merge from the new one.
+bool is_superseded(const MergeRoute& route, const kafka::CommittedOffset& commit) {
+  if (route.clusters.config.source_id.empty() || !departure_of(route, Position{parse_commit(commit)}.serial()))
+    return false;
+  const auto stored = route.clusters.positions.find(route.key());
+  return stored && stored->source_topic_id() != route.settings.source_id;
 }
 
 }  // namespace
 
 Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings) {
   auto& clusters = route_.clusters;
-  StoredPosition position{std::move(commit), route_.settings.destination_id, clusters.group, {}, std::move(findings)};
+  if (is_superseded(route_, commit)) co_return;
+  StoredPosition position{std::move(commit),   route_.settings.destination_id,        clusters.group, {},
+                          std::move(findings), route_.settings.source_retention.bytes};
   std::ranges::copy_if(clusters.config.topics, std::back_inserter(position.patterns),
                        [](const std::string& pattern) { return !config::as_topic_name(pattern); });
   auto text = serialize(position);
@@ -25,23 +41,29 @@ Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFind
   stored_ = std::move(text);
 }
 
-std::optional<std::string> PositionCopy::detect_other_merge() {
+std::optional<Finding> PositionCopy::detect_other_merge(std::uint32_t own_broker) {
   const auto& clusters = route_.clusters;
   const auto stored = clusters.positions.find(route_.key());
   if (!stored || stored_.empty() || !clusters.positions.refusal().empty()) return std::nullopt;
-  if (is_for_other_source_topic(route_, *stored)) {
+  if (is_from_other_log(route_, *stored, own_broker)) {
     stored_.clear();
     // After the source topic was recreated, one late write of the former owner looks the same.
-    if (++other_topic_sightings_ != 2) return std::nullopt;
-    return fmt::format(
-        "another source cluster has the id {} too, and is merged into the same topic, which can also skip records: "
-        "merge the two into different topics",
-        clusters.source.metadata().cluster_id);
+    if (clusters.positions.departure(route_.key()) || ++other_topic_sightings_ != 2) return std::nullopt;
+    return Finding{&merge_found::same_cluster_id,
+                   Severity::warning,
+                   {},
+                   fmt::format("another source cluster has the id {} too, and is merged into the same topic, so their "
+                               "producer IDs collide",
+                               clusters.source_id),
+                   source_id_remedy(clusters)};
   }
   if (stored->group == clusters.group) return std::nullopt;
   stored_.clear();
   if (std::exchange(other_group_, stored->group) == stored->group) return std::nullopt;
-  return fmt::format("another merge copies the partition in the group {}: stop one of the two", stored->group);
+  return Finding{&merge_found::doubts,
+                 Severity::warning,
+                 {},
+                 fmt::format("another merge copies the partition in the group {}: stop one of the two", stored->group)};
 }
 
 }  // namespace proxy

@@ -13,7 +13,7 @@ class PositionCopy {
   // Describes another merge that has replaced the copy, as last read, unless that was reported before. Merges that
   // begin together do not see each other's positions at their takeover, and two clusters with one id pass for one
   // source.
-  std::optional<std::string> detect_other_merge();
+  std::optional<Finding> detect_other_merge(std::uint32_t own_broker);
 
  private:
   const MergeRoute& route_;

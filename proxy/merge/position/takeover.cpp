@@ -4,7 +4,7 @@
 
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/position/after_move.hpp"
-#include "proxy/merge/recovery/traces.hpp"
+#include "proxy/merge/position/first_start.hpp"
 
 namespace proxy {
 namespace {
@@ -32,6 +32,7 @@ Async<> begin_afresh(const MergeRoute& route, LogView destination, Takeover& tak
 // repeat records. It gets a warning, because `group` may name an application's group by mistake.
 void note_reset(const MergeRoute& route, const std::optional<Position>& replaced, Takeover& takeover) {
   const auto position = takeover.position;
+  takeover.is_reset = true;
   if (replaced && replaced->commit.details) takeover.details.doubts = replaced->commit.details->doubts;
   const auto before = replaced ? surviving_position(*replaced) : -1;
   if (position == before) return;
@@ -56,71 +57,69 @@ bool may_have_unnoticed_duplicate(const MergeRoute& route, const MergeCommit& ou
   return is_destination_recreated && destination_end > 0 && !outdated.details->is_clean;
 }
 
+Async<> begin_without_position(const MergeRoute& route, LogPair logs, PositionChoice choice, Takeover& takeover) {
+  auto start = route.clusters.config.start;
+  const bool is_added =
+      start.kind == config::Start::Kind::latest && route.from.partition >= takeover.details.first_partitions;
+  if (choice.outdated || is_added) start = {};
+  takeover.position = co_await first_position(route, logs, choice, start);
+  if (choice.outdated && may_have_unnoticed_duplicate(route, *choice.outdated, takeover.details.offset))
+    takeover.doubt = "a topic was recreated while a request may have been in flight";
+  if (start.kind != config::Start::Kind::latest) co_return;
+  // Nothing tells a topic that was created between two runs from one that was added to the merge.
+  const auto log_start = co_await logs.source.log.list_offset(logs.source.leader, kafka::OffsetSpec::log_start);
+  if (log_start < takeover.position)
+    takeover.findings.push_back({&merge_found::records_skipped,
+                                 Severity::warning,
+                                 {},
+                                 fmt::format("the offsets {} to {} are left out, because {} is latest", log_start,
+                                             takeover.position - 1, route.clusters.setting("start")),
+                                 "With a time instead, topics that are created between two runs are copied whole"});
+}
+
+// An operator's commit that does not go back keeps what the last owner has left to look for.
+std::optional<CommitDetails> details_after_reset(const std::optional<Position>& replaced, std::int64_t position) {
+  if (!replaced || replaced->source || replaced->destination || position < replaced->commit.position)
+    return std::nullopt;
+  auto details = replaced->commit.details;
+  if (!details) return details;
+  details->loss = {};
+  if (position == replaced->commit.position) return details;
+  details->marks.clear();  // going back to one would undo the skip
+  return details->is_clean ? std::nullopt : details;
+}
+
+void note_source_id(const MergeRoute& route, const std::optional<Position>& previous, Takeover& takeover) {
+  constexpr std::size_t former_ids_max = 8;
+  auto& details = takeover.details;
+  details.source_id = route.clusters.config.source_id;
+  details.broker = broker_checksum(route.clusters.source.metadata());
+  if (!previous) return;
+  auto& ids = details.former_ids;
+  if (previous->commit.details) ids = previous->commit.details->former_ids;
+  const auto id = source_id_of(route, *previous);
+  if (id == route.clusters.source_id) return;
+  std::erase(ids, id);
+  if (ids.size() >= former_ids_max) ids.erase(ids.begin());
+  ids.push_back(id);
+  details.id_changed_at = takeover.position;
+}
+
 }  // namespace
-
-Finding source_truncation(std::int64_t offsets) {
-  return {&merge_found::source_truncated,
-          Severity::warning,
-          {},
-          fmt::format(
-              "the source's log was truncated by {} offsets, so the destination keeps records that the source has lost",
-              offsets),
-          "If their producers write them again, the merged topic has them twice"};
-}
-
-Finding source_deletion(std::int64_t position, std::int64_t log_start) {
-  return {&merge_found::records_deleted,
-          Severity::warning,
-          {},
-          fmt::format("the source deleted the offsets {} to {} before they were merged", position, log_start - 1),
-          "Raise its retention"};
-}
-
-Finding unrepaired_truncation(const MergeRoute& route) {
-  return {&merge_found::destination_truncated,
-          Severity::warning,
-          {},
-          "the destination's log was truncated, and may have lost merged records that it had acknowledged",
-          "`mirrorpid verify` names them. To copy them again, stop the merge and reset the group's offsets: " +
-              route.reset_command("--to-offset OFFSET")};
-}
-
-Async<> require_first_start(const MergeRoute& route, LogPair logs, config::Start start) {
-  const bool is_shifted = co_await needs_shift(route);
-  const auto stored = route.clusters.positions.find(route.key());
-  const Labelling labelling{is_shifted, stored && stored->destination_id != route.settings.destination_id};
-  const char* sign = "holds its records";
-  bool was_merged = co_await holds_records_of(route, logs, labelling);
-  // The search above finds nothing if the source has deleted all records that were merged, and a `start` other than
-  // `earliest` would then skip the rest. A move of the destination can lose the position, so with such a `start` any
-  // record in a moved topic counts as a sign of an earlier merge.
-  const auto& moves = route.clusters.destination_moves;
-  if (!was_merged && start.kind != config::Start::Kind::earliest &&
-      moves.record_of(route.to.topic, route.settings.destination_id)) {
-    sign = "has moved there with records that may be its own";
-    const auto end =
-        co_await logs.destination.log.list_offset(logs.destination.leader, kafka::OffsetSpec::high_watermark);
-    was_merged = end > 0;
-  }
-  if (!was_merged) co_return;
-  throw FindingError(merge_found::position_missing,
-                     fmt::format("the partition has no position, but {} at the destination {}. Starting over would "
-                                 "store records twice or skip some",
-                                 to_string(route.to), sign),
-                     "`mirrorpid verify --merged` names the offset. Stop the merge, and set the position there, or "
-                     "with --to-earliest to copy all again: " +
-                         route.reset_command("--to-offset OFFSET"));
-}
 
 Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t first_listed) {
   co_await require_no_other_merge(route);
   auto choice = co_await find_position(route);
   if (choice.departure) throw source_has_moved(route, *choice.departure);
   auto position = choice.position;
+  if (position) co_await require_complete_move(route, *position);
   if (position && position->source) position = co_await await_departure(route, choice, *position, *position->source);
   Takeover takeover{.is_recreated = choice.outdated.has_value()};
   auto& details = takeover.details;
-  const auto stored = position ? position->commit.details : std::nullopt;
+  const bool is_reset = position && !position->commit.pair;
+  const auto previous = is_reset ? choice.replaced : position;
+  auto stored = position ? position->commit.details : std::nullopt;
+  if (is_reset) stored = details_after_reset(previous, position->commit.position);
   if (position) takeover = {position->commit.position, position->commit.leader_epoch, stored.value_or(CommitDetails())};
   if (!stored) details.first_partitions = co_await first_partition_count(route, first_listed);
   details.serial = choice.serial;
@@ -129,17 +128,17 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (!is_in_place) co_await begin_afresh(route, logs.destination, takeover);
   if (stored && !is_in_place && !stored->is_clean)
     takeover.doubt = "the partition went to another one of the destination when its last owner failed";
-  if (position && !position->commit.pair) note_reset(route, choice.replaced, takeover);
-  if (!position) {
-    auto start = route.clusters.config.start;
-    const bool is_added = start.kind == config::Start::Kind::latest && route.from.partition >= details.first_partitions;
-    if (choice.outdated || is_added) start = {};
-    co_await require_first_start(route, logs, start);
-    takeover.position = co_await start_offset(route, logs.source, start);
-    if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
-    if (choice.outdated && may_have_unnoticed_duplicate(route, *choice.outdated, details.offset))
-      takeover.doubt = "a topic was recreated while a request may have been in flight";
-  }
+  if (is_reset) note_reset(route, previous, takeover);
+  if (!position) co_await begin_without_position(route, logs, choice, takeover);
+  if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
+  if (choice.contradicted && !is_reset && !position->source)
+    takeover.findings.push_back(
+        {&merge_found::same_cluster_id,
+         Severity::warning,
+         {},
+         fmt::format("a clone of this source has stored the position {} under the id {}, so their producer IDs collide",
+                     *choice.contradicted, route.clusters.source_id),
+         source_id_remedy(route.clusters)});
   // Another tool can lower a commit's offset and keep its metadata.
   std::erase_if(details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
   if (details.marks.empty()) details.marks = {{takeover.position, details.offset}};
@@ -147,9 +146,12 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (position && (position->source || position->destination)) {
     if (!is_in_place) position->destination.reset();
     co_await follow_move(route, logs, *position, takeover);
+  } else if (is_in_place && source_id_of(route, *previous) != route.clusters.source_id) {
+    co_await follow_id_change(route, logs, source_id_of(route, *previous), takeover);
   } else if (is_in_place) {
-    takeover.is_uncertain = !stored->is_clean || position->place == Position::Place::destination;
+    takeover.is_uncertain = !stored->is_clean || position->place == Position::Place::destination || choice.contradicted;
   }
+  note_source_id(route, previous, takeover);
   details.is_clean = false;
   co_return takeover;
 }
@@ -169,6 +171,16 @@ Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks mark
     if (mark.offset <= end) co_return index;
   }
   co_return std::nullopt;
+}
+
+Async<std::int32_t> epoch_before(LogView view, std::int64_t offset) {
+  std::int32_t found = -1;
+  for (auto epoch = view.leader.epoch; epoch >= 0; epoch = found - 1) {
+    const auto end = co_await view.log.epoch_end(view.leader, epoch);
+    if (end.offset < offset) break;
+    found = end.epoch;
+  }
+  co_return found;
 }
 
 }  // namespace proxy

@@ -100,7 +100,7 @@ Async<bool> Recognition::match(const Found& found) {
       has_found = true;
       const bool is_whole = count == header.record_count;
       rest_.from = is_whole ? write->to : plan.offset_of(*write, count);
-      found(count, write->source_epoch, {rest_.from, scan_.found_to(), scan_.found_epoch()});
+      found(count, *write, {rest_.from, scan_.found_to(), scan_.found_epoch()});
       if (is_whole) continue;
       next = rest_.from;  // the rest of the batch has its own sequence, so it is read again
       break;

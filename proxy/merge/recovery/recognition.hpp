@@ -10,8 +10,8 @@ namespace proxy {
 // deduplicate mapped IDs, but they keep each batch's ID, epoch, sequence and records.
 class Recognition {
  public:
-  // Takes records that need not be sent again: their number, the source's leader epoch, and the mark behind them.
-  using Found = std::function<void(std::int32_t records, std::int32_t source_epoch, const Mark& mark)>;
+  // Takes records that need not be sent again: their number, their batch, and the mark behind them.
+  using Found = std::function<void(std::int32_t records, const Write& write, const Mark& mark)>;
 
   struct Result {
     std::int64_t end;           // the destination's. What is sent from now on is stored behind it
@@ -30,6 +30,8 @@ class Recognition {
         destination_end_(destination.to),
         scan_(logs.destination, destination.from, evidence) {}
 
+  // See DestinationScan.
+  void restrict_to(std::function<bool(std::int64_t)> is_candidate) { scan_.restrict_to(std::move(is_candidate)); }
   // `duration`: how long the failed run was in flight.
   Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
 

@@ -4,8 +4,9 @@
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/own_id.hpp"
 #include "proxy/merge/matching/matcher.hpp"
+#include "proxy/merge/model/authors.hpp"
 #include "proxy/merge/model/hashed_records.hpp"
-#include "proxy/merge/sending/outgoing_batches.hpp"
+#include "proxy/merge/sending/return_filter.hpp"
 
 namespace proxy {
 namespace {
@@ -22,13 +23,15 @@ bool is_mapped(std::span<const std::byte> batch) {
 class Samples {
  public:
   explicit Samples(LogView view) : view_(view) {}
+  // A few consecutive parts instead.
+  Samples(LogView view, std::int64_t from) : view_(view), from_(from), left_(8) {}
 
   // Empty at the end, or if the log may not be read. Valid until the next call.
   Async<std::vector<std::span<const std::byte>>> next() {
     if (!range_) {
       const auto start = co_await view_.log.list_offset(view_.leader, kafka::OffsetSpec::log_start);
       const auto end = co_await view_.log.list_offset(view_.leader, kafka::OffsetSpec::high_watermark);
-      range_ = OffsetRange{start, end};
+      range_ = OffsetRange{from_.value_or(start), end};
       has_records_ = start < end;
     }
     for (; range_->from < range_->to && left_ > 0; --left_) {
@@ -43,7 +46,8 @@ class Samples {
       const auto read_to =
           batches.empty() ? range_->from + 1 : codec::load<StoredHeader>(batches.back()).last_offset() + 1;
       const auto last_sample = range_->to - (read_to - range_->from);
-      range_->from = std::max(read_to, range_->from + (last_sample - range_->from) / std::max(left_ - 1, 1));
+      range_->from =
+          from_ ? read_to : std::max(read_to, range_->from + (last_sample - range_->from) / std::max(left_ - 1, 1));
       if (batches.empty()) continue;
       --left_;
       co_return batches;
@@ -55,26 +59,17 @@ class Samples {
 
  private:
   LogView view_;
+  std::optional<std::int64_t> from_;
   std::optional<OffsetRange> range_;  // that is still to be sampled
   int left_ = 32;
   bool has_records_ = false;
   kafka::Fetched fetched_;
 };
 
-using RecordKey = std::pair<std::int64_t, std::uint64_t>;
+// Records of the destination by timestamp and content, with their batches.
+using SampledRecords = std::map<std::pair<std::int64_t, std::uint64_t>, std::vector<StoredHeader>>;
+using SampledBatches = std::vector<std::span<const std::byte>>;
 
-// Other partitions and sources can have equal records, so the ID and the sequence must fit too. A mirror keeps neither.
-Async<bool> is_copy_of(const MergeRoute& route, kafka::Leader leader, StoredHeader stored, StoredHeader original,
-                       std::int64_t offset, Labelling labelling) {
-  if (OwnId::is_one(stored.producer_id) || OwnId::is_one(original.producer_id)) co_return true;
-  const auto id = Matcher(route, leader).sent_id(stored, original, offset, labelling.is_shifted);
-  if (!id) co_return false;
-  if (labelling.has_any_salt)
-    co_return mapping::layout::producer_of({*id}) == mapping::layout::producer_of({stored.producer_id});
-  co_return co_await route.is_stored_as(leader, *id, stored.producer_id);
-}
-
-using SampledRecords = std::map<RecordKey, std::vector<StoredHeader>>;
 constexpr std::int64_t replaced_timestamp = INT64_MIN;
 
 void add_sample(SampledRecords& samples, std::int64_t timestamp, const HashedRecord& record,
@@ -86,82 +81,160 @@ void add_sample(SampledRecords& samples, std::int64_t timestamp, const HashedRec
   }
 }
 
-Async<bool> has_original(const MergeRoute& route, kafka::Leader leader, const SampledRecords& stored,
-                         std::vector<std::span<const std::byte>> originals, Labelling labelling) {
-  const bool is_stamped = stored.begin()->first.first == replaced_timestamp;
-  OutgoingBatches batches(route, labelling.is_shifted);
-  for (const auto batch : originals) {
-    // This merge never sends the batches that `chained` leaves out, so their records at the destination are no sign
-    // that it has run before.
-    bool is_left_out = false;
-    if (is_mapped(batch)) is_left_out = co_await batches.is_returning(codec::load<StoredHeader>(batch).producer_id);
-    if (is_left_out) continue;
-    const auto records = hash_records(batch);
-    for (const auto& record : records) {
-      const auto found = stored.find({is_stamped ? replaced_timestamp : record.timestamp, record.content});
-      if (found == stored.end()) continue;
-      for (const auto& header : found->second) {
-        const bool is_copy =
-            co_await is_copy_of(route, leader, header, codec::load<StoredHeader>(batch), record.offset, labelling);
-        if (is_copy) co_return true;
-      }
+// Looks at the source for the sampled records of one partition of the destination.
+class TraceSearch {
+ public:
+  TraceSearch(const MergeRoute& route, LogPair logs, const Authors& authors)
+      : route_(route), logs_(logs), authors_(authors), matcher_(route, logs.destination.leader), filter_(route) {}
+
+  Async<bool> run() {
+    const auto peer = co_await find_unshifted_peer(route_);
+    may_be_unshifted_ = route_.from == route_.to || (route_.from.partition == route_.to.partition && !peer);
+    for (Samples samples(logs_.destination);;) {
+      const auto batches = co_await samples.next();
+      if (batches.empty()) break;
+      const bool has_found = co_await find_by_timestamp(batches);
+      if (has_found) co_return true;
+    }
+    if (stamped_.empty()) co_return co_await find_first_records();
+    for (Samples samples(logs_.source);;) {
+      const auto batches = co_await samples.next();
+      if (batches.empty()) co_return false;
+      const bool has_found = co_await has_original(stamped_, batches);
+      if (has_found) co_return true;
     }
   }
-  co_return false;
-}
 
-// Timestamps lead to the records' place at the source. Where one writer's history is followed by another's, only one
-// end of the sample may be this source's.
-Async<bool> find_by_timestamp(const MergeRoute& route, LogPair logs, const SampledRecords& stored,
-                              Labelling labelling) {
-  if (stored.empty()) co_return false;
-  const std::set timestamps{stored.begin()->first.first, stored.rbegin()->first.first};
-  for (const auto timestamp : timestamps) {
-    const auto offset =
-        co_await route.clusters.source.offset_at(route.from, logs.source.leader, std::max<std::int64_t>(timestamp, 0));
-    if (offset < 0) continue;
-    const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, sample_size};
-    const auto slice = co_await read_slice(logs.source, request);
-    const bool has_found = co_await has_original(route, logs.destination.leader, stored,
-                                                 batches_with_records(slice.fetched.records), labelling);
-    if (has_found) co_return true;
+ private:
+  SampledRecords sample(const SampledBatches& batches) {
+    constexpr std::size_t stamped_max = 50'000;
+    SampledRecords stored;
+    for (const auto batch : batches) {
+      const auto header = codec::load<StoredHeader>(batch);
+      const auto records = hash_records(batch);
+      if (!header.has_append_time() && !(route_.settings.is_stamped && OwnId::is_one(header.producer_id)))
+        for (const auto& record : records) add_sample(stored, record.timestamp, record, header);
+      else if (stamped_.size() < stamped_max)
+        for (const auto& record : records | std::views::take(lookalikes_min))
+          add_sample(stamped_, replaced_timestamp, record, header);
+    }
+    return stored;
   }
-  co_return false;
-}
 
-// For records whose timestamps the destination has replaced.
-Async<bool> find_in_samples(const MergeRoute& route, LogPair logs, const SampledRecords& stored, Labelling labelling) {
-  for (Samples samples(logs.source); !stored.empty();) {
-    const auto batches = co_await samples.next();
-    if (batches.empty()) break;
-    const bool has_found = co_await has_original(route, logs.destination.leader, stored, batches, labelling);
-    if (has_found) co_return true;
+  // Timestamps lead to the records' place at the source. Where one writer's history is followed by another's, only one
+  // end of the sample may be this source's.
+  Async<bool> find_by_timestamp(SampledBatches batches) {
+    const auto stored = sample(batches);
+    if (stored.empty()) co_return false;
+    const std::set timestamps{stored.begin()->first.first, stored.rbegin()->first.first};
+    for (const auto timestamp : timestamps) {
+      const auto offset = co_await route_.clusters.source.offset_at(route_.from, logs_.source.leader,
+                                                                    std::max<std::int64_t>(timestamp, 0));
+      if (offset < 0) continue;
+      const kafka::FetchRequest request{offset, kafka::FetchMode::lookup, sample_size};
+      const auto slice = co_await read_slice(logs_.source, request);
+      const bool has_found = co_await has_original(stored, batches_with_records(slice.fetched.records));
+      if (has_found) co_return true;
+    }
+    co_return false;
   }
-  co_return false;
+
+  // The samples can miss a small source among large ones. A tool that kept up has stored the source's first records
+  // where the destination's log reaches their timestamp.
+  Async<bool> find_first_records() {
+    Samples originals(logs_.source);
+    const auto first = co_await originals.next();
+    if (first.empty()) co_return false;
+    const auto timestamp = std::max<std::int64_t>(codec::load<StoredHeader>(first.front()).max_timestamp, 0);
+    const auto offset = co_await route_.clusters.destination.offset_at(route_.to, logs_.destination.leader, timestamp);
+    if (offset < 0) co_return false;
+    for (Samples samples(logs_.destination, offset);;) {
+      const auto batches = co_await samples.next();
+      if (batches.empty()) co_return false;
+      const auto stored = sample(batches);
+      const bool has_found = co_await has_original(stored, first);
+      if (has_found) co_return true;
+    }
+  }
+
+  Async<bool> has_original(const SampledRecords& stored, SampledBatches originals) {
+    filter_.note_fetch();
+    for (const auto batch : originals) {
+      const auto original = codec::load<StoredHeader>(batch);
+      const auto records = hash_records(batch);
+      for (const auto& record : records) {
+        const auto found = stored.find({&stored == &stamped_ ? replaced_timestamp : record.timestamp, record.content});
+        if (found == stored.end()) continue;
+        // The destination's own records are there without any copy.
+        bool is_left_out = false;
+        if (filter_.concerns(original.producer_id)) is_left_out = co_await filter_.is_returning(original.producer_id);
+        if (is_left_out) break;
+        for (const auto& header : found->second)
+          if (is_copy_of(header, original, record)) co_return true;
+      }
+    }
+    co_return false;
+  }
+
+  // Other partitions and sources can have equal records, so a merge's ID and sequence must fit too.
+  bool is_copy_of(const StoredHeader& stored, const StoredHeader& original, const HashedRecord& record) {
+    const auto author = authors_.of(route_.to.partition, stored.producer_id);
+    if (author == Author::client && stored.has_append_time()) {
+      lookalikes_.insert(record.content);
+      return lookalikes_.size() >= lookalikes_min;
+    }
+    if (author == Author::client || author == Author::mirror) return true;
+    const auto fits = [&](bool is_shifted) {
+      const auto id = matcher_.sent_id(stored, original, record.offset, is_shifted);
+      return id && (*id < 0 ? *id == stored.producer_id
+                            : author == Author::source && mapping::layout::producer_of({*id}) ==
+                                                              mapping::layout::producer_of({stored.producer_id}));
+    };
+    if (fits(true) || (may_be_unshifted_ && fits(false))) return true;
+    // A mirror has replaced the source's label, so only one that was made from the new label rules the batch out.
+    return OwnId::is_one(original.producer_id) && author != Author::other_source && !JoinedSpan::of(stored) &&
+           mapping::layout::producer_of({original.producer_id}) != mapping::layout::producer_of({stored.producer_id});
+  }
+
+  // Without timestamps, so many different records of a client must be equal.
+  static constexpr std::size_t lookalikes_min = 3;
+
+  const MergeRoute& route_;
+  LogPair logs_;
+  const Authors& authors_;
+  Matcher matcher_;
+  ReturnFilter filter_;
+  bool may_be_unshifted_ = false;
+  SampledRecords stamped_;  // the first records of each batch whose timestamps the destination has replaced
+  std::set<std::uint64_t> lookalikes_;
+};
+
+Async<bool> holds_records_in_partition(const MergeRoute& route, const std::set<std::string>& source_ids) {
+  auto& clusters = route.clusters;
+  const auto end = co_await clusters.destination.offset(route.to, kafka::OffsetSpec::high_watermark);
+  if (end == 0) co_return false;
+  const auto authors = co_await Authors::read(route, source_ids);
+  const auto memory = co_await clusters.context().comparisons.acquire(std::size_t{8} * sample_size);
+  KafkaLog<> source(clusters.source, route.from), destination(clusters.destination, route.to);
+  const auto source_leader = co_await source.leader(kafka::Freshness::cached);
+  const auto destination_leader = co_await destination.leader(kafka::Freshness::cached);
+  const LogPair logs{{clusters.scheduler, source, source_leader, route.settings.is_source_compacted, "source"},
+                     {clusters.scheduler, destination, destination_leader, false, "destination"}};
+  TraceSearch search(route, logs, authors);
+  co_return co_await search.run();
 }
 
 }  // namespace
 
-Async<bool> holds_records_of(const MergeRoute& route, LogPair logs, Labelling labelling) {
-  const auto memory = co_await route.clusters.context().comparisons.acquire(std::size_t{8} * sample_size);
-  SampledRecords stamped;  // the first record of each batch
-  for (Samples samples(logs.destination);;) {
-    const auto batches = co_await samples.next();
-    if (batches.empty()) break;
-    SampledRecords stored;
-    for (const auto batch : batches) {
-      const auto header = codec::load<StoredHeader>(batch);
-      if (!is_mapped(batch) && !OwnId::is_one(header.producer_id)) continue;
-      const auto records = hash_records(batch);
-      if (!header.has_append_time() && !route.settings.is_stamped)
-        for (const auto& record : records) add_sample(stored, record.timestamp, record, header);
-      else if (!records.empty())
-        add_sample(stamped, replaced_timestamp, records.front(), header);
-    }
-    const bool has_found = co_await find_by_timestamp(route, logs, stored, labelling);
-    if (has_found) co_return true;
-  }
-  co_return co_await find_in_samples(route, logs, stamped, labelling);
+// A merge with `partitions` follows one without, or a tool that keeps the partitions' numbers.
+Async<bool> holds_records_of(const MergeRoute& route, std::set<std::string> source_ids) {
+  const bool holds = co_await holds_records_in_partition(route, source_ids);
+  const auto topic = co_await route.clusters.destination.topic(route.to.topic, kafka::Freshness::cached);
+  if (holds || route.from.partition == route.to.partition || route.from.partition >= topic.partitions())
+    co_return holds;
+  auto unfolded = route;
+  unfolded.to.partition = route.from.partition;
+  co_return co_await holds_records_in_partition(unfolded, source_ids);
 }
 
 Async<Contents> contents_of(kafka::Client& destination, TopicPartition partition) {

@@ -5,16 +5,9 @@
 // What a partition of the destination shows of earlier merges. Only samples of a large log are read.
 namespace proxy {
 
-// How the partition's batches would have been stored.
-struct Labelling {
-  bool is_shifted;
-  // Whether a stored producer ID matches with any salt. Set if the destination topic was recreated, because a Produce
-  // request for the deleted topic can be appended to the new one, with the salt for the old one.
-  bool has_any_salt;
-};
-
-// Whether it holds records of this source partition. False if it may not be read.
-Async<bool> holds_records_of(const MergeRoute& route, LogPair logs, Labelling labelling);
+// Whether the destination topic holds records of this source partition, which a merge has copied under one of
+// `source_ids`, or any other tool has. False if it may not be read.
+Async<bool> holds_records_of(const MergeRoute& route, std::set<std::string> source_ids);
 
 enum class Contents { empty, foreign, mapped };
 Async<Contents> contents_of(kafka::Client& destination, TopicPartition partition);

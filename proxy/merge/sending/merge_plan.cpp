@@ -55,6 +55,12 @@ std::int64_t MergePlan::offset_of(const Write& write, std::int32_t index) const 
 
 std::optional<Write> MergePlan::next() {
   offsets_.clear();
+  auto write = make_write();
+  if (write) write->source_crc = last_crc_;
+  return write;
+}
+
+std::optional<Write> MergePlan::make_write() {
   while (!reader_) {
     if (!find_batch()) return std::nullopt;
     if (is_corrupt_) throw corrupt_batch(header_.base_offset);
@@ -86,7 +92,8 @@ bool MergePlan::is_sendable() const {
 }
 
 bool MergePlan::is_joinable() const {
-  return form_.batches == config::Batches::join && can_be_joined(header_);
+  return form_.batches == config::Batches::join && can_be_joined(header_) &&
+         !is_mirrored_from(form_.destination_region, header_.producer_id);
 }
 
 bool MergePlan::needs_rebuild() const {
@@ -119,6 +126,7 @@ bool MergePlan::fits(const codec::BatchWriter& writer) const {
 
 void MergePlan::copy_record(codec::BatchWriter& writer) {
   position_ = record_.offset + 1;
+  last_crc_ = header_.crc;
   if (added_header_.empty()) {
     writer.begin_record(record_.timestamp, record_.content_size);
     for (auto piece = reader_->read_content(); !piece.empty(); piece = reader_->read_content())
@@ -153,6 +161,7 @@ Write MergePlan::pass_batch() {
   codec::replace_header(header_, sent);
   codec::store(batch_, sent);
   position_ = header_.last_offset() + 1;
+  last_crc_ = header_.crc;
   const auto batch = std::exchange(batch_, {});
   return {Write::Kind::records, header_.base_offset, position_, header_.partition_leader_epoch, batch, owner_};
 }

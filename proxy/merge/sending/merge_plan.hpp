@@ -15,6 +15,8 @@ struct BatchForm {
   std::int64_t isolated_until = 0;  // a batch of the source before this offset is joined with no other
   std::string header_name = {};     // empty: records get none
   std::string header_value = {};
+  mapping::Region destination_region =
+      {};  // what a mirror has copied from there keeps its ID, so that it can be left out
 };
 
 // From 8 KiB on, a request for each batch costs a broker less than its bytes do. A batch with a mapped ID is never
@@ -42,6 +44,7 @@ class MergePlan {
   std::int64_t offset_of(const Write& write, std::int32_t index) const;
 
  private:
+  std::optional<Write> make_write();
   bool find_batch();
   bool is_sendable() const;
   bool is_joinable() const;
@@ -59,6 +62,7 @@ class MergePlan {
   std::vector<std::byte> added_header_;  // encoded
   codec::Compression joined_compression_;
   std::int64_t position_;
+  std::uint32_t last_crc_ = 0;
   CommittedFilter filter_;
   std::span<std::byte> rest_;
   std::span<std::byte> batch_;                 // the current one; empty: all its records are sent

@@ -2,14 +2,14 @@
 #include "proxy/merge/model/context.hpp"
 #include "proxy/merge/model/labels.hpp"
 #include "proxy/merge/sending/merge_plan.hpp"
+#include "proxy/merge/sending/return_filter.hpp"
 
 namespace proxy {
 
 // The batches of one partition, as they are sent.
 class OutgoingBatches {
  public:
-  OutgoingBatches(const MergeRoute& route, bool is_shifted)
-      : route_(route), is_shifted_(is_shifted), planned_at_(route.clusters.scheduler.now()) {}
+  OutgoingBatches(const MergeRoute& route, bool is_shifted) : route_(route), is_shifted_(is_shifted), filter_(route) {}
 
   MergePlan plan(const LogSlice& slice);
   // Like plan(), but without splitting, joining or the origin header. Searches of the destination use this, because the
@@ -27,22 +27,13 @@ class OutgoingBatches {
   void isolate_first(const Write& write) { isolated_until_ = std::max(isolated_until_, write.from + 1); }
   // The records that were left out, as config::Chained says.
   std::uint64_t returning() const { return returning_; }
-  // Whether a batch with this mapped producer ID is left out, as `chained` says. The batch must have been in the
-  // source's log at the last plan, or at construction: a reading of the state topic from that time is reused, and could
-  // lack the salt of a newer batch.
-  Async<bool> is_returning(std::int64_t producer_id);
 
  private:
-  Async<bool> may_circulate();
-
   const MergeRoute& route_;
   bool is_shifted_;
   std::size_t batch_size_max_ = SIZE_MAX;
   std::int64_t isolated_until_ = 0;
-  Scheduler::Time planned_at_;
-  Scheduler::Time one_way_until_;  // no merge goes the other way, as far as is known
-  Scheduler::Time judged_until_ = Scheduler::Time::min();
-  bool may_circulate_ = true;  // the result of may_circulate(), cached until `judged_until_`
+  ReturnFilter filter_;
   std::uint64_t returning_ = 0;
   std::int64_t counted_to_ = 0;  // a retry meets the same batches again
 };

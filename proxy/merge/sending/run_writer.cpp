@@ -30,6 +30,17 @@ std::size_t size_of(std::span<const Write> run) {
   return size;
 }
 
+// Produce carries no leader epoch, and removing a replica raises the epoch under the same leader. A mark with the old
+// one looks truncated. A search of the destination clears that up, so this round trip is only for merges without Read.
+Async<bool> is_in_epoch(LogView destination) {
+  try {
+    co_await destination.log.list_offset(destination.leader, kafka::OffsetSpec::high_watermark);
+    co_return true;
+  } catch (const kafka::Error&) {
+    co_return false;
+  }
+}
+
 }  // namespace
 
 RunLimit RunWriter::limit() const {
@@ -96,6 +107,8 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
   const RunPace::Run sent{run.size(), size_of(run), scheduler_.now() - began_at, produced.is_throttled};
   const OffsetRange span{from, produced.base_offset + records_of(run.back())};
   Stored stored{1, {run.back().to, span.to, destination.leader.epoch}, span.to};
+  was_throttled_ = produced.is_throttled;
+  if (run.size() == 1 && !route_.settings.is_readable) stored.is_epoch_known = co_await is_in_epoch(destination);
   if (run.size() > 1) stored = co_await check(run, destination, span);
   is_uncertain_ = false;
   written_at_ = scheduler_.now();

@@ -13,9 +13,10 @@ class RunWriter {
  public:
   // What the destination has of a run that it has acknowledged.
   struct Stored {
-    std::size_t length;  // how many of the first batches are there, in their order
-    Mark mark;           // behind those, if there are any
-    std::int64_t end;    // behind the last batch
+    std::size_t length;          // how many of the first batches are there, in their order
+    Mark mark;                   // behind those, if there are any
+    std::int64_t end;            // behind the last batch
+    bool is_epoch_known = true;  // of `mark`
   };
 
   explicit RunWriter(const MergeRoute& route) : route_(route), scheduler_(route.clusters.scheduler) {}
@@ -37,6 +38,7 @@ class RunWriter {
   const std::string& read_refusal() const { return read_refusal_; }
 
   bool may_send() const { return !is_closing_ && route_.clusters.context().lease().has_value(); }
+  bool was_throttled() const { return was_throttled_; }  // the last run
   bool has_sent() const { return has_sent_; }
   bool is_in_flight() const { return is_in_flight_; }
   Scheduler::Duration last_duration() const { return last_duration_; }  // of a run, also one that failed
@@ -57,6 +59,7 @@ class RunWriter {
   Scheduler::Time written_at_;
   Scheduler::Duration last_duration_{};
   bool is_closing_ = false;
+  bool was_throttled_ = false;
   bool has_sent_ = false;
   bool is_in_flight_ = false;
   bool is_uncertain_ = false;

@@ -2,13 +2,27 @@
 
 #include <fmt/format.h>
 
-#include "config/patterns.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
+#include "proxy/merge/model/verdict.hpp"
 #include "proxy/merge/position/position.hpp"
 #include "proxy/merge/recovery/traces.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 
 namespace proxy {
+namespace {
+
+Async<bool> was_copied(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination,
+                       std::int32_t partition) {
+  MergeSettings settings{{source.id, destination.id}};
+  read_configs(settings, source.config, destination.config);
+  const TopicPartition from{source.name, partition};
+  const MergeRoute route{clusters, from, clusters.destination_of(from), settings};
+  const auto choice = co_await find_position(route);
+  if (choice.position) co_return true;
+  co_return co_await holds_records_of(route, choice.source_ids);
+}
+
+}  // namespace
 
 // A source without DescribeConfigs gets an empty configuration, so its topics count as not compacted. That is safe: if
 // such a log does end with a compaction gap, the partition waits there and loses no record.
@@ -30,12 +44,22 @@ void require_valid_destination(const MergeClusters& clusters, const std::string&
   if (clusters.renaming && (name.starts_with("__") || name == clusters.config.state_topic))
     throw BlockedError(fmt::format("the name {} is reserved for internal topics. Change {}, or add the topic to {}",
                                    name, clusters.setting("into"), clusters.setting("exclude")));
-  const bool is_same_cluster = clusters.source.metadata().cluster_id == clusters.destination.metadata().cluster_id;
-  if (is_same_cluster && is_selected && !clusters.renaming)
+  const auto id_at = [&](const kafka::Metadata& cluster) {
+    return cluster.topics.contains(name) ? cluster.topics.at(name).id : mapping::TopicId();
+  };
+  const auto id = id_at(clusters.source.metadata());
+  const bool is_same_topic = id != mapping::TopicId() && id == id_at(clusters.destination.metadata()) &&
+                             clusters.source.metadata().cluster_id == clusters.destination.metadata().cluster_id;
+  if (is_selected && !clusters.renaming && (clusters.is_one_cluster() || is_same_topic))
     throw BlockedError(
-        fmt::format("topic {} would be copied into itself, because the source and the destination are one "
-                    "cluster. Check the addresses, or name a topic with {} that is not selected",
-                    name, clusters.setting("into")));
+        fmt::format("topic {} would be copied into itself, because the source and the destination are one cluster, or "
+                    "clones of one, with the id {}. "
+                    "Check the addresses, or name a topic with {} that is not selected",
+                    name, clusters.source.metadata().cluster_id, clusters.setting("into")));
+  if (is_selected && !clusters.renaming && clusters.source_id == clusters.destination.metadata().cluster_id)
+    throw BlockedError(
+        fmt::format("the source and the destination have the same id {}, as clusters from one container image do. {}",
+                    clusters.source_id, source_id_remedy(clusters)));
   if (clusters.config.start.timestamp > clusters.scheduler.timestamp())
     throw BlockedError(clusters.setting("start") + " is in the future: correct it, or wait until then");
 }
@@ -55,21 +79,22 @@ std::string write_obstacle(const MergeClusters& clusters, const DestinationTopic
   return "";
 }
 
-// Whether the destination is a compacted topic with records that no merge has written, whose values this merge would
+// Whether the destination is a compacted topic with records that are not copies, whose values this merge would
 // overwrite. A pattern easily selects such a topic by accident: every cluster has its own _schemas, for example. A
 // topic that `topics` or `into` names literally is exempt.
 Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination) {
   const auto& config = clusters.config;
-  const auto is_its_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == source.name; };
   const auto& settings = destination.config.value_or(source.config);
-  if ((!config.into.empty() && !clusters.renaming) || std::ranges::any_of(config.topics, is_its_name) ||
+  if ((!config.into.empty() && !clusters.renaming) || clusters.names_literally(source.name) ||
       !is_compacted(settings) || (destination.config && is_created_by_merge(settings)) ||
       !clusters.positions.sources_of(destination.name, destination.id).empty())
     co_return false;
-  const MergeSettings ids{{source.id, destination.id}};
-  const MergeRoute first{clusters, {source.name, 0}, {destination.name, 0}, ids};
-  const auto choice = co_await find_position(first);
-  if (choice.position) co_return false;
+  std::vector<Async<bool>> searches;
+  searches.reserve(static_cast<std::size_t>(source.partitions));
+  for (std::int32_t index = 0; index < source.partitions; ++index)
+    searches.push_back(was_copied(clusters, source, destination, index));
+  const auto were_copied = co_await gather(std::move(searches));
+  if (std::ranges::count(were_copied, true) > 0) co_return false;
   std::vector<Async<Contents>> pending;
   for (TopicPartition partition{destination.name}; partition.partition < destination.partitions; ++partition.partition)
     pending.push_back(contents_of(clusters.destination, partition));

@@ -4,12 +4,41 @@
 #include <fmt/ranges.h>
 
 #include "proxy/copy/topics/topic_admin.hpp"
+#include "proxy/merge/model/commit.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 
 namespace proxy {
 
 using namespace std::chrono_literals;
 using kafka::AdminMode;
+
+std::int64_t needed_retention_bytes(const MergeClusters& clusters, const DestinationTopic& destination,
+                                    const std::vector<SourceTopic>& sources) {
+  std::map<std::int32_t, std::int64_t> sums;
+  std::int64_t highest = -1, usual = -1;
+  const auto add = [&](std::int32_t partition, std::int64_t bytes) {
+    auto& sum = sums[partition];
+    sum += std::clamp<std::int64_t>(bytes, 0, INT64_MAX - sum);
+    highest = std::max(highest, sum);
+  };
+  for (const auto& source : sources) {
+    const auto bytes = retention_limit(source.config, "retention.bytes");
+    usual = std::max(usual, bytes);
+    for (TopicPartition from{source.name}; bytes >= 0 && from.partition < source.partitions; ++from.partition)
+      add(clusters.destination_of(from).partition, bytes);
+  }
+  if (usual < 0) return usual;
+  for (const auto& [key, position] : clusters.positions.sources_of(destination.name, destination.id)) {
+    const auto details = parse_commit(position.commit).details;
+    const auto departure = clusters.positions.departure(key);
+    const bool is_own =
+        key.source_id == clusters.source_id && std::ranges::count(sources, key.source.topic, &SourceTopic::name) > 0;
+    // Release 0.5 does not store its source's limit.
+    if (details && !is_own && !(departure && departure->serial > details->serial))
+      add(details->partition, position.retention_bytes.value_or(usual));
+  }
+  return highest;
+}
 
 // Brokers list no topic that may not be described, so the topic may exist, and another merge may create it meanwhile.
 Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, std::vector<SourceTopic> sources) {
@@ -28,9 +57,11 @@ Async<kafka::TopicMetadata> DestinationAdmin::create(std::string destination, st
     const auto permissions = co_await client.topic_permissions(destination);
     if (!permissions.lacks(kafka::Permission::alter_configs)) settings.merge(history_settings());
   }
+  const auto needs =
+      with_retention_bytes(model.config, needed_retention_bytes(clusters_, {destination, {}, 0, {}}, sources));
   const ConfigPolicy policy{Retention::source};
   const auto adjustments =
-      co_await create_copy(clusters_.config, client, destination, shape, model.config, policy, mode_, settings);
+      co_await create_copy(clusters_.config, client, destination, shape, needs, policy, mode_, settings);
   for (const auto& line : describe_adjustments(adjustments))
     found_.add_difference(model.name, fmt::format("topic {}: {}", destination, line));
   shape.id = {};
@@ -57,19 +88,30 @@ Async<std::int32_t> DestinationAdmin::grow(const DestinationTopic& destination, 
   co_return needed;
 }
 
-// A topic that a merge has created follows its sources' retention upwards.
-Async<> DestinationAdmin::keep_as_much(const SourceTopic& source, DestinationTopic& destination) {
+// A topic that a merge has created follows its sources' limits upwards.
+Async<> DestinationAdmin::keep_as_much(const std::string& source, const kafka::TopicConfig& needs,
+                                       DestinationTopic& destination) {
   if (mode_ != AdminMode::apply || !destination.config || !is_created_by_merge(*destination.config) ||
-      source.config.values.empty())
+      needs.values.empty())
     co_return;
-  const auto settings = settings_to_keep(*destination.config, source.config);
-  if (settings.empty()) co_return;
+  const auto retention = settings_to_keep(*destination.config, needs);
+  if (!retention.empty()) co_await alter(source, destination, retention);
+  // A request of its own, because a managed service that refuses the size must still get the retention.
+  const std::string key = "max.message.bytes";
+  const kafka::Configs size{{key, needs.value(key)}};
+  if (number_of(*destination.config, key, INT64_MAX) < number_of(needs, key, 0))
+    co_await alter(source, destination, size);
+}
+
+Async<> DestinationAdmin::alter(const std::string& source, DestinationTopic& destination, kafka::Configs settings) {
   try {
     co_await alter_topic(clusters_.destination, destination.name, settings);
+    const auto ignored = co_await await_settings(clusters_.destination, destination.name, settings);
+    if (!ignored.empty()) co_return;
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
-    found_.add_difference(source.name, fmt::format("topic {} at the destination cannot get its source's retention: {}",
-                                                   destination.name, error.what()));
+    found_.add_difference(source, fmt::format("topic {} at the destination cannot get its source's limits: {}",
+                                              destination.name, error.what()));
     co_return;
   }
   std::vector<std::string> changes;
@@ -80,7 +122,7 @@ Async<> DestinationAdmin::keep_as_much(const SourceTopic& source, DestinationTop
   log::warn(fmt::format("topic {} at the destination gets {}, so that it keeps what its source keeps. To manage it "
                         "yourself, delete its setting {}, which marks it as a merge's",
                         destination.name, fmt::join(changes, ", "), creator_key),
-            {{"mirror", clusters_.config.name}, {"source_topic", source.name}});
+            {{"mirror", clusters_.config.name}, {"source_topic", source}});
 }
 
 Async<> DestinationAdmin::begin_history(const SourceTopic& source, const DestinationTopic& destination) {

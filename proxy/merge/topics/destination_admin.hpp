@@ -5,6 +5,10 @@
 
 namespace proxy {
 
+// The highest sum of the retention.bytes of all source partitions that feed one partition, also those of other merges.
+std::int64_t needed_retention_bytes(const MergeClusters& clusters, const DestinationTopic& destination,
+                                    const std::vector<SourceTopic>& sources);
+
 // Creates a merge's topics at the destination, and alters those that a merge has created.
 class DestinationAdmin {
  public:
@@ -13,7 +17,7 @@ class DestinationAdmin {
 
   Async<kafka::TopicMetadata> create(std::string destination, std::vector<SourceTopic> sources);
   Async<std::int32_t> grow(const DestinationTopic& destination, std::int32_t needed);
-  Async<> keep_as_much(const SourceTopic& source, DestinationTopic& destination);
+  Async<> keep_as_much(const std::string& source, const kafka::TopicConfig& needs, DestinationTopic& destination);
 
   // These suspend and restore segment.ms; see History.
   Async<> begin_history(const SourceTopic& source, const DestinationTopic& destination);
@@ -25,6 +29,8 @@ class DestinationAdmin {
   }
 
  private:
+  Async<> alter(const std::string& source, DestinationTopic& destination, kafka::Configs settings);
+
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
   TopicFindings& found_;

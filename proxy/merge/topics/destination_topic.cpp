@@ -79,7 +79,7 @@ kafka::ConfigChanges after_history(const kafka::TopicConfig& source) {
 std::vector<std::string> setting_differences(const kafka::TopicConfig& topic, const kafka::TopicConfig& source) {
   std::vector<std::string> differences;
   if (!source.values.empty() && !keeps_as_much(topic, source))
-    differences.push_back(fmt::format("removes records that the source keeps: it has {}, and the source {}",
+    differences.push_back(fmt::format("removes records that the source keeps: it has {}, and needs {}",
                                       retention_text(topic), retention_text(source)));
   if (is_stamped(topic)) differences.emplace_back("has LogAppendTime, which replaces the records' timestamps");
   if (const auto codec = topic.value("compression.type"); !codec.empty() && codec != "producer")
@@ -102,6 +102,30 @@ std::optional<std::string> partition_difference(std::int32_t partitions, std::in
         "the same key into another partition",
         used, source);
   return std::nullopt;
+}
+
+void read_configs(MergeSettings& settings, const kafka::TopicConfig& source,
+                  const std::optional<kafka::TopicConfig>& destination) {
+  const auto limits = [](const kafka::TopicConfig& topic) {
+    return RetentionLimits{retention_limit(topic, "retention.ms"), retention_limit(topic, "retention.bytes")};
+  };
+  settings.is_source_compacted = is_compacted(source);
+  settings.delete_retention_ms = number_of(source, "delete.retention.ms", INT64_MAX);
+  settings.source_retention = limits(source);
+  settings.is_stamped = destination && is_stamped(*destination);
+  if (!destination) return;
+  settings.batch_size_max = static_cast<std::size_t>(number_of(*destination, "max.message.bytes", INT64_MAX));
+  settings.destination_retention = limits(*destination);
+  const auto lower_default = [&](const std::string& key) {
+    const auto limit = retention_limit(*destination, key), needed = retention_limit(source, key);
+    return !destination->overrides.contains(key) && (needed < 0 || limit < needed) ? limit : -1;
+  };
+  settings.default_retention = {lower_default("retention.ms"), lower_default("retention.bytes")};
+}
+
+kafka::TopicConfig with_retention_bytes(kafka::TopicConfig source, std::int64_t bytes) {
+  if (retention_limit(source, "retention.bytes") >= 0) source.values["retention.bytes"] = std::to_string(bytes);
+  return source;
 }
 
 }  // namespace proxy

@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/clusters/client/types.hpp"
+#include "proxy/merge/model/context.hpp"
 
 // The settings of a topic that a merge writes to.
 namespace proxy {
@@ -27,5 +28,11 @@ std::optional<std::string> partition_difference(std::int32_t partitions, std::in
 
 // Whether brokers replace the timestamps of its records.
 bool is_stamped(const kafka::TopicConfig& topic);
+
+// Takes what the partitions need from both topics' settings. Without `destination`, that may not be described.
+void read_configs(MergeSettings& settings, const kafka::TopicConfig& source,
+                  const std::optional<kafka::TopicConfig>& destination);
+// The source's settings with this retention.bytes, if it has such a limit.
+kafka::TopicConfig with_retention_bytes(kafka::TopicConfig source, std::int64_t bytes);
 
 }  // namespace proxy

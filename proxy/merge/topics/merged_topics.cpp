@@ -6,6 +6,8 @@
 #include "proxy/merge/model/findings.hpp"
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
+#include "proxy/merge/topics/mirror_copies.hpp"
+#include "proxy/merge/topics/source_claim.hpp"
 
 namespace proxy {
 
@@ -40,8 +42,8 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
   auto listing = clusters_.destination.refresh_metadata();
   co_await clusters_.source.refresh_metadata();
   co_await listing;
-  co_await judge_merge();
   const auto selection = select_topics(clusters_.config, "", clusters_.source.metadata(), {});
+  co_await judge_merge(selection);
   const auto note = [this](const std::string& text) {
     if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}});
   };
@@ -86,6 +88,7 @@ Async<> MergedTopics::pass(std::set<std::string> busy) {
 bool MergedTopics::is_settled(const std::string& destination, const SelectedTopic& source) const {
   const auto& topic = topics_.at(source.name);
   if (topic.renaming == Renaming::returning) return true;
+  if (topic.is_unwanted_copy) return is_a_copy(clusters_.source_moves.record_of(source.name, source.id));
   const auto& listed = clusters_.destination.metadata().topics;
   const auto target = listed.find(destination);
   return topic.settings && topic.delay.empty() && topic.settings->write_block.empty() &&
@@ -96,13 +99,21 @@ bool MergedTopics::is_settled(const std::string& destination, const SelectedTopi
          !is_a_copy(clusters_.destination_moves.record_of(destination, target->second.id));
 }
 
-Async<> MergedTopics::judge_merge() {
+Async<> MergedTopics::judge_merge(const Selection& selection) {
   std::array readings{clusters_.source_moves.refresh(), clusters_.destination_moves.refresh(),
                       clusters_.positions.refresh()};
   std::vector<Finding> found;
   auto group = co_await judge_group(clusters_);
   if (group) found.push_back(std::move(*group));
   for (auto& reading : readings) co_await reading;
+  if (!claim_findings_ && !selection.topics.empty()) {
+    const auto claim = co_await claim_source_id(clusters_, selection, mode_);
+    if (claim && claim->severity == Severity::problem)
+      found.push_back(*claim);
+    else
+      claim_findings_ = claim ? std::vector{*claim} : std::vector<Finding>();
+  }
+  if (claim_findings_) found.insert(found.end(), claim_findings_->begin(), claim_findings_->end());
   if (!clusters_.positions.refusal().empty())
     found.push_back({&merge_found::position_not_kept,
                      Severity::warning,
@@ -118,20 +129,24 @@ Async<> MergedTopics::judge_merge() {
 Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic> selected) {
   std::string delay, refusal;
   for (const auto& source : selected) found_.take(source.name);
-  const auto foreign = std::ranges::find(findings_, Severity::problem, &Finding::severity);
+  const auto obstacle = std::ranges::find(findings_, Severity::problem, &Finding::severity);
   try {
-    // An application has members in the merge's group, and would lose partitions to it. Without settings for its
-    // topics, this instance ends its subscription.
-    if (foreign != findings_.end()) {
+    // A problem of the whole merge refuses every topic. Without their settings this instance ends its subscription,
+    // which matters if an application has members in the group.
+    if (obstacle != findings_.end()) {
       for (const auto& source : selected) topics_.at(source.name).settings.reset();
-      throw BlockedError(foreign->explanation());
+      throw BlockedError(obstacle->explanation());
     }
     std::vector<Async<SourceTopic>> describing;
     describing.reserve(selected.size());
     for (const auto& topic : selected) describing.push_back(describe_source(clusters_, topic));
-    const auto sources = co_await gather(std::move(describing));
-    const bool is_skipped = co_await is_left_out(sources.front());
-    if (!is_skipped) co_await prepare(destination, sources);
+    const auto described = co_await gather(std::move(describing));
+    std::vector<SourceTopic> sources;
+    for (const auto& source : described) {
+      const bool is_skipped = co_await is_left_out(source);
+      if (!is_skipped) sources.push_back(source);
+    }
+    if (!sources.empty()) co_await prepare(destination, sources);
     if (admin_.has_history(destination)) co_await follow_history(destination, sources);
   } catch (const kafka::Error& error) {
     (error.is_retriable() && error.code() != kafka::Code::invalid_replication_factor ? delay : refusal) = error.what();
@@ -150,11 +165,20 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
   }
 }
 
-// A template gives each topic a destination of its own, so there is one source to judge.
 Async<bool> MergedTopics::is_left_out(const SourceTopic& source) {
   auto& topic = topics_.at(source.name);
-  if (topic.settings && topic.settings->source_id == source.id) co_return false;
   const SelectedTopic& selected = source;
+  const auto copy = co_await judge_mirror_copy(clusters_, selected);
+  if (copy) {
+    const bool is_refused = copy->severity == Severity::problem;
+    topic = {.refusal = is_refused ? copy->message : "",
+             .findings = std::move(topic.findings),
+             .is_unwanted_copy = !is_refused};
+    found_.add(*copy);
+    co_return true;
+  }
+  topic.is_unwanted_copy = false;
+  if (topic.settings && topic.settings->source_id == source.id) co_return false;
   const auto renaming = co_await judge_renaming(clusters_, selected, source.config);
   if (renaming != Renaming::allowed) topic = {.findings = std::move(topic.findings)};
   topic.renaming = renaming;
@@ -180,6 +204,7 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
   if (!obstacle.empty()) throw BlockedError(obstacle);
   const auto needed = clusters_.partitions_for(std::ranges::max(sources, {}, &SourceTopic::partitions).partitions);
   if (destination.partitions < needed) destination.partitions = co_await admin_.grow(destination, needed);
+  const auto bytes = needed_retention_bytes(clusters_, destination, sources);
 
   for (const auto& source : sources) {
     auto& topic = topics_.at(source.name);
@@ -201,29 +226,25 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
       continue;
     }
     if (is_fenced(source.config))
-      found_.add({&merge_found::source_moved,
+      found_.add({&merge_found::source_fenced,
                   Severity::problem,
                   {source.name},
                   "the topic is fenced at the source, so its new records go to another cluster",
                   "Give the merge that cluster's address once the topic is promoted"});
-    co_await admin_.keep_as_much(source, destination);
+    const auto needs = with_retention_bytes(source.config, bytes);
+    co_await admin_.keep_as_much(source.name, needs, destination);
     if (!topic.settings) co_await admit(source, destination);
     std::vector<std::string> differences;
     if (!destination.config)
       differences.emplace_back("may not be described, so its settings are not compared with the source's");
-    if (destination.config && !is_planned) differences = setting_differences(*destination.config, source.config);
+    if (destination.config && !is_planned) differences = setting_differences(*destination.config, needs);
     if (auto difference = partition_difference(destination.partitions, used, source.partitions);
         difference && shortage.empty())
       differences.push_back(std::move(*difference));
     for (const auto& difference : differences)
       found_.add_difference(source.name, fmt::format("topic {} at the destination {}", name, difference));
     topic.settings->shortage = shortage;
-    topic.settings->is_stamped = destination.config && is_stamped(*destination.config);
-    topic.settings->is_source_compacted = is_compacted(source.config);
-    topic.settings->delete_retention_ms = number_of(source.config, "delete.retention.ms", INT64_MAX);
-    if (destination.config)
-      topic.settings->batch_size_max =
-          static_cast<std::size_t>(number_of(*destination.config, "max.message.bytes", INT64_MAX));
+    read_configs(*topic.settings, source.config, destination.config);
     topic.partitions = source.partitions;
     topic.refusal.clear();
   }
@@ -231,9 +252,11 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
 
 Async<> MergedTopics::admit(const SourceTopic& source, const DestinationTopic& destination) {
   co_await admin_.begin_history(source, destination);
+  const auto permissions = co_await clusters_.destination.topic_permissions(destination.name);
   const auto& settings = topics_.at(source.name).settings =
       std::make_shared<MergeSettings>(MergeSettings{{source.id, destination.id}});
   settings->batch_size_max = SIZE_MAX;  // until the destination tells its limit
+  settings->is_readable = !permissions.lacks(kafka::Permission::read);
 }
 
 Async<> MergedTopics::follow_history(std::string destination, std::vector<SourceTopic> sources) {
@@ -242,6 +265,14 @@ Async<> MergedTopics::follow_history(std::string destination, std::vector<Source
     for (TopicPartition partition{source.name}; settings(partition); ++partition.partition)
       partitions[partition] = settings(partition);
   co_await admin_.follow_history(destination, partitions);
+}
+
+Async<> MergedTopics::finish() {
+  std::set<std::string> limited;
+  for (const auto& [name, topic] : topics_)
+    if (topic.settings && topic.settings->destination_retention.bytes >= 0) limited.insert(name);
+  if (!limited.empty()) co_await pass(limited);
+  co_await admin_.end_histories();
 }
 
 void MergedTopics::refuse(const std::string& topic, const std::string& reason) {

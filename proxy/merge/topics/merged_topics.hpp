@@ -20,8 +20,9 @@ class MergedTopics {
     std::string delay = {};              // why the last pass failed for it
     std::vector<Finding> findings = {};  // of the last pass that could judge it
     Renaming renaming = Renaming::allowed;
+    bool is_unwanted_copy = false;  // see judge_mirror_copy()
 
-    bool is_left_out() const { return renaming != Renaming::allowed; }
+    bool is_left_out() const { return renaming != Renaming::allowed || is_unwanted_copy; }
   };
 
   // With `validate_only` nothing is created, altered or logged.
@@ -30,9 +31,9 @@ class MergedTopics {
   // Lists both clusters again and again, and calls `on_pass` each time.
   Async<> run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass);
   Async<> pass(std::set<std::string> busy = {});
-  // Gives compacted destination topics their segment.ms, which is suspended while old records are copied (see History).
-  // `--once` calls this when all is copied. In a running merge, pass() does it once the group has caught up.
-  Async<> end_histories() { return admin_.end_histories(); }
+  // `--once` calls this when all is copied. It gives the destination topics the settings that later passes would: their
+  // segment.ms (see History), and room for the sources that have begun meanwhile.
+  Async<> finish();
 
   const std::map<std::string, Topic>& topics() const { return topics_; }
   // Null until the partition's destination is ready.
@@ -47,7 +48,7 @@ class MergedTopics {
   const std::string& problem() const { return problem_; }  // of the last pass
 
  private:
-  Async<> judge_merge();
+  Async<> judge_merge(const Selection& selection);
   bool is_settled(const std::string& destination, const SelectedTopic& source) const;
   Async<bool> is_left_out(const SourceTopic& source);
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
@@ -64,6 +65,8 @@ class MergedTopics {
   std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;
   std::vector<Finding> findings_;  // of the merge as a whole
+  // Set once the source's id is no problem. It is not judged again, so that a merge that runs is never stopped for it.
+  std::optional<std::vector<Finding>> claim_findings_;
   std::string problem_;
   std::size_t idle_turn_ = 0;
   bool is_all_idle_ = false;  // in the last pass

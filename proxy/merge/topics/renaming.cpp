@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "config/patterns.hpp"
 #include "proxy/merge/model/findings.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 
@@ -19,8 +18,9 @@ Async<RenamingFacts::Feed> feed_of(MergeClusters& clusters, SelectedTopic topic)
   const auto feeding = clusters.source_positions.sources_of(topic.name, topic.id);
   if (feeding.empty()) co_return Feed::none;
   auto feed = Feed::renamed_from_destination;
-  for (const auto& [cluster_id, name] : feeding) {
-    if (cluster_id != clusters.destination.metadata().cluster_id) co_return Feed::others;
+  for (const auto& [key, position] : feeding) {
+    const auto& name = key.source.topic;
+    if (!clusters.is_from_destination(key, position)) co_return Feed::others;
     if (name == topic.name || topic.name.find(name) == std::string::npos) feed = Feed::only_destination;
   }
   co_return feed;
@@ -48,8 +48,7 @@ Renaming judge_renaming(const RenamingFacts& facts) {
 
 // The offsets are read before the positions, which then show the merge of any record.
 Async<Renaming> judge_renaming(MergeClusters& clusters, SelectedTopic topic, kafka::TopicConfig config) {
-  const auto is_its_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == topic.name; };
-  if (!clusters.renaming || std::ranges::any_of(clusters.config.topics, is_its_name)) co_return Renaming::allowed;
+  if (!clusters.renaming || clusters.names_literally(topic.name)) co_return Renaming::allowed;
   RenamingFacts facts{clusters.renaming->may_have_made(topic.name),
                       is_created_by_merge(config),
                       {},
@@ -60,7 +59,7 @@ Async<Renaming> judge_renaming(MergeClusters& clusters, SelectedTopic topic, kaf
   facts.feed = co_await feed_of(clusters, topic);
   if (judge_renaming(facts) == Renaming::allowed) co_return Renaming::allowed;
   co_await clusters.positions.refresh();
-  const PositionKey first{clusters.destination_of(topic.name), clusters.source.metadata().cluster_id, {topic.name, 0}};
+  const PositionKey first{clusters.destination_of(topic.name), clusters.source_id, {topic.name, 0}};
   co_return clusters.positions.find(first) ? Renaming::allowed : judge_renaming(facts);
 }
 

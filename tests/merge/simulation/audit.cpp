@@ -39,7 +39,7 @@ MergeStatus ask_status(World& world, const Route& route) {
 
 std::vector<PartitionVerdict> ask_verify(World& world, const Route& route) {
   Clients clients(world, route);
-  return world.clock.run(proxy::inspect::verify_merge(*route.merge, clients.source, clients.destination));
+  return world.clock.run(proxy::inspect::verify_merge(*route.merge, clients.source, clients.destination)).partitions;
 }
 
 void audit_all(Hub& hub) {

@@ -1,0 +1,61 @@
+#pragma once
+#include <deque>
+
+#include "proxy/merge/inspect/destination_search.hpp"
+#include "proxy/merge/inspect/partition_verdict.hpp"
+#include "proxy/merge/inspect/survey.hpp"
+
+namespace proxy::inspect {
+
+// What all comparisons of a command share.
+struct Resources {
+  MergeClusters& clusters;
+  std::size_t sought_max;
+  verification::ReadBudget reads{clusters.scheduler};
+  Semaphore sought{clusters.scheduler, 2 * sought_max};
+  Semaphore comparisons{clusters.scheduler, 512};
+};
+
+// One reading of the source's partitions that are merged into one partition of the destination.
+class Comparison {
+ public:
+  // The other partitions of the destination that are searched too.
+  using Elsewhere = std::map<std::int32_t, DestinationSearch::Scope>;
+  struct Result {
+    std::vector<PartitionVerdict> verdicts;
+    bool needs_repeat = false;  // a duplicate may be the copy of an equal record that a later search has sought
+  };
+
+  // `searches` has one for each partition of the destination's topic.
+  Comparison(Resources& resources, const std::vector<SurveyedPartition>& partitions,
+             std::deque<DestinationSearch>& searches, Rivals rivals, Elsewhere elsewhere)
+      : resources_(resources),
+        partitions_(partitions),
+        searches_(searches),
+        rivals_(rivals),
+        elsewhere_(std::move(elsewhere)) {}
+
+  Async<Result> run();
+
+ private:
+  DestinationSearch& search_of(std::int32_t partition) { return searches_.at(static_cast<std::size_t>(partition)); }
+  Async<> read_source(const SurveyedPartition& partition, PartitionVerdict& verdict);
+  Async<> search();
+  Async<> find_superseded(std::size_t partition, std::span<Sighting> sightings);
+
+  Resources& resources_;
+  const std::vector<SurveyedPartition>& partitions_;
+  std::deque<DestinationSearch>& searches_;
+  const Rivals rivals_;
+  const Elsewhere elsewhere_;
+  const std::int32_t home_ = partitions_.front().to.partition;
+  verification::ReadShare share_{resources_.reads};
+  std::size_t capacity_ = 0;
+  std::optional<SoughtRecords> sought_;
+  std::vector<std::size_t> ends_;  // in `sought_`, of the partitions that are read to their end
+  std::vector<Tally> tallies_;
+  int search_count_ = 0;
+  bool has_unsure_surplus_ = false;
+};
+
+}  // namespace proxy::inspect

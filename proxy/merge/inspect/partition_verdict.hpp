@@ -1,0 +1,20 @@
+#pragma once
+#include "proxy/merge/inspect/tally.hpp"
+#include "proxy/merge/model/commit.hpp"
+
+namespace proxy::inspect {
+
+struct PartitionVerdict {
+  kafka::TopicPartition source, destination;
+  std::int64_t from = 0, to = 0;  // the source's offsets that were read
+  Counts counts = {};
+  // Records that another merge wrote to the source, and that this one does not copy because of its `chained` setting.
+  std::uint64_t left_out = 0;
+  std::uint64_t lost = 0;  // offsets that the source has deleted before they were merged
+  std::vector<std::string> remedies = {};
+  std::optional<std::int64_t> reset_to = {};  // the position that a remedy sets
+
+  std::uint64_t differences() const { return counts.differences() + lost; }
+};
+
+}  // namespace proxy::inspect

@@ -1,0 +1,92 @@
+#include "proxy/merge/inspect/remedies.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "proxy/base/shell.hpp"
+
+namespace proxy::inspect {
+namespace {
+
+// Why the merge must not simply run on. Null: it may.
+const char* fault_of_position(const SurveyedPartition& partition, const Counts& counts) {
+  const auto position = partition.position();
+  if (!position) return counts.last_found >= 0 ? "The partition has no position" : nullptr;
+  if (counts.next_missing >= 0 && counts.next_missing < *position)
+    return "The position is past the last records that are missing";
+  // A merge recognises its own records behind its own commit.
+  const auto repeated = partition.details() != nullptr ? counts.last_foreign : counts.last_found;
+  return repeated >= *position ? "The merge would repeat records that have arrived" : nullptr;
+}
+
+std::string position_remedy(const MergeRoute& route, const SurveyedPartition& partition, PartitionVerdict& verdict) {
+  const auto& counts = verdict.counts;
+  const auto next = counts.next_missing >= 0 ? counts.next_missing : partition.stable_end;
+  if (partition.position() && partition.is_being_merged)
+    return "Stop the merge, and repeat this command to get the right one";
+  if (counts.next_missing < 0 && partition.stable_end < partition.end && counts.last_foreign >= 0)
+    return "Another tool may have copied a transaction that is still open at the source. Repeat this command when it "
+           "has ended";
+  if (counts.has_gap() || counts.undecided > 0)
+    return fmt::format(
+        "No offset is proved to be right: {} repeats nothing but can leave records out, and {} leaves nothing out but "
+        "repeats records. Stop the merge, and choose: {}",
+        next, counts.undecided > 0 ? verdict.from : counts.first_missing, route.reset_command("--to-offset OFFSET"));
+  verdict.reset_to = next;
+  return "Stop the merge, set the position, and start it again: " +
+         route.reset_command(fmt::format("--to-offset {}", next));
+}
+
+}  // namespace
+
+void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, const StoredRange& stored,
+                  PartitionVerdict& verdict) {
+  const auto& counts = verdict.counts;
+  const auto& clusters = route.clusters;
+  auto& remedies = verdict.remedies;
+  if (counts.doubled > 0 || counts.out_of_order > 0)
+    remedies.push_back(fmt::format(
+        "Kafka cannot remove or move single records. Let consumers pass over these, or merge into a new topic with {}",
+        clusters.setting("into")));
+  if (counts.undecided > 0)
+    remedies.emplace_back(
+        "No producer ID tells who has written the equal records. They are duplicates unless another source, partition "
+        "or producer has had them too");
+  if (counts.missing > 0 && stored.is_held) {
+    remedies.push_back(fmt::format(
+        "An open transaction hides the destination's records from offset {} on. Repeat the command when it has ended",
+        stored.to));
+    return;
+  }
+  const auto* details = partition.details();
+  if (counts.missing > 0 && details != nullptr && !details->marks.empty() &&
+      counts.first_missing < details->marks.front().position &&
+      clusters.config.start.kind == config::Start::Kind::earliest)
+    remedies.push_back(fmt::format("The merge may have begun at offset {} on purpose. Then give this command its {}",
+                                   details->marks.front().position, clusters.setting("start")));
+  if (counts.has_gap())
+    remedies.push_back(
+        fmt::format("Setting the position back to the missing records would repeat later ones that have arrived. Write "
+                    "the missing ones again, or merge into a new topic with {}",
+                    clusters.setting("into")));
+  if (partition.choice.departure || (partition.choice.contradicted && !partition.position()))
+    remedies.emplace_back("The partition cannot be merged from this source as it is. `mirrorpid status` says why");
+  else if (const auto* fault = fault_of_position(partition, counts))
+    remedies.push_back(fmt::format("{}. {}", fault, position_remedy(route, partition, verdict)));
+  else if (counts.next_missing >= 0)
+    remedies.emplace_back(
+        "The merge has not got that far. Let it run, and see `mirrorpid status` if it does not advance");
+}
+
+std::string reset_all_command(const MergeClusters& clusters, const std::vector<PartitionVerdict>& verdicts) {
+  std::vector<std::string> lines;
+  for (const auto& one : verdicts)
+    if (one.reset_to)
+      lines.push_back(shell_word(fmt::format("{},{},{}", one.source.topic, one.source.partition, *one.reset_to)));
+  if (lines.size() < 2) return "";
+  return fmt::format("printf '%s\\n' {} | {} --reset-offsets --group={} --from-file /dev/stdin --execute",
+                     fmt::join(lines, " "), clusters.source.cluster().tool_command("kafka-consumer-groups.sh"),
+                     shell_word(clusters.group));
+}
+
+}  // namespace proxy::inspect

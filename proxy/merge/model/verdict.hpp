@@ -1,0 +1,39 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/model/commit.hpp"
+#include "proxy/merge/model/context.hpp"
+#include "proxy/merge/model/findings.hpp"
+
+// The findings that a running merge and the commands both derive, so that `--once`, `status`, the metrics and the
+// page agree. A merge is in order if none of its findings is a problem.
+namespace proxy {
+
+// For how long a partition may fail before that is a problem. A broker's failover takes less.
+inline constexpr std::chrono::seconds stall_limit{30};
+
+// When a finding about an event of now is no longer reported. It is rounded, so that one that recurs does not change
+// the stored position each time.
+std::int64_t reported_until(std::int64_t now);
+
+// Whether `--once` fails for it. Merging a fenced topic to its end is a step of a move, and is the one exception.
+inline bool fails_once(const Finding& finding) {
+  return finding.severity == Severity::problem && !finding.is(merge_found::source_fenced);
+}
+
+// Adds what the source has deleted between a position and its log start.
+Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, std::int64_t log_start);
+// Nothing: no loss is reported now.
+std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss);
+
+Finding source_truncation(std::int64_t offsets);
+// For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark, or
+// may not be read.
+Finding unrepaired_truncation(const MergeRoute& route);
+
+// Without a reason, it is for a command that sees only the commits.
+Finding stall(const std::string& reason = {});
+std::optional<Finding> unmatched_topics(const Selection& selection);
+// What to do about two sources with one id.
+std::string source_id_remedy(const MergeClusters& clusters);
+
+}  // namespace proxy

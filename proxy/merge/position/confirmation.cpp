@@ -1,0 +1,89 @@
+#include "proxy/merge/position/confirmation.hpp"
+
+#include "codec/frame.hpp"
+#include "proxy/merge/matching/matcher.hpp"
+
+namespace proxy {
+namespace {
+
+struct BatchAt {
+  codec::RecordBatchHeader header;
+  std::optional<HashedRecord> record;  // nothing: it is a marker
+};
+
+// Nothing: the record was deleted or compacted, or may not be read.
+Async<std::optional<BatchAt>> batch_at(kafka::Client& cluster, TopicPartition partition, std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::alone, 1 << 10};
+  kafka::Fetched fetched;
+  try {
+    fetched = co_await cluster.read(partition, request);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  const auto batch = codec::take_batch(fetched.records);
+  if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) co_return std::nullopt;
+  const auto header = codec::load<codec::RecordBatchHeader>(batch);
+  if (header.is_control() && header.base_offset == offset) co_return BatchAt{header, std::nullopt};
+  for (const auto& record : hash_records(batch))
+    if (record.offset == offset) co_return BatchAt{header, record};
+  co_return std::nullopt;
+}
+
+// The cleaner gives such a batch a new CRC.
+bool is_cleaned(const codec::RecordBatchHeader& header) {
+  return header.record_count <= header.last_offset_delta ||
+         (header.attributes & codec::RecordBatchHeader::delete_horizon_bit) != 0;
+}
+
+// The record before the newest mark is the same in both logs, unless a truncation or a move has set that mark.
+Async<bool> differs_at_mark(const MergeRoute& route, CommitDetails details) {
+  if (details.marks.empty() || details.marks.back().epoch < 0 || details.serial > 0) co_return false;
+  const auto mark = details.marks.back();
+  const TopicPartition target{route.to.topic, details.partition};
+  const auto stored = co_await batch_at(route.clusters.destination, target, mark.offset - 1);
+  if (!stored || !stored->record || stored->header.partition_leader_epoch != mark.epoch) co_return false;
+  const auto original = co_await batch_at(route.clusters.source, route.from, mark.position - 1);
+  co_return original && !(original->record && is_same_record(*stored->record, stored->header, *original->record));
+}
+
+// After an unclean election the next owner goes back to where the position's epoch ends.
+Async<bool> is_truncated(const MergeRoute& route, MergeCommit copy) {
+  auto& source = route.clusters.source;
+  if (route.settings.source_id == mapping::TopicId() || is_from_other_brokers(copy.details->broker, source.metadata()))
+    co_return false;
+  const auto leader = co_await source.leader(route.from, kafka::Freshness::refreshed);
+  if (copy.leader_epoch < 0 || copy.leader_epoch >= leader.epoch) co_return false;
+  const auto kept = co_await source.epoch_end(route.from, leader, copy.leader_epoch);
+  co_return kept.offset >= 0 && kept.offset < copy.position;
+}
+
+Async<bool> lacks_last_record(const MergeRoute& route, MergeCommit copy) {
+  const auto end = co_await route.clusters.source.offset(route.from, kafka::OffsetSpec::log_end);
+  if (end < copy.position) co_return true;
+  const auto memory = co_await route.clusters.context().comparisons.acquire(256 << 10);
+  const auto last = copy.details->last;
+  std::optional<BatchAt> batch;
+  if (last.offset >= 0) batch = co_await batch_at(route.clusters.source, route.from, last.offset);
+  if (batch && !is_cleaned(batch->header)) co_return batch->header.crc != last.crc;
+  co_return co_await differs_at_mark(route, *copy.details);  // as for a position of release 0.5
+}
+
+}  // namespace
+
+bool confirms(const std::optional<MergeCommit>& own, const MergeCommit& copy) {
+  if (!own || own->pair != copy.pair) return false;
+  const auto rank = [](const MergeCommit& one) {
+    return std::pair(one.details ? one.details->serial : 0, one.position);
+  };
+  return rank(*own) >= rank(copy);
+}
+
+Async<bool> is_contradicted(const MergeRoute& route, MergeCommit copy) {
+  if (!copy.details) co_return false;
+  const bool lacks = co_await lacks_last_record(route, copy);
+  if (!lacks) co_return false;
+  const bool has_reason = co_await is_truncated(route, copy);
+  co_return !has_reason;
+}
+
+}  // namespace proxy

@@ -1,0 +1,111 @@
+#include "proxy/merge/position/first_start.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/base/shell.hpp"
+#include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/model/verdict.hpp"
+#include "proxy/merge/recovery/traces.hpp"
+
+namespace proxy {
+namespace {
+
+std::string how_to_set_position(const MergeRoute& route) {
+  const auto* options = route.clusters.config.is_from_file() ? "` with this file"
+                                                             : " --merged` with the same clusters, topics and --into";
+  return fmt::format(
+      "Stop the merge and any other tool that copies the topic. `mirrorpid verify{} then prints the command that sets "
+      "the "
+      "position. To copy all again instead: {}",
+      options, route.reset_command("--to-earliest"));
+}
+
+Async<> require_no_earlier_copy(const MergeRoute& route, LogPair logs, std::set<std::string> source_ids,
+                                config::Start start) {
+  const char* sign = "already holds records that equal its own";
+  bool was_copied = co_await holds_records_of(route, std::move(source_ids));
+  // The search above finds nothing if the source has deleted all records that were merged, and a `start` other than
+  // `earliest` would then skip the rest. A move of the destination can lose the position, so with such a `start` any
+  // record in a moved topic counts as a sign of an earlier merge.
+  const auto& moves = route.clusters.destination_moves;
+  if (!was_copied && start.kind != config::Start::Kind::earliest &&
+      moves.record_of(route.to.topic, route.settings.destination_id)) {
+    sign = "has moved there with records that may be its own";
+    const auto end =
+        co_await logs.destination.log.list_offset(logs.destination.leader, kafka::OffsetSpec::high_watermark);
+    was_copied = end > 0;
+  }
+  if (!was_copied) co_return;
+  throw FindingError(merge_found::position_missing,
+                     fmt::format("the partition has no position, but topic {} at the destination {}. Starting over "
+                                 "would store records twice or skip some",
+                                 route.to.topic, sign),
+                     how_to_set_position(route));
+}
+
+FindingError would_expire(const MergeRoute& route, const char* key, std::int64_t limit, std::int64_t needed) {
+  return {
+      merge_found::records_would_expire,
+      fmt::format(
+          "topic {} at the destination has its brokers' default {}={}, which would delete the first records at once",
+          route.to.topic, key, limit),
+      fmt::format("Set {} to a later time, or give the topic a {} of its own. Any value lets the merge begin, and this "
+                  "is the source's: "
+                  "{} --alter --entity-type topics --entity-name={} --add-config {}={}",
+                  route.clusters.setting("start"), key,
+                  route.clusters.destination.cluster().tool_command("kafka-configs.sh"), shell_word(route.to.topic),
+                  key, needed)};
+}
+
+// Estimated from the size of the whole log. 0: the broker does not tell.
+Async<std::int64_t> backlog_size(const MergeRoute& route, LogView source, OffsetRange backlog) {
+  std::int64_t size = 0;
+  try {
+    size = co_await route.clusters.source.log_size(route.from, source.leader.node);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  const auto start = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::log_start);
+  const auto share =
+      static_cast<double>(backlog.to - backlog.from) / static_cast<double>(backlog.to - std::min(start, backlog.from));
+  co_return static_cast<std::int64_t>(static_cast<double>(size) * share);
+}
+
+// A retention that is set on the topic is somebody's intent. A default comes with a topic that a consumer has created.
+Async<> require_lasting_copy(const MergeRoute& route, LogView source, std::int64_t position) {
+  const auto limits = route.settings.default_retention;
+  if (limits.ms < 0 && limits.bytes < 0) co_return;
+  const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::last_stable);
+  if (position >= end) co_return;
+  if (limits.bytes >= 0) {
+    const OffsetRange backlog{position, end};
+    const auto size = co_await backlog_size(route, source, backlog);
+    if (size > limits.bytes)
+      throw would_expire(route, "retention.bytes", limits.bytes, route.settings.source_retention.bytes);
+  }
+  if (limits.ms < 0 || route.settings.is_stamped) co_return;
+  const auto memory = co_await route.clusters.context().comparisons.acquire(64 << 10);
+  const auto first = co_await batch_from(source, position);
+  const std::int64_t timestamp = first ? first->header.max_timestamp.value() : -1;
+  if (timestamp >= 0 && route.clusters.scheduler.timestamp() - timestamp > limits.ms)
+    throw would_expire(route, "retention.ms", limits.ms, route.settings.source_retention.ms);
+}
+
+}  // namespace
+
+Async<std::int64_t> first_position(const MergeRoute& route, LogPair logs, PositionChoice choice, config::Start start) {
+  if (choice.contradicted)
+    throw FindingError(
+        merge_found::position_unconfirmed,
+        fmt::format("the destination has the position {} for the source {}, but this partition lacks the record before "
+                    "it. So this is a clone of that source, or the topic was recreated",
+                    *choice.contradicted, route.clusters.source_id),
+        fmt::format("For a clone: {}. For a recreated topic, stop the merge and set the position: {}",
+                    source_id_remedy(route.clusters), route.reset_command("--to-earliest")));
+  co_await require_no_earlier_copy(route, logs, choice.source_ids, start);
+  const auto position = co_await start_offset(route, logs.source, start);
+  co_await require_lasting_copy(route, logs.source, position);
+  co_return position;
+}
+
+}  // namespace proxy

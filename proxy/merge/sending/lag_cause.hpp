@@ -1,0 +1,49 @@
+#pragma once
+#include "proxy/base/scheduler.hpp"
+#include "proxy/merge/model/findings.hpp"
+
+namespace proxy {
+
+// Tells whether a partition is behind because of a quota, or because each of its small batches takes a request.
+class LagCause {
+ public:
+  using Duration = Scheduler::Duration;
+
+  struct Run {
+    std::size_t batches, joinable;
+    std::int64_t offsets;  // by which it has advanced the position
+    Duration duration;
+    bool is_throttled;
+  };
+
+  // Judges after each period in which the partition has never caught up: the writes have taken most of it, and the lag
+  // would take longer than another period.
+  void note_run(const Run& run, std::int64_t lag, Scheduler::Time now) {
+    constexpr std::chrono::seconds period{10};
+    if (sum_.batches == 0) began_at_ = now - run.duration;
+    sum_ = {sum_.batches + run.batches, sum_.joinable + run.joinable, sum_.offsets + run.offsets,
+            sum_.duration + run.duration, sum_.is_throttled || run.is_throttled};
+    if (lag > 0 && now - began_at_ < period) return;
+    // A broker averages a quota over several seconds, so not every period has a throttled response.
+    if (sum_.is_throttled) throttled_until_ = now + 6 * period;
+    if (2 * sum_.duration <= now - began_at_ || lag <= (cause_ != nullptr ? 0 : sum_.offsets))
+      cause_ = nullptr;
+    else if (now < throttled_until_)
+      cause_ = &merge_found::throttled;
+    else
+      cause_ = 5 * sum_.joinable >= 4 * sum_.batches ? &merge_found::small_batches : nullptr;
+    sum_ = {};
+  }
+  void note_caught_up() { *this = {}; }
+
+  // Null: neither.
+  const FindingType* cause() const { return cause_; }
+
+ private:
+  Run sum_{};
+  Scheduler::Time began_at_;
+  Scheduler::Time throttled_until_ = Scheduler::Time::min();
+  const FindingType* cause_ = nullptr;
+};
+
+}  // namespace proxy

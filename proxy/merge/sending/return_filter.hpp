@@ -1,0 +1,44 @@
+#pragma once
+#include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/model/labels.hpp"
+
+namespace proxy {
+
+// Decides which batches of a partition are left out because they have come from the destination, as `chained` says.
+class ReturnFilter {
+ public:
+  explicit ReturnFilter(const MergeRoute& route) : route_(route), fetched_at_(route.clusters.scheduler.now()) {}
+
+  // A reading of the state topic is reused until the next call, and could lack the salt of a newer batch.
+  void note_fetch() { fetched_at_ = route_.clusters.scheduler.now(); }
+
+  // False for nearly all batches, which then need no coroutine.
+  bool concerns(std::int64_t producer_id) const {
+    return producer_id < mapping::no_producer_id.value ||
+           is_mirrored_from(route_.clusters.destination_region, producer_id);
+  }
+  // Throws BlockedError if an operator has to decide.
+  Async<bool> is_returning(std::int64_t producer_id);
+
+ private:
+  // What the clusters say about the ways between the two topics.
+  struct Ways {
+    OnwardCopies onward = {};
+    // The source ids that stand for the destination, and whether their records would circulate if they were sent.
+    std::map<std::string, bool> destination_ids = {};
+    std::set<std::string> cloned_ids = {};  // those among them that may stand for a clone of it instead
+    bool is_two_way = false;
+    std::optional<TopicRecord> source_record = {};
+  };
+
+  Async<Ways> read_ways();
+  bool is_mirrored_back() const;
+
+  const MergeRoute& route_;
+  Scheduler::Time fetched_at_;
+  Ways ways_;
+  Scheduler::Time read_at_ = Scheduler::Time::min();  // of `ways_`
+  std::set<mapping::Region> regions_;                 // of the batches so far
+};
+
+}  // namespace proxy

@@ -1,0 +1,11 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/model/context.hpp"
+
+namespace proxy {
+
+// Why a topic of the source is not merged, if it is a mirror's copy: its records would circulate, or its original is
+// merged. The finding is a problem if the merge names the topic literally.
+Async<std::optional<Finding>> judge_mirror_copy(MergeClusters& clusters, SelectedTopic topic);
+
+}  // namespace proxy

@@ -1,0 +1,92 @@
+#include "proxy/merge/topics/source_claim.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/merge/model/verdict.hpp"
+
+namespace proxy {
+namespace {
+
+ClaimFacts claim_facts(const MergeClusters& clusters, const Selection& selection, const kafka::GroupOffsets& commits) {
+  ClaimFacts facts{.has_any_commit = !commits.empty()};
+  const auto& source = clusters.source.metadata();
+  const auto claim = clusters.positions.claim(clusters.source_id);
+  if (claim) facts.holder = kinship(claim->cluster, source);
+  facts.is_holders_group = claim && claim->group == clusters.group;
+  facts.has_merged = std::ranges::any_of(commits, [&](const auto& entry) {
+    const auto commit = parse_commit(entry.second);
+    return commit.pair && (commit.details ? commit.details->source_id : "") == clusters.config.source_id;
+  });
+  for (const auto& topic : selection.topics) {
+    if (claim && claim->cluster.cluster_id != source.cluster_id &&
+        former_clusters(clusters.source_moves.record_of(topic.name, topic.id)).contains(claim->cluster.cluster_id))
+      facts.has_moved_from_holder = true;
+    if (facts.holder == Kinship::same) continue;
+    if (const auto stored =
+            clusters.positions.find({clusters.destination_of(topic.name), clusters.source_id, {topic.name, 0}})) {
+      const bool has_id = topic.id != mapping::TopicId();
+      if (has_id) (stored->source_topic_id() == topic.id ? facts.has_own_position : facts.has_other_position) = true;
+    }
+  }
+  return facts;
+}
+
+Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome) {
+  const auto claim = clusters.positions.claim(clusters.source_id);
+  const auto* who = outcome == ClaimOutcome::possible_clone ? "a cluster with the same topics" : "another cluster";
+  auto message =
+      claim ? fmt::format("{} at {} is merged into the destination under the id {} too", who,
+                          list_of(claim->cluster.brokers), clusters.source_id)
+            : fmt::format(
+                  "the destination has positions under the id {} for another cluster's topic, or for a deleted one",
+                  clusters.source_id);
+  message += ". Two sources with one id, as from one container image or a cloned disk, get the same producer IDs";
+  auto remedy = source_id_remedy(clusters);
+  if (outcome == ClaimOutcome::possible_clone)
+    remedy += ". If it is that cluster at new addresses, it then continues at its positions";
+  return {&merge_found::same_cluster_id,
+          outcome == ClaimOutcome::shares ? Severity::warning : Severity::problem,
+          {},
+          message,
+          remedy};
+}
+
+}  // namespace
+
+ClaimOutcome judge_claim(const ClaimFacts& facts) {
+  using enum ClaimOutcome;
+  if (facts.holder == Kinship::same || facts.has_moved_from_holder) return holds;
+  // The same cluster would have the commits of what was merged from it.
+  if (facts.holder == Kinship::clone_or_readdressed)
+    return !facts.has_any_commit && (facts.is_holders_group || facts.has_own_position) ? possible_clone : holds;
+  const bool has_begun = facts.has_merged || facts.has_own_position;
+  if (facts.holder) return has_begun ? shares : second_source;
+  return facts.has_other_position && !has_begun ? second_source : holds;  // release 0.5 claims nothing
+}
+
+Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection selection, kafka::AdminMode mode) {
+  const kafka::Group group{clusters.group};
+  auto commits = std::make_shared<const kafka::GroupOffsets>();
+  try {
+    commits = co_await clusters.source.group_offsets(group);
+  } catch (const kafka::Error& error) {
+    if (error.is_retriable()) throw;
+  }
+  auto facts = claim_facts(clusters, selection, *commits);
+  if (mode == kafka::AdminMode::apply && judge_claim(facts) == ClaimOutcome::holds &&
+      clusters.positions.refusal().empty()) {
+    const SourceClaim own{traits_of(clusters.source.metadata()), clusters.group};
+    const auto claim = clusters.positions.claim(clusters.source_id);
+    if (!claim) {
+      co_await clusters.positions.add_claim(clusters.source_id, own);
+      co_await clusters.positions.refresh();
+      facts = claim_facts(clusters, selection, *commits);
+    } else if (facts.has_merged && facts.holder == Kinship::same && claim->cluster.brokers != own.cluster.brokers) {
+      co_await clusters.positions.renew_claim(clusters.source_id, own);
+    }
+  }
+  const auto outcome = judge_claim(facts);
+  co_return outcome == ClaimOutcome::holds ? std::nullopt : std::optional(shared_id(clusters, outcome));
+}
+
+}  // namespace proxy
