@@ -83,7 +83,7 @@ std::vector<std::string> not_judged(std::span<const inspect::PartitionVerdict> v
   };
   add("offsets that the source has deleted", [](const auto& one) { return one.from; });
   add("records before the merge's start", [](const auto& one) { return one.counts.skipped; });
-  add("records that the source still has and the destination has deleted",
+  add("records that the source still has and the destination's retention may have deleted",
       [](const auto& one) { return one.counts.expired; });
   add("records whose keys the destination has compacted", [](const auto& one) { return one.counts.compacted; });
   add("records that are left out as chained", [](const auto& one) { return one.left_out; });

@@ -44,6 +44,12 @@ TEST_CASE("a merge can rename its topics, join batches and add a header") {
   CHECK(load_merge("into: '{topic}'").config.merges.at(0).into.empty());
 }
 
+TEST_CASE("a source's id has no character that separates the stored fields") {
+  CHECK(load_merge("source_id: eu-1.b_2").config.merges.at(0).source_id == "eu-1.b_2");
+  const std::string text = GENERATE("''", "'eu:1'", "'eu 1'", "'a,b'", "--once");
+  CHECK_THAT(load_merge("source_id: " + text).problems.at(0).message, mentions("source_id"));
+}
+
 TEST_CASE("a file of MirrorMaker 2 is recognised") {
   const auto loaded = load(GENERATE(
       "# mm2\nclusters = eu, us\neu.bootstrap.servers = eu:9092\n", "eu->us.enabled=true", "clusters: eu, us\r\n",

@@ -9,21 +9,6 @@ struct Failure {
   const char* text;
 };
 
-inline constexpr Failure equal_records{"`verify` mistakes another source's or partition's equal records for copies"};
-inline constexpr Failure changed_labels{"`verify` applies today's sequences and salts to earlier records"};
-inline constexpr Failure false_missing_position{
-    "a partition waits with position_missing for another source's equal record"};
-inline constexpr Failure expiry_is_success{"`--once`, `status` and `verify` pass after records have expired unmerged"};
-inline constexpr Failure stall_is_no_problem{"`status` passes while no instance reaches the destination"};
-inline constexpr Failure other_copier{"a merge doubles what another tool has copied"};
-inline constexpr Failure equal_cluster_ids{"a second source with the same cluster id is merged as the first"};
-inline constexpr Failure default_retention{
-    "a merge succeeds although the default retention deletes its records at once"};
-inline constexpr Failure latest_skips_topic{"`start: latest` silently skips a topic that was created between two runs"};
-inline constexpr std::array of_merge{&equal_records,     &changed_labels,      &false_missing_position,
-                                     &expiry_is_success, &stall_is_no_problem, &other_copier,
-                                     &equal_cluster_ids, &default_retention,   &latest_skips_topic};
-
 inline constexpr Failure emptied_original{"a mirror makes a copy of a live topic that retention has emptied"};
 inline constexpr Failure endless_hold{"one recreated topic holds the offsets of all groups for ever"};
 inline constexpr Failure promotion_ends_hold{"a `promote` that times out commits held offsets"};

@@ -47,13 +47,15 @@ Route route(Cluster& from, Cluster& to) {
   return result;
 }
 
-Route merge_route(World& world, Cluster& from, Cluster& to) {
+Route merge_route(World& world, Cluster& from, Cluster& to, const std::string& source_id) {
   auto result = route(from, to);
   auto& merge = result.merge.emplace();
   merge.name = result.config.name;
   merge.source = result.config.source;
   merge.topics = result.config.topics;
-  result.ids = std::make_shared<ProxyModel>(world.clock, proxy::natural_source(from.id()), true);
+  merge.source_id = source_id;
+  result.ids =
+      std::make_shared<ProxyModel>(world.clock, proxy::natural_source(source_id.empty() ? from.id() : source_id), true);
   return result;
 }
 

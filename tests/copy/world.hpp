@@ -53,7 +53,7 @@ struct Route {
 Route route(Cluster& from, Cluster& to);
 
 // A merge of all topics, through a listener of a source that owns its region.
-Route merge_route(World& world, Cluster& from, Cluster& to);
+Route merge_route(World& world, Cluster& from, Cluster& to, const std::string& source_id = {});
 
 enum class Verb { promote, prepare, commit, cancel, promote_unfenced, failover, reverse, recopy, release };
 

@@ -332,6 +332,20 @@ kafka::GroupOffsets Cluster::commits(const std::string& group) const {
   return found != nullptr ? found->offsets : kafka::GroupOffsets();
 }
 
+void Cluster::copy_disks(const Cluster& original) {
+  for (const auto& [name, topic] : original.state_->topics) {
+    const auto replicas = static_cast<std::int16_t>(topic.partitions.front().replicas.size());
+    state_->create_topic(name, {original.partitions(name), replicas}, *topic.overrides);
+    auto& copy = state_->topic(name);
+    copy.id = topic.id;
+    for (std::size_t index = 0; index < copy.partitions.size(); ++index) {
+      copy.partitions[index].log = topic.partitions[index].log;
+      copy.partitions[index].log.begin_epoch();
+    }
+  }
+  for (const auto& [id, group] : original.state_->groups.by_id) state_->groups.by_id[id].offsets = group.offsets;
+}
+
 void Cluster::delete_group(const std::string& group) {
   state_->groups.by_id.erase(group);
 }

@@ -126,6 +126,8 @@ class Cluster : public Policies {
   void start();
   // Replaces the cluster by an empty one with the same addresses, options and policies, and starts it.
   void rebuild(std::string new_id);
+  // Gives an empty cluster the topics, topic ids, logs and commits of another, as cloned disks would.
+  void copy_disks(const Cluster& original);
   // `key` is a topic's or a broker's name of a setting, such as retention.ms, log.retention.ms or log.cleaner.enable.
   void set_broker_default(std::int32_t node, const std::string& key, const std::string& value);
   // Changes the address in Metadata and FindCoordinator responses. The broker listens where it did.

@@ -30,6 +30,7 @@ struct Faults {
   std::function<void(std::vector<std::vector<std::byte>>& batches)> alter_run;
   // How long the broker pauses after each of those, as a quota makes it.
   Duration run_pause = {};
+  bool is_throttled = false;  // the responses to runs say so
 };
 
 // What a listener of the proxy does to the producer IDs in a merge's runs.

@@ -36,7 +36,8 @@ struct Options {
   // last batch that it has emptied.
   bool is_kafka_3 = false;  // it has no API for the offsets of share groups either
 
-  Duration skew = {};  // how far the brokers' date is ahead
+  Duration skew = {};         // how far the brokers' date is ahead
+  bool has_topic_ids = true;  // false: as before Kafka 2.8
 
   std::size_t index_of(std::int32_t node) const { return static_cast<std::size_t>(node - first_node); }
   bool has_transaction_version_2() const {

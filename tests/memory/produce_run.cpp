@@ -35,7 +35,8 @@ Async<kafka::Produced> append_run(std::shared_ptr<Connection> link, Run run, std
     run.listener->request_salt(run.leader.topic_id, run.partition.partition, codec::load<Header>(last).producer_id);
     refuse(Code::not_enough_replicas);
   }
-  const auto produced = link->handler(peer).produce(run.partition, run.leader, last);
+  auto produced = link->handler(peer).produce(run.partition, run.leader, last);
+  produced.is_throttled = link->faults() && link->faults()->is_throttled;
   auto appended_in = run.leader;
   appended_in.epoch = peer.cluster->locate(run.partition).partition->log.epoch();
   for (const auto deadline = clock.now() + 5s;;) {

@@ -127,6 +127,7 @@ void State::create_topic(const std::string& name, kafka::TopicShape shape, kafka
   const auto overrides = std::make_shared<const kafka::Configs>(std::move(configs));
   auto& created = topics[name];
   for (auto& byte : created.id.bytes) byte = static_cast<std::byte>(clock.random());
+  if (!options.has_topic_ids) created.id = {};
   created.overrides = overrides;
   created.views.assign(nodes.size(), {overrides});
   add_partitions(created, shape.partitions, static_cast<std::size_t>(shape.replication_factor));

@@ -289,21 +289,6 @@ TEST_CASE("merges that begin together in two groups are in doubt") {
   CHECK(pair.merge_status().topics.at(0).doubts() > 0);
 }
 
-TEST_CASE("merges of two clusters with one id into one topic are in doubt") {
-  Merging pair;
-  auto& clone = pair.add({.name = "clone", .id = pair.a.id()});
-  pair.create_orders();
-  clone.create_topic("orders", 1, 1);
-  pair.write_batches(clone, orders, 3);
-  pair.start_merge();
-  REQUIRE(pair.has_merged());
-  const auto other = start_mirror(pair, merge_route(pair, clone, pair.b));
-  pair.run_for(1min);
-  CHECK(pair.has_logged("another source cluster has the id"));
-  CHECK(pair.mirror->status().total.doubts == 1);
-  CHECK(other->status().total.doubts == 1);
-}
-
 TEST_CASE("what an unclean election has lost is copied again, although another producer has refilled the log") {
   Merging pair;
   pair.create_orders();

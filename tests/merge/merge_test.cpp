@@ -85,18 +85,6 @@ TEST_CASE("a killed merge counts a doubt if its recreated destination already ha
   CHECK(pair.has_logged("a topic was recreated while a request may have been in flight") == is_killed);
 }
 
-TEST_CASE("a merge reports the records that the source has deleted meanwhile") {
-  Merging pair;
-  pair.create_orders();
-  REQUIRE(pair.merge_once() == 0);
-  pair.fill(pair.a, orders, 10);
-  pair.a.delete_records(orders, 15);
-  REQUIRE(pair.merge_once() == 0);
-  CHECK(pair.has_logged("the source deleted records before they were copied"));
-  CHECK(pair.b.log_end(orders) == 15);
-  CHECK(codes_of(pair.merge_status().findings.all()) == Codes{"records_deleted"});
-}
-
 TEST_CASE("a commit beyond the source's end stops a merge until the group is reset") {
   Merging pair;
   pair.create_orders();

@@ -107,4 +107,27 @@ TEST_CASE("status shows a merge's lag in records and time, whether or not it run
   CHECK(after.findings.all().empty());
 }
 
+TEST_CASE("a merge's own topic gets the retention.bytes of all that feed a partition") {
+  Merging pair;
+  auto& other = pair.add(named("other"));
+  pair.create_orders({{"retention.bytes", "4000000"}}, 2);
+  other.create_topic("orders", 1, 1, {{"retention.bytes", "3000000"}});
+  pair.options().partitions = 1;
+  const auto second = start_mirror(pair, merge_route(pair, other, pair.b), true);
+  pair.run_for(GENERATE(0s, 30s));
+  REQUIRE(pair.merge_once() == 0);
+  pair.run_for(30s);
+  CHECK(pair.b.topic_config("orders").value("retention.bytes") == "11000000");
+}
+
+TEST_CASE("a merge's own topic follows its source's max.message.bytes") {
+  Merging pair;
+  pair.create_orders({{"max.message.bytes", "10000"}});
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  pair.a.alter_config("orders", {{{"max.message.bytes", "50000"}}});
+  pair.fill(pair.a, orders, 1, {}, 30'000);
+  CHECK(pair.has_merged());
+}
+
 }  // namespace standby

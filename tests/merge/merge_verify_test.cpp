@@ -44,7 +44,7 @@ TEST_CASE("verify finds a missing, a doubled and a swapped record in a million")
                                                {missing, 123'456, 123'456, 1},
                                                {out_of_order, 700'001, 700'001, 1, 700'001}});
   CHECK(verdict.counts.records == 999'997);
-  CHECK(verdict.remedies.back().ends_with("--topic=orders:0 --to-offset 123456 --execute"));
+  CHECK_FALSE(verdict.reset_to);  // any offset would pass the missing record, or repeat others
 }
 
 TEST_CASE("verify's remedy begins at the first missing record, also behind more duplicates than it lists") {
@@ -69,7 +69,7 @@ TEST_CASE("verify passes for folded partitions with equal records, among other w
       REQUIRE(pair.a.produce("User:admin", partition, records));
       pair.a.append_aborted(partition, 2);
     }
-    REQUIRE(pair.b.produce("User:admin", orders, records));
+    REQUIRE(pair.b.produce("User:admin", orders, {{pair.clock.timestamp() + 1, "same", "v"}}));
     pair.run_for(300ms);
   }
   const auto verdicts = pair.verify_merge(GENERATE(7U, 1000U));

@@ -54,6 +54,29 @@ struct Merging : Pair {
         .partitions;
   }
 
+  Codes status_codes() { return codes_of(merge_status().findings.all()); }
+  bool verifies() { return is_ok(verify_merge()); }
+  // Sets the positions that `verify` names.
+  void follow_verify() {
+    for (const auto& verdict : verify_merge())
+      if (verdict.reset_to)
+        forth.from->commit(proxy::group_of(options(), forth.to->id()), verdict.source, *verdict.reset_to);
+  }
+
+  // Copies the records from `offset` on into b, as a tool with an ordinary producer does.
+  void copy_as_client(const TopicPartition& from, const TopicPartition& to, std::int64_t offset = 0) {
+    for (const auto& record : a.read(from))
+      if (record.offset >= offset)
+        REQUIRE(b.produce("User:admin", to, {{record.timestamp, record.key, record.value.value()}}));
+  }
+  // A mirror of the records alone.
+  static Route mirror_route(Cluster& from, Cluster& to, const std::string& topic = "orders") {
+    auto copy = route(from, to);
+    copy.config.groups.clear();
+    copy.config.topics = {topic};
+    return copy;
+  }
+
   // Batches of one record, of an idempotent producer.
   void write_batches(Cluster& cluster, const TopicPartition& partition, int count, std::int64_t producer_id = 5) {
     for (int i = 0; i < count; ++i) {

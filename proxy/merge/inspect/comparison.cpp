@@ -43,6 +43,9 @@ Async<Comparison::Result> Comparison::run() {
   sought_.reset();
   for (std::size_t index = 0; index < partitions_.size(); ++index)
     result.verdicts[index].counts = tallies_[index].finish(home.holes());
+  const bool has_undecided =
+      std::ranges::any_of(result.verdicts, [](const auto& one) { return one.counts.undecided > 0; });
+  for (auto& verdict : result.verdicts) verdict.is_ambiguous = has_undecided && verdict.counts.has_rival;
   result.needs_repeat = has_unsure_surplus_ && search_count_ > 1;
   co_return result;
 }

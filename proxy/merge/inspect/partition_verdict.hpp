@@ -11,6 +11,8 @@ struct PartitionVerdict {
   // Records that another merge wrote to the source, and that this one does not copy because of its `chained` setting.
   std::uint64_t left_out = 0;
   std::uint64_t lost = 0;  // offsets that the source has deleted before they were merged
+  // The destination's partition has equal records of unknown writers, so a copy by content can be somebody else's.
+  bool is_ambiguous = false;
   std::vector<std::string> remedies = {};
   std::optional<std::int64_t> reset_to = {};  // the position that a remedy sets
 

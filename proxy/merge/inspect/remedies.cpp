@@ -27,11 +27,11 @@ std::string position_remedy(const MergeRoute& route, const SurveyedPartition& pa
   if (counts.next_missing < 0 && partition.stable_end < partition.end && counts.last_foreign >= 0)
     return "Another tool may have copied a transaction that is still open at the source. Repeat this command when it "
            "has ended";
-  if (counts.has_gap() || counts.undecided > 0)
+  if (counts.has_gap() || verdict.is_ambiguous)
     return fmt::format(
         "No offset is proved to be right: {} repeats nothing but can leave records out, and {} leaves nothing out but "
         "repeats records. Stop the merge, and choose: {}",
-        next, counts.undecided > 0 ? verdict.from : counts.first_missing, route.reset_command("--to-offset OFFSET"));
+        next, counts.has_rival ? verdict.from : counts.first_missing, route.reset_command("--to-offset OFFSET"));
   verdict.reset_to = next;
   return "Stop the merge, set the position, and start it again: " +
          route.reset_command(fmt::format("--to-offset {}", next));

@@ -220,6 +220,7 @@ void SoughtRecords::assign(std::size_t index, StoredCopy copy) {
   if (copy.proof >= sighting.copy.proof || sighting.copy.proof < Proof::unshifted_label)
     return note_surplus(sighting, copy);
   std::swap(copy, sighting.copy);
+  copy.can_be_surplus = copy.can_be_surplus || sighting.copy.can_be_surplus;
   const auto& identity = identities_[index];
   const auto timestamp = copy.is_stamped ? std::nullopt : std::optional(identity.timestamp);
   const auto twin = copy.is_by_content()
@@ -238,7 +239,8 @@ void SoughtRecords::note_surplus(Sighting& sighting, const StoredCopy& copy) {
     return;
   }
   const auto can_be_rivals = [this](const StoredCopy& one) {
-    if (!one.is_by_content() || one.author == Author::client) return false;
+    if (!one.is_by_content()) return false;
+    if (one.author == Author::client) return rivals_.has_topic_sources;
     return one.is_stamped || rivals_.has_partitions || (rivals_.has_sources && one.author != Author::source);
   };
   has_unsure_surplus_ =

@@ -11,7 +11,8 @@ namespace proxy::inspect {
 
 // Who else can have stored records that equal the sought ones.
 struct Rivals {
-  bool has_sources = false;
+  bool has_sources = false;  // of any topic there, because a move loses the positions that name the topic
+  bool has_topic_sources = false;
   bool has_partitions = false;  // of this source, in the same partition of the destination
 };
 

@@ -34,7 +34,7 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
     lag.behind_ms = 0;
 
   const auto route = partition.route(clusters);
-  if (auto lost = source_deletion(route, loss_of(clusters, partition))) state.findings.push_back(std::move(*lost));
+  if (auto lost = loss_finding(clusters, partition)) state.findings.push_back(std::move(*lost));
   const auto obstacle = co_await find_obstacle(clusters, partition);
   if (obstacle) state.findings.push_back(*obstacle);
   // A stored finding without an expiry time describes the state of a running instance. So it is shown only while the
@@ -47,6 +47,7 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
       if (is_problem && (is_reset || finding.is(merge_found::records_deleted))) continue;  // the commit tells
       if (until > 0 ? until <= clusters.scheduler.timestamp() : !partition.is_being_merged || obstacle) continue;
       state.findings.push_back(finding);
+      if (is_problem && until > 0 && !partition.is_committed()) state.findings.back().remedy = "Let the merge go on";
       is_explained = is_explained || (is_problem && until == 0);
     }
   if (partition.is_being_merged && !is_explained && partition.details() != nullptr && partition.details()->is_stalled)

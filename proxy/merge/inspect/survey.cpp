@@ -123,4 +123,10 @@ Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition) {
   return with_deletion(partition.route(clusters), loss, *partition.position(), partition.log_start);
 }
 
+std::optional<Finding> loss_finding(MergeClusters& clusters, const SurveyedPartition& partition) {
+  const auto loss = loss_of(clusters, partition);
+  return source_deletion(partition.route(clusters), loss,
+                         partition.is_committed() && partition.details()->loss == loss);
+}
+
 }  // namespace proxy::inspect

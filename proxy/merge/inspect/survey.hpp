@@ -20,6 +20,12 @@ struct SurveyedPartition {
   std::optional<std::int64_t> position() const {
     return choice.position ? std::optional(std::min(surviving_position(*choice.position), kept_to)) : std::nullopt;
   }
+  // Whether a merge's commit in its present group has that position.
+  bool is_committed() const {
+    const auto& known = choice.position;
+    return details() != nullptr && known->place == Position::Place::group && !known->source && !known->destination &&
+           position() == known->commit.position;
+  }
   // Null without a position, and for that of an operator or of release 0.3.
   const CommitDetails* details() const {
     return choice.position && choice.position->commit.details ? &*choice.position->commit.details : nullptr;
@@ -38,5 +44,6 @@ Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const Surve
 
 // What the source has deleted before it was merged, also since the last commit.
 Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition);
+std::optional<Finding> loss_finding(MergeClusters& clusters, const SurveyedPartition& partition);
 
 }  // namespace proxy::inspect

@@ -50,6 +50,7 @@ void Tally::add(const Sighting& sighting) {
   counts_.last_found = offset;
   if (copy.author == Author::client) counts_.last_foreign = offset;
   if (copy.is_by_content()) ++counts_.by_content;
+  if (copy.is_by_content() && copy.author != Author::client) counts_.has_rival = true;
   lookalikes_ = sighting.has_lookalike ? std::min(lookalikes_ + 1, lookalikes_min) : 0;
   const auto undecided = sighting.undecided + (lookalikes_ == lookalikes_min ? 1 : 0);
   auto& highest = highest_[{copy.partition, can_be_original}];

@@ -25,6 +25,7 @@ struct Counts {
   std::uint64_t missing = 0, doubled = 0, out_of_order = 0;
   std::uint64_t undecided = 0;   // see Sighting
   std::uint64_t by_content = 0;  // of the records that were found: no label shows whose copies they are
+  bool has_rival = false;        // a mirror has copied one of those, or a merge before its source moved
   // Absent for a reason, so not judged.
   std::uint64_t skipped = 0, expired = 0, compacted = 0;
   std::vector<Difference> examples = {};  // the first few

@@ -67,7 +67,8 @@ class TopicVerification {
   }
 
   Async<Comparison::Result> compare(const Partitions& group, Comparison::Elsewhere elsewhere) {
-    Comparison comparison(resources_, group, searches_, {authors_.has_other_sources(), group.size() > 1},
+    Comparison comparison(resources_, group, searches_,
+                          {authors_.has_other_sources(), authors_.is_topic_shared(), group.size() > 1},
                           std::move(elsewhere));
     co_return co_await comparison.run();
   }
@@ -105,7 +106,7 @@ class TopicVerification {
     const auto route = partition.route(clusters_);
     const auto loss = loss_of(clusters_, partition);
     verdict.lost = static_cast<std::uint64_t>(loss.offsets);
-    if (const auto lost = source_deletion(route, loss)) verdict.remedies.push_back(lost->explanation());
+    if (const auto lost = loss_finding(clusters_, partition)) verdict.remedies.push_back(lost->explanation());
     add_remedies(route, partition, stored, verdict);
     return verdict;
   }

@@ -145,8 +145,9 @@ Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
     add_mark(state_.details.marks, mark);
   };
   auto result = co_await recognition.run(state_.details.is_shifted, state_.writer.last_duration(), found);
+  // A mark can also look truncated for a stale leader epoch, so only a conclusive search shows a loss.
   if (const auto position = state_.progress.status().position;
-      position < std::exchange(rewound_from_, std::nullopt).value_or(0))
+      position < std::exchange(rewound_from_, std::nullopt).value_or(0) && result.doubt.empty())
     state_.findings.add(
         {&merge_found::destination_truncated,
          Severity::warning,

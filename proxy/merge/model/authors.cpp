@@ -28,8 +28,10 @@ Async<Authors> Authors::read(const MergeRoute& route, std::set<std::string> sour
     authors.identities_.push_back({&origin.table(), topics_of_salts(route, origin.table())});
     regions = origin.table().regions();
   }
-  for (const auto& id : route.clusters.positions.source_ids(route.to.topic))
+  for (const auto& id : route.clusters.positions.source_ids(route.to.topic)) {
     regions.try_emplace(id, natural_source(id).region);
+    if (!source_ids.contains(id)) authors.is_topic_shared_ = true;
+  }
   for (const auto& [id, region] : regions)
     if (!source_ids.contains(id)) authors.others_.push_back({id, region});
   co_return authors;

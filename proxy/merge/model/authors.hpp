@@ -21,6 +21,8 @@ class Authors {
   Author of(std::int32_t partition, std::int64_t producer_id) const;
   // Whether the destination knows of any other source.
   bool has_other_sources() const { return !others_.empty(); }
+  // Whether one has a position in this topic.
+  bool is_topic_shared() const { return is_topic_shared_; }
 
  private:
   struct Identity {
@@ -30,6 +32,7 @@ class Authors {
 
   std::vector<Identity> identities_;
   std::vector<mapping::Source> others_;
+  bool is_topic_shared_ = false;
 };
 
 }  // namespace proxy

@@ -30,6 +30,15 @@ class Moves {
 
   Async<> refresh() { co_await refresh_(); }
 
+  // The same even if the records' topic is newer than the last listing of the cluster.
+  Async<> refresh_unlisted() {
+    try {
+      co_await client_.topic(records_topic_name, kafka::Freshness::refreshed);
+    } catch (const kafka::Error& error) {
+      if (error.is_retriable() && error.code() != kafka::Code::unknown_topic_or_partition) throw;
+    }
+    co_await refresh_();
+  }
   // As last read. Nothing if the topic never was a copy, or the records may not be read.
   std::optional<TopicRecord> record_of(const std::string& topic, const mapping::TopicId& id) const {
     const auto found = table_.values.find(topic);

@@ -11,9 +11,10 @@ class PartitionFindings {
  public:
   explicit PartitionFindings(const MergeRoute& route) : route_(route) {}
 
-  // Logs it, unless it is the same as the last one.
+  // Logs it, unless it is the same as the last one. A warning does not replace a problem.
   void add(Finding finding) {
     const auto last = events_.find(finding.type->code);
+    if (has(*finding.type) && last->second.finding.severity > finding.severity) return write_to_log(finding);
     if (last == events_.end() || last->second.finding.message != finding.message) write_to_log(finding);
     add_logged(std::move(finding));
   }

@@ -30,7 +30,7 @@ Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, st
   return {std::min(loss.offsets + log_start - position, log_start - from), from, log_start, reported_until(now)};
 }
 
-std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss) {
+std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss, bool is_committed) {
   if (loss.until <= route.clusters.scheduler.timestamp()) return std::nullopt;
   return Finding{
       &merge_found::records_deleted,
@@ -38,7 +38,7 @@ std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss
       {},
       fmt::format("the source deleted the offsets {} to {} before {} were merged, so up to {} records are lost",
                   loss.from, loss.to - 1, loss.offsets == loss.to - loss.from ? "they" : "all of them", loss.offsets),
-      "Raise its retention. " + how_to_accept_loss(route)};
+      "Raise its retention" + (is_committed ? ". " + how_to_accept_loss(route) : ", and let the merge go on")};
 }
 
 Finding source_truncation(std::int64_t offsets) {

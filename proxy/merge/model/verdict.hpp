@@ -22,8 +22,8 @@ inline bool fails_once(const Finding& finding) {
 
 // Adds what the source has deleted between a position and its log start.
 Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, std::int64_t log_start);
-// Nothing: no loss is reported now.
-std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss);
+// Nothing: no loss is reported now. It can be accepted only once the group's commit has it.
+std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss, bool is_committed = true);
 
 Finding source_truncation(std::int64_t offsets);
 // For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark, or

@@ -69,6 +69,9 @@ PositionChoice choose_among(const PositionFacts& facts) {
   if (facts.own && !facts.own->pair) {
     PositionChoice choice{Position{*facts.own}, {}, highest + 1};
     if (!known.empty()) choice.replaced = *std::ranges::max_element(known, {}, rank);
+    // Kafka's tool commits no leader epoch, and without one a truncation of the source would go unnoticed.
+    if (const auto& last = choice.replaced; last && !last->source && last->commit.position == facts.own->position)
+      choice.position->commit.leader_epoch = last->commit.leader_epoch;
     return choice;
   }
   if (known.empty() && facts.last_serial < departed_at) return {.departure = facts.departure};
@@ -118,6 +121,24 @@ Async<std::optional<std::int64_t>> add_stored(const MergeRoute& route, PositionS
   co_return contradicted;
 }
 
+std::set<std::string> all_source_ids(const MergeRoute& route, const PositionFacts& facts,
+                                     const PositionChoice& choice) {
+  const auto& clusters = route.clusters;
+  std::set ids{clusters.source_id};
+  // A source with an id of its own may have shared its former cluster id with another site.
+  if (clusters.config.source_id.empty())
+    ids.merge(former_clusters(clusters.source_moves.record_of(route.from.topic, facts.source_id)));
+  if (const auto& former = facts.former_source)
+    for (const auto& entry :
+         clusters.positions.of_partition(route.to.topic, {former->name, route.from.partition}, former->id))
+      ids.insert(entry.first.source_id);
+  if (const auto& known = choice.replaced ? choice.replaced : choice.position; known && known->commit.pair) {
+    ids.insert(source_id_of(route, *known));
+    if (const auto& details = known->commit.details) ids.insert(details->former_ids.begin(), details->former_ids.end());
+  }
+  return ids;
+}
+
 }  // namespace
 
 PositionKey key_at(const MergeRoute& route, const FormerTopic& source) {
@@ -153,9 +174,11 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   const auto copies = clusters.positions.of_partition(route.to.topic, route.from, facts.source_id);
   const auto contradicted = co_await add_stored(route, copies, facts);
   if (facts.own) facts.last_serial = std::max(facts.last_serial, Position{*facts.own}.serial());
-  if (contradicted && facts.own && facts.own->details &&
-      is_from_other_brokers(facts.own->details->broker, clusters.source.metadata()))
-    facts.own.reset();  // it has come with a cloned disk
+  const auto is_from_cloned_disk = [&](const MergeCommit& commit) {
+    return contradicted && commit.details && is_from_other_brokers(commit.details->broker, clusters.source.metadata());
+  };
+  if (facts.own && is_from_cloned_disk(*facts.own)) facts.own.reset();
+  std::erase_if(facts.former_groups, is_from_cloned_disk);
   const auto departure = departure_of(route, -1);
   if (departure && departure->copy && facts.last_serial < departure->serial)
     facts.former_source = {.cluster_id = departure->cluster_id,
@@ -172,15 +195,8 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   }
   auto choice = choose_position(facts);
   choice.contradicted = contradicted;
-
-  auto& ids = choice.source_ids = former_clusters(clusters.source_moves.record_of(route.from.topic, facts.source_id));
-  ids.insert(clusters.source_id);
-  if (facts.former_source) ids.insert(facts.former_source->source_id);
-  for (const auto& entry : copies) ids.insert(entry.first.source_id);
-  if (const auto& known = choice.replaced ? choice.replaced : choice.position; known && known->commit.pair) {
-    ids.insert(source_id_of(route, *known));
-    if (const auto& details = known->commit.details) ids.insert(details->former_ids.begin(), details->former_ids.end());
-  }
+  choice.source_ids = all_source_ids(route, facts, choice);
+  for (const auto& entry : copies) choice.source_ids.insert(entry.first.source_id);
   co_return choice;
 }
 

@@ -34,7 +34,7 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
   const TopicRecord::Upstream source{clusters.source.metadata().cluster_id, route_.from.topic};
   const auto opposite = co_await opposite_commit(clusters, route_.to, source);
   ways.is_two_way = opposite && opposite->pair == topic_pair_id(route_.settings);
-  co_await clusters.source_moves.refresh();
+  co_await clusters.source_moves.refresh_unlisted();
   ways.source_record = clusters.source_moves.record_of(route_.from.topic, route_.settings.source_id);
   if (clusters.is_one_cluster()) co_return ways;
 

@@ -168,6 +168,13 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
 Async<bool> MergedTopics::is_left_out(const SourceTopic& source) {
   auto& topic = topics_.at(source.name);
   const SelectedTopic& selected = source;
+  // A mirror stores its record just after it has created a copy. Until then that would pass for a topic to merge, and
+  // give the destination its unlimited retention.
+  if (!topic.settings && topic.findings.empty() && !topic.is_left_out() && !first_listed_.contains(source.name) &&
+      has_settings_of_copy(source.config) && !is_created_by_merge(source.config)) {
+    co_await clusters_.scheduler.sleep(3s);
+    co_await clusters_.source_moves.refresh_unlisted();
+  }
   const auto copy = co_await judge_mirror_copy(clusters_, selected);
   if (copy) {
     const bool is_refused = copy->severity == Severity::problem;

@@ -17,11 +17,13 @@ ClaimFacts claim_facts(const MergeClusters& clusters, const Selection& selection
     const auto commit = parse_commit(entry.second);
     return commit.pair && (commit.details ? commit.details->source_id : "") == clusters.config.source_id;
   });
+  if (facts.holder == Kinship::same) return facts;
+  if (claim && claim->cluster.cluster_id != source.cluster_id)
+    facts.has_moved_from_holder = std::ranges::any_of(source.topics, [&](const auto& topic) {
+      return former_clusters(clusters.source_moves.record_of(topic.first, topic.second.id))
+          .contains(claim->cluster.cluster_id);
+    });
   for (const auto& topic : selection.topics) {
-    if (claim && claim->cluster.cluster_id != source.cluster_id &&
-        former_clusters(clusters.source_moves.record_of(topic.name, topic.id)).contains(claim->cluster.cluster_id))
-      facts.has_moved_from_holder = true;
-    if (facts.holder == Kinship::same) continue;
     if (const auto stored =
             clusters.positions.find({clusters.destination_of(topic.name), clusters.source_id, {topic.name, 0}})) {
       const bool has_id = topic.id != mapping::TopicId();

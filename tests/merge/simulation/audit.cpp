@@ -22,9 +22,9 @@ TopicPartition partition_of(const Finding& finding) {
   return {*finding.subjects.begin(), static_cast<std::int32_t>(number_after(finding.message, "partition "))};
 }
 
-// `verify` goes by content or by any mapped ID then.
-bool may_mistake_twins(const Hub& hub) {
-  return hub.moves() > 0 || hub.has(Event::source_compacted) || (hub.are_sites_twins && hub.has_chained);
+bool is_loss(const Finding& finding) {
+  return finding.severity == proxy::Severity::problem &&
+         (finding.is(found::records_deleted) || finding.is(found::destination_truncated));
 }
 
 }  // namespace
@@ -44,16 +44,18 @@ std::vector<PartitionVerdict> ask_verify(World& world, const Route& route) {
 
 void audit_all(Hub& hub) {
   for (auto& site : hub.sites) hub.kill_instances(site);
-  for (auto& site : hub.sites) MergeAudit(hub, site).consult();
+  std::set<char> unsure;
+  for (auto& site : hub.sites)
+    if (!MergeAudit(hub, site).consult()) unsure.insert(site.name);
   hub.ledger.check("no remedy is left", [](const auto&) { return true; });
-  const bool lacks_record = hub.ledger.has([](const Ledger::Record& record) {
+  const bool lacks_record = hub.ledger.has([&](const Ledger::Record& record) {
     const auto& copies = record.copies;
-    return !copies.has_expired &&
-           std::ranges::count(copies.originals, true, &Ledger::Record::is_at_source) > std::ssize(copies.offsets);
+    const auto is_confirmed = [&](const Ledger::Record* one) {
+      return one->is_at_source && !unsure.contains(one->site);
+    };
+    return !copies.has_expired && std::ranges::count_if(copies.originals, is_confirmed) > std::ssize(copies.offsets);
   });
-  constexpr auto overlooked = "verify overlooks a missing twin that its source still has";
-  require(!lacks_record || may_mistake_twins(hub), overlooked);
-  hub.world.tolerate(known::equal_records, !lacks_record, overlooked);
+  require(!lacks_record, "verify overlooks a missing twin that its source still has");
 }
 
 void MergeAudit::drain() {
@@ -61,7 +63,7 @@ void MergeAudit::drain() {
   if (!merge_once()) consult();
 }
 
-void MergeAudit::consult() {
+bool MergeAudit::consult() {
   hub_.kill_instances(site_);
   std::optional<bool> has_succeeded;  // the last run
   for (int round = 0; round < 6; ++round) {
@@ -70,7 +72,9 @@ void MergeAudit::consult() {
     const auto verdicts = verify();
     hub_.ledger.count(*hub_.destination);
     judge(status, has_succeeded == true);
-    require(has_succeeded != false || status.findings.has(found::position_missing), "a merge fails without a reason");
+    require(has_succeeded != false || status.findings.has(found::position_missing) ||
+                std::ranges::any_of(status.findings.all(), is_loss),
+            "a merge fails without a reason");
     require(verdicts.size() == hub_.partitions_of(site_).size(), "verify leaves out partitions");
     for (const auto& verdict : verdicts) judge(verdict, is_ok(verdicts));
     require(is_ok(verdicts) || std::ranges::any_of(verdicts, [](const auto& one) { return !one.remedies.empty(); }),
@@ -84,7 +88,10 @@ void MergeAudit::consult() {
       for (const auto& remedy : verdict.remedies) must_run |= follow(remedy, verdict.source);
     for (const auto& partition : std::exchange(without_position_, {}))
       hub_.reset(site_, partition, site_.cluster().log_start(partition));  // --to-earliest
-    if (!must_run) return;
+    if (!must_run)
+      return std::ranges::none_of(verdicts, [this](const auto& one) {
+        return one.counts.missing > 0 || (one.counts.by_content > 0 && hub_.has(Event::destination_moves));
+      });
     // One site recovers as a service, which has metrics, and the other with `--once`.
     has_succeeded = ((&site_ != &hub_.sites.front() && round == 0) || merge_as_service()) && merge_once();
   }
@@ -121,13 +128,15 @@ bool MergeAudit::merge_as_service() {
   }
   ++world_.counts["metrics compared"];
   if (is_level()) {
-    require(metrics.sum("merge_problem") + metrics.sum_if_any("merge_findings", "problem") == 0,
-            "the metrics show a problem");
+    const bool has_loss = std::ranges::any_of(site_.instances[0]->status().findings, is_loss);
+    require((metrics.sum("merge_problem") == 1) == has_loss &&
+                (metrics.sum_if_any("merge_findings", "problem") > 0) == has_loss,
+            "the metrics have the wrong verdict");
     const bool is_alone = hub_.happened.empty();
     const auto unexplained = size() - size_before - metrics.sum("merge_records_total");
     require(is_alone ? unexplained == 0 : unexplained >= 0, "the metrics miscount the copied records");
     hub_.ledger.count(*hub_.destination);
-    check_merged("the metrics show no lag");
+    if (!has_loss) check_merged("the metrics show no lag");
   }
   hub_.kill_instances(site_);
   return is_level();
@@ -135,10 +144,12 @@ bool MergeAudit::merge_as_service() {
 
 void MergeAudit::check_merged(const std::string& claim) {
   hub_.ledger.check(claim, [this](const Ledger::Record& record) { return record.site == site_.name; });
-  world_.tolerate(known::expiry_is_success,
-                  !site_.happened.contains(Event::source_deletes) ||
-                      !world_.excuses.has_used(Harm::lost, because::source_retention),
-                  claim + ", although records have expired");
+  const bool hides_expiry = hub_.ledger.has([this](const Ledger::Record& record) {
+    const auto [from, to] = site_.unaccepted_expiry;
+    return record.site == site_.name && record.log.partition == TopicPartition{"orders", 0} && record.offset >= from &&
+           record.offset < to && record.copies.offsets.empty();
+  });
+  require(!hides_expiry, claim + ", although records have expired");
 }
 
 // ---- status
@@ -165,22 +176,19 @@ bool MergeAudit::is_true(const Finding& finding) const {
   if (finding.is(found::doubts))
     return may_lack_salt || hub_.destination->log_start({merged, 0}) > 0 || hub_.handicap != nullptr ||
            has(source_moves, destination_moves) || hub_.has_resets(site_) ||
-           has(gateway, quota, unclean_election, old_file, source_recreated, destination_recreated);
+           has(gateway, quota, unclean_election, old_file, source_recreated, destination_recreated, source_id_changes);
   return false;
 }
 
 void MergeAudit::judge_missing_position(const TopicPartition& partition) {
   const bool may_have_lost_it = hub_.has_misdirected || hub_.moves() > 1 ||
                                 (hub_.moves() > 0 && (hub_.has(Event::group_expires) || hub_.has(Event::long_outage)));
-  const auto holds = [&](bool is_twin) {
-    return hub_.ledger.has([&](const Ledger::Record& record) {
-      return record.is_in(site_.name, partition) && record.has_twin() == is_twin && !record.copies.offsets.empty();
-    });
-  };
-  if (may_have_lost_it && (holds(false) || holds(true))) return;
-  const auto alarm = to_string(partition) + " waits for a position without need";
-  require(holds(true) && !holds(false) && (hub_.moves() > 0 || hub_.has(Event::destination_recreated)), alarm);
-  world_.tolerate(known::false_missing_position, false, alarm);
+  const bool holds_equal = hub_.ledger.has([&](const Ledger::Record& record) {
+    return record.is_in(site_.name, partition) && !record.copies.offsets.empty();
+  });
+  // Nothing tells whose an equal record is once a mirror has copied it.
+  require(holds_equal && (may_have_lost_it || hub_.has(Event::destination_moves)),
+          to_string(partition) + " waits for a position without need");
 }
 
 void MergeAudit::judge(const MergeStatus& status, bool has_caught_up) {
@@ -213,7 +221,14 @@ bool MergeAudit::follow(const Finding& finding) {
   if (finding.is(found::position_missing)) without_position_.insert(partition_of(finding));
   if (finding.is(found::run_damaged) && has_words(finding.remedy, "pipelining to off"))
     site_.route.merge->pipelining = false;
-  return finding.is(found::position_missing) || has_words(finding.remedy, "Start the merge");
+  if (is_loss(finding) && has_words(finding.remedy, "--to-current")) {
+    world_.happen("remedy: accept the loss");
+    const auto partition = partition_of(finding);
+    hub_.reset(site_, partition,
+               std::max(site_.cluster().committed(hub_.group(), partition), site_.cluster().log_start(partition)));
+    site_.unaccepted_expiry = {};
+  }
+  return is_loss(finding) || finding.is(found::position_missing) || has_words(finding.remedy, "Start the merge");
 }
 
 // ---- verify
@@ -240,30 +255,28 @@ void MergeAudit::judge(const PartitionVerdict& verdict, bool has_passed) {
       "and {} to {}",
       counts.missing, counts.doubled, counts.out_of_order, to_string(verdict.source), site_.name, truth.missing.least,
       truth.missing.most, truth.doubled.least, truth.doubled.most, truth.reordered.least, truth.reordered.most);
-  if (hub_.has_misdirected) {  // those batches have the salts of the deleted topic
-    world_.tolerate(known::changed_labels,
-                    counts.missing <= truth.missing.most && counts.doubled >= truth.doubled.least, text);
-    truth.missing.most += truth.repeatable;
-    truth.doubled.least = 0;
-  }
+  require(counts.undecided + counts.by_content == 0 || hub_.moves() > 0 || hub_.has(Event::other_copier),
+          "verify is unsure without a reason");
+  require(counts.undecided <= truth.doubled.most + truth.copies_of_twins,
+          "verify suspects records that nothing equals");
+  require(verdict.lost == 0 || site_.happened.contains(Event::source_deletes),
+          "verify reports a loss without a reason");
   require(!has_passed || truth.missing.least + truth.doubled.least + truth.reordered.least == 0,
           "it passes, although " + text);
-  require(truth.missing.allow(counts.missing) && counts.doubled >= truth.doubled.least &&
+  require(truth.missing.allow(counts.missing) && counts.doubled + counts.undecided >= truth.doubled.least &&
               counts.out_of_order >= truth.reordered.least,
           text);
   require(counts.skipped + counts.compacted + verdict.left_out == 0 && counts.expired <= truth.expired,
           "verify excuses records without a reason");
   require(counts.differences() > 0 || counts.records + counts.expired == truth.records, "verify miscounts the records");
-  if (truth.doubled.allow(counts.doubled) && truth.reordered.allow(counts.out_of_order)) return;
-  require(may_mistake_twins(hub_) && truth.copies_of_twins > 0 &&
-              counts.doubled <= truth.doubled.most + truth.copies_of_twins,
-          text);
-  world_.tolerate(known::equal_records, false, text);
+  require(counts.doubled <= truth.doubled.most && truth.reordered.allow(counts.out_of_order), text);
 }
 
 bool MergeAudit::follow(const std::string& remedy, const TopicPartition& partition) {
-  // The first leaves the topic as it is, and the second is for a merge with a late `start`.
-  if (has_words(remedy, "Let consumers pass over") || has_words(remedy, "on purpose")) return false;
+  // These leave the topic as it is, are for a late `start`, or are those of `status`.
+  for (const auto* words : {"Let consumers pass over", "Write the missing ones", "No producer ID tells", "on purpose",
+                            "Raise its retention"})
+    if (has_words(remedy, words)) return false;
   world_.note(fmt::format("verify {} at {}: {}", to_string(partition), site_.name, remedy));
   if (has_words(remedy, "--reset-offsets"))
     follow_reset(remedy, partition);
@@ -279,14 +292,9 @@ void MergeAudit::follow_reset(const std::string& remedy, const TopicPartition& p
               has_words(remedy,
                         fmt::format("--group={} --topic={}:{} ", hub_.group(), partition.topic, partition.partition)),
           "the remedy has a wrong cluster, group or partition: " + remedy);
-  const auto offset = number_after(remedy, "--to-offset ");
-  const auto missing = hub_.ledger.truth_of(site_.name, partition).possibly_missing;
-  if (may_mistake_twins(hub_))
-    hub_.ledger.excuse(Harm::lost, because::mistaken_remedy, [&](const Ledger::Record& record) {
-      return record.is_in(site_.name, partition) && record.offset < offset && record.has_twin() &&
-             missing.contains(record.offset);
-    });
-  if (has_words(remedy, "stored twice") && missing.contains(offset))
+  const bool is_proved = !has_words(remedy, "No offset is proved");
+  const auto offset = number_after(remedy, is_proved ? "--to-offset " : "records out, and ");
+  if (!is_proved)
     hub_.excuse_repetition(because::remedy, [&](const Ledger::Record& record) {
       return record.is_in(site_.name, partition) && record.offset >= offset && !record.copies.offsets.empty();
     });

@@ -18,7 +18,8 @@ class MergeAudit {
   // Kills the site's instances, and merges the rest with `--once`.
   void drain();
   // Kills them too, asks `status` and `verify`, and follows their remedies until none is left.
-  void consult();
+  // False: `verify` still reports missing records, or says that it cannot tell whose copies some are.
+  bool consult();
 
  private:
   bool merge_once();

@@ -65,6 +65,9 @@ class Happening {
       case Event::operator_resets: return reset_group();
       case Event::source_deletes: return delete_at_source();
       case Event::old_file: return run_old_file();
+      case Event::source_id_changes: return change_source_id();
+      case Event::other_copier: return run_other_copier();
+      case Event::cloned_disk: return run_clone();
       case Event::count: return;
     }
   }
@@ -157,6 +160,48 @@ class Happening {
     world_.run_for(20s);
   }
 
+  mapping::Region unused_region() const { return {8 + static_cast<std::uint32_t>(hub_.happened.size())}; }
+
+  void change_source_id() {
+    world_.happen("changed source_id");
+    hub_.kill_instances(site_);
+    site_.source_id = fmt::format("site-{}{}", site_.name, hub_.happened.size());
+    hub_.connect(site_, source_, unused_region());
+  }
+
+  // A tool with an ordinary producer stands in for a while, and the operator asks `verify` before the merge goes on.
+  void run_other_copier() {
+    if (destination_.topic_config(merged).overrides.contains("message.timestamp.type")) return;
+    world_.happen("another copier");
+    MergeAudit(hub_, site_).drain();
+    for (int left = 1 + world_.draw(20); left > 0; --left) {
+      const std::vector<codec::Record> records{
+          {world_.clock.timestamp(), fmt::format("0 copied/{}/{}", hub_.happened.size(), left), "v"}};
+      hub_.write(site_, first_, records);
+      destination_.produce("User:admin", {merged, 0}, records);
+    }
+    hub_.write_burst();
+    MergeAudit(hub_, site_).consult();
+  }
+
+  // Somebody starts the site's file at a clone, after both have got other records. The ledger refuses the clone's.
+  void run_clone() {
+    world_.happen("cloned disk");
+    MergeAudit(hub_, site_).drain();
+    auto& clone = hub_.add_cluster({.name = "x" + std::to_string(hub_.happened.size()), .id = source_.id()});
+    clone.copy_disks(source_);
+    if (world_.one_in(2)) clone.delete_group(hub_.group());
+    for (int left = world_.draw(100); left > 0; --left)
+      clone.produce("User:admin", first_, {{world_.clock.timestamp(), "clone", "v"}});
+    hub_.write_burst();
+    MergeAudit(hub_, site_).drain();
+    auto route = site_.route;
+    route.from = &clone;
+    route.merge->source = clone.config();
+    route.merge->name = clone.options().name;
+    require(world_.copy_once(route) != 0 && !ask_status(world_, route).is_ok(), "a clone passes for its original");
+  }
+
   // ---- The source loses records
 
   Ledger::Filter between(std::int64_t from, std::int64_t to) const {
@@ -176,6 +221,7 @@ class Happening {
   void delete_at_source() {
     world_.happen("lowered retention");
     MergeAudit(hub_, site_).drain();
+    const auto merged_to = source_.log_end(first_);
     if (world_.one_in(3)) site_.instances[0] = hub_.start_with_faults(site_);
     hub_.write_burst();
     world_.run_for(world_.clock.between(0s, 15s));
@@ -183,6 +229,10 @@ class Happening {
     hub_.write_burst();
     lose_at_source(because::source_retention, between(0, start));
     source_.delete_records(first_, start);
+    site_.unaccepted_expiry = {merged_to, start};
+    // Most runs look at once, because later events can end the report: it lasts a day, and ends with its topic.
+    if (!world_.one_in(3)) MergeAudit(hub_, site_).drain();
+    site_.unaccepted_expiry = {};
   }
 
   void elect_at_source() {
@@ -232,6 +282,9 @@ class Happening {
                                std::max<std::int64_t>(destination_.high_watermark(target_) - world_.draw(100), 0));
     lose_at_destination(ends_at(destination_));
     if (hub_.moves() > 0) excuse_search_by_content(hub_.uncommitted());
+    for (const auto& site : hub_.sites)
+      if (site.happened.contains(Event::source_id_changes))
+        ledger_.excuse(Harm::doubled, because::former_id, hub_.uncommitted(&site));
     for (int left = world_.draw(2) * 120; left > 0; --left) hub_.write_as_other(target_);
     // The leader stays the same, and Produce has no leader epoch, so a merge learns of the election only by its next
     // write.
@@ -288,7 +341,7 @@ class Happening {
     });
     hub_.forgotten.push_back(std::move(site_.instances[0]));
     hub_.kill_instances(site_);
-    hub_.connect(site_, moved, {8 + static_cast<std::uint32_t>(hub_.forgotten.size())});
+    hub_.connect(site_, moved, site_.source_id.empty() ? unused_region() : site_.region);
   }
 
   void move_destination() {

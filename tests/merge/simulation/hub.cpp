@@ -45,9 +45,11 @@ Cluster& Hub::add_cluster(memory::Options options) {
 }
 
 Hub::Site& Hub::add_site(char name) {
-  auto& cluster = add_cluster({.name = {name}});
+  const bool is_from_same_image = !sites.empty() && world.one_in(4);
+  if (is_from_same_image) world.happen("equal cluster ids");
+  auto& cluster = add_cluster({.name = {name}, .id = is_from_same_image ? sites.front().cluster().id() : ""});
   for (const auto& topic : topics) create_source_topic(cluster, topic);
-  sites.push_back({name});
+  sites.push_back({name, is_from_same_image || world.one_in(5) ? fmt::format("site-{}", name) : ""});
   connect(sites.back(), cluster, {7});
   return sites.back();
 }
@@ -63,12 +65,13 @@ void Hub::create_merged_topic() {
 
 // The first cluster owns region 7, and a cluster that a site has moved to has a region of its own.
 void Hub::connect(Site& site, Cluster& source, mapping::Region region) {
-  auto& route = site.route = merge_route(world, source, *destination);
+  auto& route = site.route = merge_route(world, source, *destination, site.source_id);
+  route.merge->name = source.options().name;
   route.merge->topics = topics;
   route.merge->into = merged;
   route.merge->partitions = folded_to;
-  route.ids = std::make_shared<ProxyModel>(world.clock, mapping::Source{source.id(), region},
-                                           source.id() == "a" || region.value != 7);
+  route.ids = std::make_shared<ProxyModel>(world.clock, mapping::Source{site.id(), region},
+                                           site.name == 'a' || region.value != 7);
   route.ids->names_ids = handicap != &because::old_proxy;
   route.maps_ids = route.ids->names_ids && world.one_in(2);
   site.region = region;
@@ -81,9 +84,9 @@ void Hub::store_state(const Site& site) {
     destination->produce("User:admin", {state_topic, 0},
                          {{world.clock.timestamp(), as_text(encode(key)), as_text(encode(value))}});
   };
-  store(mapping::RegistrationKey{site.region, site.cluster().id(), {}}, mapping::RegistrationValue{1, {}});
+  store(mapping::RegistrationKey{site.region, site.id(), {}}, mapping::RegistrationValue{1, {}});
   for (std::int32_t index = 0; index < folded_to; ++index) {
-    const mapping::SaltKey key{destination->topic_id(merged), index, site.cluster().id(), {mapping::mark::bit / 2 + 1}};
+    const mapping::SaltKey key{destination->topic_id(merged), index, site.id(), {mapping::mark::bit / 2 + 1}};
     store(key, mapping::SaltValue{mapping::draw_salt(key, 0), "a", {}});
   }
 }
@@ -241,7 +244,7 @@ Ledger::Filter Hub::after_stored_position(const Site& site) {
   world.clock.run(store.refresh());
   std::map<TopicPartition, std::int64_t> starts;
   for (const auto& partition : partitions_of(site)) {
-    const auto stored = store.find({merged, site.cluster().id(), partition});
+    const auto stored = store.find({merged, site.id(), partition});
     starts[partition] = stored ? stored->commit.offset : 0;
   }
   return [starts, name = site.name, is_uncommitted = uncommitted(&site)](const Ledger::Record& record) {

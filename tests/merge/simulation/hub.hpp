@@ -23,6 +23,9 @@ enum class Event {
   operator_resets,
   source_deletes,
   old_file,
+  source_id_changes,
+  other_copier,
+  cloned_disk,
   count
 };
 
@@ -31,11 +34,14 @@ class Hub {
  public:
   struct Site {
     char name;
+    std::string source_id = {};
     Route route = {};
     mapping::Region region = {};
     std::array<std::unique_ptr<MirrorProcess>, 2> instances = {};
-    std::set<Event> happened = {};  // to it, or to the destination
+    std::set<Event> happened = {};                                 // to it, or to the destination
+    std::pair<std::int64_t, std::int64_t> unaccepted_expiry = {};  // offsets of orders-0 that may have expired unmerged
 
+    const std::string& id() const { return source_id.empty() ? cluster().id() : source_id; }
     Cluster& cluster() const { return *route.from; }
   };
 

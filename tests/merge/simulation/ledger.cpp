@@ -38,13 +38,13 @@ void Ledger::remove_at_source(const Filter& is_removed) {
     for (auto& record : records) record.is_at_source = record.is_at_source && !is_removed(record);
 }
 
+void Ledger::expire(std::size_t partition) {
+  for (auto& [key, copies] : copies_.at(partition)) copies.has_expired = true;
+}
+
 void Ledger::count(const Cluster& destination) {
   for (TopicPartition partition{merged, 0}; auto& by_key : copies_) {
-    const auto start = destination.log_start(partition);
-    for (auto& [key, copies] : by_key) {
-      copies.has_expired = copies.has_expired || (!copies.offsets.empty() && copies.offsets.front() < start);
-      copies.offsets.clear();
-    }
+    for (auto& [key, copies] : by_key) copies.offsets.clear();
     for (const auto& stored : destination.read(partition)) {
       if (stored.key == "other") continue;
       const auto found = by_key.find(*stored.key);
@@ -140,10 +140,7 @@ Ledger::Truth Ledger::truth_of(char site, const TopicPartition& partition) const
         truth.missing.least += stored == 0 ? 1 : 0;
       }
       if (stored == 0) continue;
-      if (may_be_doubled(&record)) {
-        ++truth.repeatable;
-        truth.doubled.most += stored - 1;
-      }
+      if (may_be_doubled(&record)) truth.doubled.most += stored - 1;
       may_be_reordered = may_be_reordered || has_excuse(Harm::reordered, record);
       if (record.has_twin()) {
         truth.copies_of_twins += stored;

@@ -46,7 +46,6 @@ class Ledger {
     std::uint64_t records = 0, expired = 0;
     Bounds missing, doubled, reordered;
     std::uint64_t copies_of_twins = 0;
-    std::uint64_t repeatable = 0;  // stored records that have an excuse for being doubled
     std::set<std::int64_t> possibly_missing;
   };
 
@@ -55,6 +54,8 @@ class Ledger {
   void add(char site, const TopicPartition& partition, std::int64_t offset, const std::string& key);
   // The sources no longer have these records. Later ones may get their offsets.
   void remove_at_source(const Filter& is_removed);
+  // The destination has deleted all of a partition, so nothing shows any more which records it has had.
+  void expire(std::size_t partition);
   // Reads the destination. All that follows is as of this call.
   void count(const Cluster& destination);
 

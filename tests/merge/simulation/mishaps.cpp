@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "proxy/merge/model/findings.hpp"
 #include "tests/merge/simulation/audit.hpp"
 #include "tests/merge/simulation/events.hpp"
 
@@ -70,7 +71,7 @@ class HubMishap {
       return to.host.starts_with('b') ? memory::Fault::unreachable : memory::Fault::none;
     };
     require_stall_in_metrics();
-    world_.tolerate(known::stall_is_no_problem, !problems_of(site_.route).empty(), "status passes during a stall");
+    require(!problems_of(site_.route).empty(), "status passes during a stall");
     audit_all(hub_);
   }
 
@@ -78,7 +79,7 @@ class HubMishap {
 
   void expire_at_destination() {
     destination_.delete_records({merged, 0}, destination_.log_end({merged, 0}));
-    hub_.ledger.count(destination_);
+    hub_.ledger.expire(0);
     hub_.ledger.excuse(Harm::lost, because::destination_retention,
                        [](const auto& record) { return record.copies.has_expired; });
     hub_.write_burst();
@@ -120,7 +121,23 @@ class HubMishap {
     require_success(route);
     source_.commit(fmt::format("mirrorpid-merge-{}-both", destination_.id()), {"first", 0}, 1);
     require(world_.copy_once(route) == 0 && size_of("both") == 2, "a commit of the present position has done harm");
-    world_.tolerate(known::changed_labels, is_ok(ask_verify(world_, route)), "verify fails for an exact copy");
+    require(is_ok(ask_verify(world_, route)), "verify fails for an exact copy");
+    source_.commit(fmt::format("mirrorpid-merge-{}-both", destination_.id()), {"first", 0}, 0);
+    require(world_.copy_once(route) == 0 && ask_verify(world_, route).at(0).counts.doubled == 1,
+            "verify overlooks a duplicate");
+  }
+
+  void change_partitions() {
+    constexpr int partitions = 4;
+    for (auto* cluster : {&source_, &destination_}) cluster->create_topic("folded", partitions, 3);
+    for (int run = 0; run < 3; ++run) {
+      for (TopicPartition partition{"folded"}; partition.partition < partitions; ++partition.partition)
+        source_.produce("User:admin", partition, {{world_.clock.timestamp(), "k", "v"}}, memory::Acks::all,
+                        {5, 0, run});
+      auto route = hub_.in_some_form(route_for("folded"));
+      route.merge->partitions = 1 + world_.draw(partitions);
+      require_success(route);
+    }
   }
 
   // ---- First starts
@@ -130,8 +147,12 @@ class HubMishap {
       cluster->create_topic("copied", 1, 3);
       cluster->produce("User:admin", {"copied", 0}, {{world_.clock.timestamp(), "k", "v"}});
     }
-    world_.copy_once(route_for("copied"));
-    world_.tolerate(known::other_copier, size_of("copied") == 1, "the other tool's record is doubled");
+    const auto route = route_for("copied");
+    require_refusal(route, "already holds records");
+    source_.commit(proxy::group_of(*route.merge, destination_.id()), {"copied", 0},
+                   ask_verify(world_, route).at(0).reset_to.value());
+    require_success(route);
+    require(size_of("copied") == 1, "the other tool's record is doubled");
   }
 
   void add_source_from_same_image() {
@@ -141,17 +162,21 @@ class HubMishap {
     require_success(route);
     route.from = &twin;
     route.merge->source = twin.config();
-    world_.tolerate(known::equal_cluster_ids, world_.copy_once(route) != 0, "two clusters have got equal mapped IDs");
+    require_refusal(route, "--source-id");
+    require(size_of("image") == 1, "two clusters have got equal mapped IDs");
+    route = merge_route(world_, twin, destination_, "twin");
+    require_success(route);
+    require(size_of("image") == 2, "a source with an id of its own is not merged");
   }
 
   void let_consumer_create_topic() {
     source_.create_topic("history", 1, 3, {{"retention.ms", "-1"}});
     source_.produce("User:admin", {"history", 0}, {{world_.clock.timestamp() - std::chrono::weeks(2) / 1ms, "k", "v"}});
     destination_.create_topic("history", 1, 1);
-    const auto exit_code = world_.copy_once(route_for("history"));
-    world_.run_for(5s);
-    world_.tolerate(known::default_retention, exit_code != 0 || size_of("history") == 1,
-                    "the merged record has expired");
+    require_refusal(route_for("history"), "--add-config retention.ms=-1");
+    destination_.alter_config("history", {{{"retention.ms", "-1"}}});
+    require_success(route_for("history"));
+    require(size_of("history") == 1, "the merged record has expired");
   }
 
   void start_late() {
@@ -162,7 +187,12 @@ class HubMishap {
     source_.produce("User:admin", {"late", 0}, {{world_.clock.timestamp(), "k", "v"}});
     create_with_record(source_, "later");
     require(world_.copy_once(route) == 0 && size_of("late") == 1, "a late start has merged the wrong records");
-    world_.tolerate(known::latest_skips_topic, size_of("later") == 1, "a new topic's record is skipped");
+    const auto notes = ask_status(world_, route).findings.all();
+    require(std::ranges::any_of(notes,
+                                [](const auto& one) {
+                                  return one.is(proxy::merge_found::records_skipped) && one.subjects.contains("later");
+                                }),
+            "a new topic's record is skipped in silence");
   }
 
  private:
@@ -248,6 +278,7 @@ void cause_mishap(Hub& hub, std::uint64_t number) {
       {"another tool has copied", &HubMishap::follow_other_copier},
       {"one cluster id twice", &HubMishap::add_source_from_same_image},
       {"a consumer has created the topic", &HubMishap::let_consumer_create_topic},
+      {"`partitions` changes", &HubMishap::change_partitions},
       {"a late start", &HubMishap::start_late},
   };
   const auto& [name, method] = number % 200 == 0 ? rare : mishaps[number % std::size(mishaps)];

@@ -1,0 +1,119 @@
+// `verify` after the keys, the partitions or the policy have changed.
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+namespace {
+
+const kafka::Configs eager_compaction{
+    {"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}};
+
+void overwrite(Merging& pair, Cluster& cluster, const Keys& keys) {
+  for (const auto& key : keys) {
+    pair.run_for(2s);
+    REQUIRE(cluster.produce("User:admin", orders, {{pair.clock.timestamp(), key, "newer"}}));
+  }
+  pair.run_for(10s);
+}
+
+}  // namespace
+
+TEST_CASE("verify knows a topic's records from before and after a second topic has joined it") {
+  Merging pair;
+  for (const auto* topic : {"orders", "web"}) pair.a.create_topic(topic, 1, 1);
+  pair.write_batches(pair.a, orders, 100);
+  pair.options().topics = {"orders"};
+  pair.options().into = "all";
+  REQUIRE(pair.merge_once() == 0);
+  pair.options().topics = {"orders", "web"};
+  const auto position = GENERATE(100U, 0U);
+  pair.a.commit(pair.group() + "-all", orders, position);
+  pair.write_batches(pair.a, orders, 10);
+  REQUIRE(pair.merge_once() == 0);
+  const auto verdict = pair.verify_merge(GENERATE(7U, 1000U)).at(0);
+  CHECK(verdict.counts.records == position + 10);
+  CHECK(verdict.counts.doubled == 100 - position);
+  CHECK(verdict.counts.missing == 0);
+  CHECK_FALSE(verdict.reset_to);
+}
+
+TEST_CASE("verify passes for a source that was compacted once") {
+  Merging pair;
+  pair.create_orders(eager_compaction);
+  pair.b.create_topic("orders", 1, 1);
+  overwrite(pair, pair.a, {"2", "5", "last"});
+  REQUIRE(pair.merge_once() == 0);
+  overwrite(pair, pair.a, {"1", "7", "later"});
+  pair.a.alter_config("orders", {{{"cleanup.policy", "delete"}}});
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verify_merge().at(0).counts.records == 12);
+  CHECK(pair.verifies());
+}
+
+TEST_CASE("verify finds records in the partitions that they went to before `partitions` changed") {
+  Merging pair;
+  const TopicPartition second{"orders", 1};
+  pair.create_orders({}, 2);
+  pair.b.create_topic("orders", 2, 1);
+  const bool folds_first = GENERATE(true, false), repeats = GENERATE(true, false);
+  for (const bool folds : {folds_first, !folds_first}) {
+    pair.options().partitions = folds ? 1 : 2;
+    pair.write_batches(pair.a, second, 10);
+    if (repeats) pair.a.commit(pair.group(), second, 0);
+    REQUIRE(pair.merge_once() == 0);
+  }
+  const auto counts = pair.verify_merge(GENERATE(7U, 1000U)).at(1).counts;
+  CHECK(counts.records == (repeats ? 10 : 20));
+  CHECK(counts.doubled == (repeats ? 10 : 0));
+  CHECK(counts.differences() == counts.doubled);
+}
+
+TEST_CASE("other writers' compacted records do not excuse those that wait for a lost position") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1, eager_compaction);
+  REQUIRE(pair.merge_once() == 0);
+  overwrite(pair, pair.b, {"3", "x", "x", "x", "x", "x", "x", "x", "11"});
+  pair.a.delete_group(pair.group());
+  pair.b.delete_topic(proxy::positions_topic_name);
+  pair.fill(pair.a, orders, 5);
+  if (GENERATE(true, false)) pair.b.alter_config("orders", {{{"cleanup.policy", "delete"}}});
+  CHECK(pair.verify_merge().at(0).reset_to == 10);
+  pair.a.commit(pair.group(), orders, 15);
+  const auto counts = pair.verify_merge().at(0).counts;
+  CHECK(counts.missing == 4);  // the destination has a later record of the key 11
+  CHECK(counts.compacted == 2);
+}
+
+TEST_CASE("verify counts equal records of another tool also where they span two searches") {
+  Merging pair;
+  for (auto* cluster : {&pair.a, &pair.b}) cluster->create_topic("orders", 1, 1);
+  for (int i = 0; i < 20; ++i) REQUIRE(pair.a.produce("User:admin", orders, {{pair.clock.timestamp(), "same", "v"}}));
+  const auto absent = GENERATE(0U, 1U);
+  pair.copy_as_client(orders, orders, absent);
+  const auto counts = pair.verify_merge(7).at(0).counts;
+  CHECK(counts.records == 20 - absent);
+  CHECK(counts.differences() == absent);
+}
+
+TEST_CASE("another source's equal record passes for no copy after the source has moved") {
+  Merging pair;
+  auto &other = pair.add(named("other")), &moved = pair.add(named("moved"));
+  pair.create_orders();
+  other.create_topic("orders", 1, 1);
+  pair.start_merge();
+  pair.run_for(20s);
+  pair.mirror.reset();
+  for (auto* cluster : {&pair.a, &other})
+    REQUIRE(cluster->produce("User:admin", orders, {{pair.clock.timestamp(), "equal", "v"}}));
+  REQUIRE(pair.copy_once(merge_route(pair, other, pair.b)) == 0);
+  const auto move = Merging::mirror_route(pair.a, moved);
+  REQUIRE(pair.copy_once(move) == 0);
+  pair.expect(0, Verb::promote, move);
+  pair.forth = merge_route(pair, moved, pair.b);
+  CHECK(pair.verify_merge().at(0).counts.missing == 1);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(std::ranges::count(merged_keys(pair.b, orders), "equal") == 2);
+  CHECK(pair.verifies());
+}
+
+}  // namespace standby

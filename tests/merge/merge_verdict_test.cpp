@@ -1,0 +1,119 @@
+// What `--once`, `status`, `verify` and the metrics say about losses, stalls and delays.
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+namespace {
+
+double problem_metric(const Merging& pair) {
+  Metrics metrics;
+  pair.mirror->add_metrics(metrics);
+  return metrics.sum("merge_problem");
+}
+
+memory::Fault without_destination(const config::HostPort& to, std::string_view) {
+  return to.host.starts_with('b') ? memory::Fault::unreachable : memory::Fault::none;
+}
+
+}  // namespace
+
+TEST_CASE("records that expire unmerged fail every verdict, for a day or until an operator accepts that") {
+  Merging pair;
+  pair.create_orders();
+  REQUIRE(pair.merge_once() == 0);
+  pair.fill(pair.a, orders, 90);
+  pair.a.delete_records(orders, 90);
+  CHECK(pair.verify_merge().at(0).lost == 80);
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("deleted the offsets 10 to 89 before they were merged"));
+  CHECK(pair.b.log_end(orders) == 20);
+  CHECK(codes_of(pair.merge_status().findings.with(proxy::Severity::problem)) == Codes{"records_deleted"});
+  CHECK(pair.verify_merge().at(0).differences() == 80);
+  pair.start_merge();
+  pair.run_for(10s);
+  CHECK(problem_metric(pair) == 1);
+  pair.mirror.reset();
+  if (GENERATE(true, false))
+    pair.a.commit(pair.group(), orders, 100);
+  else
+    pair.clock.skip_dates(26h);
+  CHECK(pair.merge_status().is_ok());
+  CHECK(pair.merge_once() == 0);
+  CHECK(pair.verifies());
+}
+
+TEST_CASE("confirming the position of a killed merge repeats nothing") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  pair.run_for(11s);
+  pair.fill(pair.a, orders, 10);
+  while (pair.b.log_end(orders) < 20) pair.run_for(1ms);
+  pair.mirror.reset();
+  pair.a.commit(pair.group(), orders, 10);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == 20);
+}
+
+TEST_CASE("an instance that does not reach the destination is a problem, until it does") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  pair.run_for(10s);
+  pair.mirror->faults->decide = without_destination;
+  pair.fill(pair.a, orders, GENERATE(0, 10));
+  pair.run_for(2min);
+  CHECK(pair.status_codes() == Codes{"stalled"});
+  CHECK(pair.findings() == Codes{"stalled"});
+  CHECK(problem_metric(pair) == 1);
+  pair.mirror->faults->decide = nullptr;
+  pair.run_for(1min);
+  CHECK(pair.status_codes().empty());
+  CHECK(problem_metric(pair) == 0);
+}
+
+TEST_CASE("status notices the stall of an instance that does not commit it, as one of release 0.5") {
+  Merging pair;
+  pair.create_orders();
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.set_members(pair.group(), {{std::string(kafka::mirror_member_id), "/10.0.0.1", {{"orders"}}}});
+  pair.fill(pair.a, orders, 10);
+  CHECK(pair.merge_status().is_ok());
+  pair.run_for(2min);
+  CHECK(pair.status_codes() == Codes{"stalled"});
+}
+
+TEST_CASE("a merge that a quota slows names the quota, and not its small batches") {
+  Merging pair;
+  pair.a.create_topic("orders", 1, 1);
+  pair.write_batches(pair.a, orders, 300);
+  pair.network.latency_min = pair.network.latency_max = 150ms;
+  pair.start_merge();
+  pair.mirror->faults->is_throttled = true;
+  REQUIRE(pair.run_until([&] { return merged_keys(pair.b, orders).size() > 60; }, 3min));
+  CHECK(pair.status_codes() == Codes{"throttled"});
+}
+
+TEST_CASE("a timestamp in microseconds is a finding") {
+  Merging pair(memory::as_kafka_3_9({}));
+  pair.create_orders();
+  pair.fill(pair.a, orders, 1, pair.clock.timestamp() * 1000);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.status_codes() == Codes{"future_timestamp"});
+}
+
+TEST_CASE("a new leader epoch under the same leader is no truncation") {
+  Merging pair(secured, secured);
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 3);
+  if (GENERATE(true, false)) pair.b.add_acl(deny(mirror_user, Operation::read, "orders"));
+  pair.options().pipelining = false;
+  pair.write_batches(pair.a, orders, 100);
+  pair.start_merge();
+  while (pair.b.log_end(orders) < 50) pair.run_for(1ms);
+  pair.b.reassign(orders, {pair.b.leader(orders)});
+  pair.run_for(2min);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.a, orders));
+  CHECK(pair.status_codes().empty());
+}
+
+}  // namespace standby
