@@ -23,6 +23,7 @@ TOOLS = {
     "kafka-acls.sh": "AclCommand",
     "kafka-configs.sh": "ConfigCommand",
     "kafka-console-producer.sh": "ConsoleProducer",
+    "kafka-consumer-groups.sh": "ConsumerGroupCommand",
     "kafka-dump-log.sh": "DumpLogSegments",
     "kafka-topics.sh": "TopicCommand",
 }

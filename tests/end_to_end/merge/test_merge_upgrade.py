@@ -81,6 +81,8 @@ class Upgrade(merge_case.MergeCase):
         self.assertEqual(instances[0].terminate(), 0, instances[0].log_tail())
         merging.once(SOURCE, self.listener, *arguments)
         self.assertEqual(values(DESTINATION, into), values(SOURCE, topic))
+        exit_code, output = copying.run("verify", SOURCE, DESTINATION, *arguments)
+        self.assertEqual(exit_code, 0, output)
 
     def test_the_command_and_the_service_continue_each_default_group_of_the_old_command(self):
         for name, count in (("kept-one", 1), ("kept-two", 2)):  # 0.3 has another group for each

@@ -1,0 +1,144 @@
+"""A merge replaces MirrorMaker 2 under traffic: stop it, start the merge, and follow the message."""
+
+import itertools
+import time
+import unittest
+
+from tests.end_to_end import kafka, kafka_jars, programs
+from tests.end_to_end.merge import merging
+from tests.end_to_end.merge.commands import PROBLEM, Merge, paste, printed_commands
+from tests.end_to_end.mirror_runs import end_offsets
+from tests.end_to_end.source_topics import produce
+from tests.support import ports
+from tests.support.process import Process, temporary_directory, wait_until
+
+MIRROR_MAKER_VERSION = "4.3.1"
+PATTERN = "shop-.*"
+ORDERS, PAYMENTS, STOCK = TOPICS = "shop-orders", "shop-payments", "shop-stock"
+PARTITIONS = 3
+FILLED = [one for one in itertools.product(TOPICS, range(PARTITIONS)) if one != (STOCK, 0)]
+
+
+def ends(cluster, prefix=""):
+    """Of the partitions in FILLED, with 0 for those that do not exist yet."""
+    offsets = {topic: end_offsets(cluster, prefix + topic) for topic in TOPICS}
+    return [offsets[topic].get(partition) or 0 for topic, partition in FILLED]
+
+
+def content(record):
+    return record.name, record.key, record.timestamp, record.headers
+
+
+class Replacement(unittest.TestCase):
+    def setUp(self):
+        programs.check_built()
+        self.jars = kafka_jars.get(MIRROR_MAKER_VERSION, "mirror-maker")
+        self.site, self.hub = kafka.Cluster("3.9.2"), kafka.Cluster("4.4.0")
+        kafka.start_all([self.site, self.hub])
+        self.addCleanup(self.site.close)
+        self.addCleanup(self.hub.close)
+        for topic in TOPICS:
+            self.site.create_topic(topic, PARTITIONS, {"cleanup.policy": "compact" if topic == STOCK else "delete"})
+        self.stock_updates = itertools.count()
+
+    def start(self, command):
+        process = Process(command, temporary_directory("replacement-") / "log")
+        self.addCleanup(process.kill)
+        return process
+
+    def start_load(self, topic, seed, **options):
+        arguments = self.site.address(), topic, "gzip", 10**8, PARTITIONS, seed
+        return self.start(programs.load_command(*arguments, per_second=100, **options))
+
+    def start_mirror_maker(self, settings):
+        internal = "checkpoints.topic", "heartbeats.topic", "offset-syncs.topic"
+        storage = "offset.storage", "status.storage", "config.storage"
+        properties = {
+            "clusters": "site,hub",
+            "site.bootstrap.servers": self.site.bootstrap[0],
+            "hub.bootstrap.servers": self.hub.bootstrap[0],
+            "site->hub.enabled": "true",
+            "site->hub.topics": PATTERN,
+            "hub->site.emit.heartbeats.enabled": "false",
+            "plugin.discovery": "service_load",  # the default scans the class path for most of a minute
+            "replication.factor": 1,
+            **{f"{name}.replication.factor": 1 for name in internal + storage},
+            **settings,
+        }
+        file = temporary_directory("mirror-maker-") / "mm2.properties"
+        file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
+        java = [kafka_jars.java(), "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", f"{self.jars}/*"]
+        return self.start([*java, "org.apache.kafka.connect.mirror.MirrorMaker", file])
+
+    def wait_for_traffic(self, writer, cluster, prefix=""):
+        """Updates the compacted topic until each filled partition of the cluster is well past the site's end."""
+        targets = [end + 50 for end in ends(self.site)]
+
+        def has_advanced():
+            self.assertIsNone(writer.exit_code, writer.log_tail())
+            for partition in range(1, PARTITIONS):
+                index = next(self.stock_updates)
+                record = f"item-{index % 20}".encode(), f"seed-3-record-{index}".encode()
+                # After an old record a transaction's marker would roll the segment, and the cleaner could hide a fault.
+                produce(self.site, STOCK, [record], partition=partition, timestamp=int(time.time() * 1000))
+            return all(end >= target for end, target in zip(ends(cluster, prefix), targets, strict=True))
+
+        wait_until(has_advanced, merging.TIMEOUT, "records in each partition")
+
+    def replace(self, prefix, settings):
+        transactions = {"transactional_id": "payments", "transaction_records": 30, "abort_every": 5}
+        loads = self.start_load(ORDERS, 1), self.start_load(PAYMENTS, 2, **transactions)
+        mirror_maker = self.start_mirror_maker(settings)
+        self.wait_for_traffic(mirror_maker, self.hub, prefix)
+        mirror_maker.terminate(merging.TIMEOUT)
+        self.wait_for_traffic(loads[1], self.site)
+        copied = ends(self.hub, prefix)
+
+        merge = Merge(self.site, self.hub, PATTERN, *(("--into", prefix + "{topic}") if prefix else ()))
+        with merge.running() as process:
+            wait_until(lambda: "`mirrorpid verify --merged`" in process.log(), merging.TIMEOUT, "the message")
+            with self.subTest("status, while the merge creates its own topics"):
+                self.assertIn("position_missing", merge.codes(PROBLEM))
+            wait_until(lambda: process.log().count(" waiting shop-") >= len(FILLED), merging.TIMEOUT, "all to wait")
+            self.wait_for_traffic(process, self.site)
+        self.assertEqual(ends(self.hub, prefix), copied)
+        report = merge.verify(PROBLEM)
+        *singly, at_once = printed_commands(report)
+        self.assertEqual((len(singly), at_once.count("shop-")), (len(FILLED), len(FILLED)), report)
+        paste(at_once)
+
+        with merge.running() as process:
+            self.wait_for_traffic(process, self.hub, prefix)
+            merge.wait_for_no_problems()
+        for load in loads:
+            self.assertEqual(load.terminate(), 0, load.log_tail())
+        merge.once()
+        count = sum(self.assert_each_record_once(topic, prefix + topic) for topic in TOPICS)
+        self.assertRegex(merge.verify().splitlines()[-1], rf"^{count} records once and in order")
+
+    def assert_each_record_once(self, topic, copy):
+        """Returns the number of committed records. Only MirrorMaker may have copied aborted ones."""
+        originals, copies = merging.read_records(self.site, topic), merging.read_records(self.hub, copy)
+        for partition, (committed, aborted) in originals.items():
+            names = {record.name for record in aborted}
+            stored = [one for one in copies[partition][0] if one.producer_id < -1 or one.name not in names]
+            self.assertEqual(list(map(content, stored)), list(map(content, committed)), f"{topic}-{partition}")
+            if (topic, partition) in FILLED:
+                self.assertEqual((stored[0].producer_id < -1, stored[-1].producer_id < -1), (False, True))
+        return sum(len(committed) for committed, _ in originals.values())
+
+    def test_a_mirror_maker_that_keeps_the_names_and_copies_aborted_records_is_replaced(self):
+        self.replace("", {"replication.policy.class": "org.apache.kafka.connect.mirror.IdentityReplicationPolicy"})
+
+    def test_a_mirror_maker_that_prefixes_the_names_and_writes_transactions_is_replaced(self):
+        exactly_once = {
+            "hub.exactly.once.source.support": "enabled",
+            "site.consumer.isolation.level": "read_committed",
+            "dedicated.mode.enable.internal.rest": "true",
+            "listeners": f"http://127.0.0.1:{ports.free_ports()}",
+        }
+        self.replace("site.", exactly_once)
+
+
+if __name__ == "__main__":
+    unittest.main()
