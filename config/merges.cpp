@@ -66,6 +66,10 @@ void check_merge(Reader& reader, const Config& config, const Merge& merge) {
     reader.complain(merge.place, "'into' is the state topic: choose another one");
   for (const auto& mirror : config.mirrors) refuse_shared_group(reader, merge, mirror);
   for (const auto& other : config.merges) {
+    if (&other < &merge && !merge.source_id.empty() && other.source_id == merge.source_id &&
+        other.source.bootstrap_servers != merge.source.bootstrap_servers)
+      reader.warn(merge.place, "'source_id' is also that of '" + other.name +
+                                   "', which reads from other addresses: give each cluster its own");
     if (other.into != merge.into)
       refuse_shared_group(reader, merge, other);
     else if (&other < &merge && other.source.bootstrap_servers == merge.source.bootstrap_servers &&

@@ -81,7 +81,8 @@ std::vector<std::string> not_judged(std::span<const inspect::PartitionVerdict> v
     for (const auto& verdict : verdicts) sum += static_cast<std::uint64_t>(count_of(verdict));
     if (sum > 0) parts.push_back(fmt::format("{} {}", sum, what));
   };
-  add("offsets that the source has deleted", [](const auto& one) { return one.from; });
+  add("offsets that the source has deleted",
+      [](const auto& one) { return std::max<std::int64_t>(one.from - static_cast<std::int64_t>(one.lost), 0); });
   add("records before the merge's start", [](const auto& one) { return one.counts.skipped; });
   add("records that the source still has and the destination's retention may have deleted",
       [](const auto& one) { return one.counts.expired; });
@@ -102,7 +103,7 @@ std::string verdict_text(const inspect::PartitionVerdict& verdict) {
   add(counts.out_of_order, "out of order");
   add(counts.undecided, "possibly doubled");
   add(verdict.lost, "lost");
-  if (counts.by_content > 0) line += fmt::format(" ({} by content)", counts.by_content);
+  if (counts.by_content > 0) line += fmt::format(" ({} found by content alone)", counts.by_content);
   auto text = line + "\n";
   for (const auto& one : counts.examples) text += wrap_text("  ", difference_text(one));
   for (const auto& part : not_judged(std::span(&verdict, 1))) text += wrap_text("  not judged: ", part);
@@ -158,7 +159,8 @@ MergeReport report_of(const inspect::MergeVerification& result) {
   if (!result.reset_command.empty())
     text += fmt::format("To set all these positions at once:\n  {}\n", log::printable(result.reset_command));
   auto open = not_judged(result.partitions);
-  if (by_content > 0) open.push_back(fmt::format("who has copied {} of the records", by_content));
+  if (by_content > 0)
+    open.push_back(fmt::format("the writer of {} records that were found by content alone", by_content));
   if (!result.left_out.empty())
     open.push_back(fmt::format("the topics that the merge leaves out ({})", list_of(result.left_out)));
   text += differences > 0 ? fmt::format("{} difference{}", differences, differences == 1 ? "" : "s")

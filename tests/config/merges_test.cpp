@@ -50,6 +50,13 @@ TEST_CASE("a source's id has no character that separates the stored fields") {
   CHECK_THAT(load_merge("source_id: " + text).problems.at(0).message, mentions("source_id"));
 }
 
+TEST_CASE("one source id at two addresses gets a warning") {
+  const auto loaded =
+      load_merge("source_id: eu",
+                 "  - {name: us, source: {bootstrap_servers: [\"us.test:9092\"]}, topics: [orders], source_id: eu}\n");
+  CHECK_THAT(loaded.warnings.at(0).message, mentions("'source_id' is also that of 'eu'"));
+}
+
 TEST_CASE("a file of MirrorMaker 2 is recognised") {
   const auto loaded = load(GENERATE(
       "# mm2\nclusters = eu, us\neu.bootstrap.servers = eu:9092\n", "eu->us.enabled=true", "clusters: eu, us\r\n",

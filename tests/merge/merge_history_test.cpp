@@ -72,7 +72,7 @@ TEST_CASE("other writers' compacted records do not excuse those that wait for a 
   pair.create_orders();
   pair.b.create_topic("orders", 1, 1, eager_compaction);
   REQUIRE(pair.merge_once() == 0);
-  overwrite(pair, pair.b, {"3", "x", "x", "x", "x", "x", "x", "x", "11"});
+  overwrite(pair, pair.b, {"3", "x", "x", "x", "x", "x", "x", "x", "12"});
   pair.a.delete_group(pair.group());
   pair.b.delete_topic(proxy::positions_topic_name);
   pair.fill(pair.a, orders, 5);
@@ -80,8 +80,43 @@ TEST_CASE("other writers' compacted records do not excuse those that wait for a 
   CHECK(pair.verify_merge().at(0).reset_to == 10);
   pair.a.commit(pair.group(), orders, 15);
   const auto counts = pair.verify_merge().at(0).counts;
-  CHECK(counts.missing == 4);  // the destination has a later record of the key 11
+  CHECK(counts.missing == 4);  // the destination has a later record of the key 12
   CHECK(counts.compacted == 2);
+  CHECK_FALSE(pair.verify_merge().at(0).reset_to);  // it could restore keys that another writer has deleted
+}
+
+TEST_CASE("verify proves no position past records that the destination may never have had") {
+  Merging pair;
+  pair.create_orders();
+  SECTION("a compacted last record") {
+    pair.b.create_topic("orders", 1, 1, eager_compaction);
+    pair.copy_as_client(orders, orders);
+    overwrite(pair, pair.b, {"10", "x"});
+  }
+  SECTION("deleted records within the retention") {
+    pair.b.create_topic("orders", 1, 1);
+    pair.fill(pair.b, orders, 10);
+    pair.b.delete_records(orders, 10);
+    pair.copy_as_client(orders, orders, 5);
+  }
+  const auto verdict = pair.verify_merge().at(0);
+  CHECK_FALSE(verdict.reset_to);
+  CHECK_THAT(verdict.remedies.back(), mentions("No offset is proved to be right: 10 repeats nothing"));
+}
+
+TEST_CASE("a partition that was folded waits with the others for a lost position") {
+  Merging pair;
+  pair.create_orders({}, 2);
+  pair.fill(pair.a, {"orders", 1}, 10);
+  pair.options().partitions = 1;
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.delete_group(pair.group());
+  pair.b.delete_topic(proxy::positions_topic_name);
+  pair.options().partitions.reset();
+  CHECK(pair.merge_once() == 1);
+  pair.follow_verify();
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.log_end({"orders", 1}) == 0);
 }
 
 TEST_CASE("verify counts equal records of another tool also where they span two searches") {

@@ -136,12 +136,25 @@ TEST_CASE("a cloned disk stops and asks, and with an id of its own adds only its
   CHECK(pair.verifies());
 }
 
+TEST_CASE("a clone with an id of its own does not take a position that nothing confirms") {
+  TwoSites pair;
+  pair.twin.copy_disks(pair.a);
+  pair.fill(pair.a, orders, 10);
+  pair.options().start.kind = config::Start::Kind::latest;
+  REQUIRE(pair.merge_once() == 0);
+  pair.fill(pair.twin, orders, 20);
+  pair.aim(pair.twin, "us");
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_each_once(30));
+}
+
 TEST_CASE("a source skips nothing for a position that its clone has stored") {
   TwoSites pair;
   REQUIRE(pair.merge_once() == 0);
   pair.twin.copy_disks(pair.a);
   pair.fill(pair.twin, orders, 10);
   REQUIRE(pair.copy_once(merge_route(pair, pair.twin, pair.b)) == 0);
+  CHECK(pair.has_logged("If this is a clone of that cluster"));
   if (GENERATE(true, false)) pair.forget_claims();
   pair.fill(pair.a, orders, 20);
   REQUIRE(pair.merge_once() == 0);

@@ -89,7 +89,8 @@ TEST_CASE("a partition that was merged and has no position stops, until the grou
   pair.fill(pair.a, orders, 10);
   pair.options().start.kind = GENERATE(config::Start::Kind::earliest, config::Start::Kind::latest);
   CHECK(pair.merge_once() == 1);
-  CHECK(pair.has_logged("--reset-offsets --group=" + pair.group() + " --topic=orders:0"));
+  CHECK(pair.has_logged(
+      "mirrorpid verify --from a-1:9092,a-2:9092,a-3:9092 --to b-1:9092,b-2:9092,b-3:9092 --merged '.*'"));
   CHECK(codes_of(pair.merge_status().findings.all()).contains("position_missing"));
   CHECK(pair.check_merge().contains("position_missing"));
   REQUIRE(pair.b.log_end(orders) == 10);

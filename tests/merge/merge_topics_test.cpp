@@ -118,6 +118,9 @@ TEST_CASE("a merge's own topic gets the retention.bytes of all that feed a parti
   REQUIRE(pair.merge_once() == 0);
   pair.run_for(30s);
   CHECK(pair.b.topic_config("orders").value("retention.bytes") == "11000000");
+  REQUIRE(pair.copy_once(merge_route(pair, other, pair.b, "renamed")) == 0);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.b.topic_config("orders").value("retention.bytes") == "11000000");
 }
 
 TEST_CASE("a merge's own topic follows its source's max.message.bytes") {

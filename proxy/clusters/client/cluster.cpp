@@ -30,6 +30,12 @@ std::string client_file_for(const config::Cluster& config, const std::string& ro
   return config.client_file.empty() ? role + ".properties" : config.client_file;
 }
 
+std::string servers_word(const std::vector<config::HostPort>& addresses) {
+  std::string servers;
+  for (const auto& address : addresses) servers += (servers.empty() ? "" : ",") + to_string(address);
+  return shell_word(servers);
+}
+
 }  // namespace
 
 Cluster::Cluster(std::unique_ptr<Transport> transport, const config::Cluster& config, std::string role)
@@ -54,12 +60,14 @@ Error Cluster::explain(const Error& error, const Purpose& purpose) const {
                                     grant_advice({{purpose.operation}, {resource}}))};
 }
 
-// The command does not name this client's own properties, whose principal can rarely grant itself anything.
 std::string Cluster::tool_command(std::string_view tool) const {
-  std::string servers;
-  for (const auto& address : bootstrap_servers_) servers += (servers.empty() ? "" : ",") + to_string(address);
-  return fmt::format("{} --bootstrap-server {}{}", tool, shell_word(servers),
+  return fmt::format("{} --bootstrap-server {}{}", tool, servers_word(bootstrap_servers_),
                      client_file_.empty() ? "" : " --command-config admin.properties");
+}
+
+std::string Cluster::as_options(std::string_view address_flag, std::string_view file_flag) const {
+  return fmt::format("{} {}{}", address_flag, servers_word(bootstrap_servers_),
+                     client_file_.empty() ? "" : fmt::format(" {} {}", file_flag, shell_word(client_file_)));
 }
 
 std::string Cluster::grant_advice(const Grant& grant) const {

@@ -45,7 +45,10 @@ Async<Comparison::Result> Comparison::run() {
     result.verdicts[index].counts = tallies_[index].finish(home.holes());
   const bool has_undecided =
       std::ranges::any_of(result.verdicts, [](const auto& one) { return one.counts.undecided > 0; });
-  for (auto& verdict : result.verdicts) verdict.is_ambiguous = has_undecided && verdict.counts.has_rival;
+  for (auto& verdict : result.verdicts) {
+    verdict.is_ambiguous = has_undecided && verdict.counts.has_rival;
+    verdict.is_compacted = home.is_compacted() && home.holes() > 0;
+  }
   result.needs_repeat = has_unsure_surplus_ && search_count_ > 1;
   co_return result;
 }

@@ -13,6 +13,7 @@ struct PartitionVerdict {
   std::uint64_t lost = 0;  // offsets that the source has deleted before they were merged
   // The destination's partition has equal records of unknown writers, so a copy by content can be somebody else's.
   bool is_ambiguous = false;
+  bool is_compacted = false;  // the destination has removed records from the middle of its log
   std::vector<std::string> remedies = {};
   std::optional<std::int64_t> reset_to = {};  // the position that a remedy sets
 

@@ -21,17 +21,21 @@ const char* fault_of_position(const SurveyedPartition& partition, const Counts& 
 
 std::string position_remedy(const MergeRoute& route, const SurveyedPartition& partition, PartitionVerdict& verdict) {
   const auto& counts = verdict.counts;
-  const auto next = counts.next_missing >= 0 ? counts.next_missing : partition.stable_end;
+  // Without a position, nothing shows whether the destination has had a record that it may have removed since.
+  const auto absent = partition.position() ? counts.next_missing : counts.next_unexplained;
+  const auto next = absent >= 0 ? absent : partition.stable_end;
+  const bool may_lack_first = !partition.position() && counts.last_expired >= partition.aged_to;
   if (partition.position() && partition.is_being_merged)
     return "Stop the merge, and repeat this command to get the right one";
   if (counts.next_missing < 0 && partition.stable_end < partition.end && counts.last_foreign >= 0)
     return "Another tool may have copied a transaction that is still open at the source. Repeat this command when it "
            "has ended";
-  if (counts.has_gap() || verdict.is_ambiguous)
+  if (counts.has_gap() || verdict.is_ambiguous || may_lack_first || absent != counts.next_missing)
     return fmt::format(
         "No offset is proved to be right: {} repeats nothing but can leave records out, and {} leaves nothing out but "
         "repeats records. Stop the merge, and choose: {}",
-        next, counts.has_rival ? verdict.from : counts.first_missing, route.reset_command("--to-offset OFFSET"));
+        next, counts.has_rival || may_lack_first ? verdict.from : counts.first_missing,
+        route.reset_command("--to-offset OFFSET"));
   verdict.reset_to = next;
   return "Stop the merge, set the position, and start it again: " +
          route.reset_command(fmt::format("--to-offset {}", next));
@@ -64,6 +68,12 @@ void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, c
       clusters.config.start.kind == config::Start::Kind::earliest)
     remedies.push_back(fmt::format("The merge may have begun at offset {} on purpose. Then give this command its {}",
                                    details->marks.front().position, clusters.setting("start")));
+  if (verdict.is_compacted && counts.missing > 0 && counts.first_missing < partition.position()) {
+    remedies.emplace_back(
+        "Another writer may have deleted the missing records' keys, with tombstones that have expired since. Otherwise "
+        "write those keys again");
+    return;
+  }
   if (counts.has_gap())
     remedies.push_back(
         fmt::format("Setting the position back to the missing records would repeat later ones that have arrived. Write "
@@ -84,9 +94,12 @@ std::string reset_all_command(const MergeClusters& clusters, const std::vector<P
     if (one.reset_to)
       lines.push_back(shell_word(fmt::format("{},{},{}", one.source.topic, one.source.partition, *one.reset_to)));
   if (lines.size() < 2) return "";
-  return fmt::format("printf '%s\\n' {} | {} --reset-offsets --group={} --from-file /dev/stdin --execute",
-                     fmt::join(lines, " "), clusters.source.cluster().tool_command("kafka-consumer-groups.sh"),
-                     shell_word(clusters.group));
+  // The tool reads its file twice, so a pipe would not do.
+  return fmt::format(
+      "printf '%s\\n' {} > mirrorpid-positions.csv && {} --reset-offsets --group={} --from-file "
+      "mirrorpid-positions.csv --execute",
+      fmt::join(lines, " "), clusters.source.cluster().tool_command("kafka-consumer-groups.sh"),
+      shell_word(clusters.group));
 }
 
 }  // namespace proxy::inspect

@@ -62,8 +62,7 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
 
 void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
   const auto explains = [&](const Finding& one) {
-    return one.severity == Severity::problem && one.subjects.contains(topic.name) &&
-           !one.is(merge_found::records_deleted) && !one.is(merge_found::destination_truncated);
+    return one.severity == Severity::problem && one.subjects.contains(topic.name) && !is_loss(one);
   };
   if (!topic.is_being_merged && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains))
     findings.add(merge_found::not_running, Severity::problem, {topic.name},

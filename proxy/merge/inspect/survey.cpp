@@ -40,6 +40,12 @@ Async<SurveyedPartition> measure(MergeClusters& clusters, SurveyedPartition part
   partition.log_start = co_await log.list_offset(leader, OffsetSpec::log_start);
   const LogView view{clusters.scheduler, log, leader, partition.settings->is_source_compacted, "source"};
   partition.first_offset = co_await start_offset(route, view, clusters.config.start);
+  if (const auto retention = partition.settings->destination_retention.ms;
+      retention >= 0 && partition.details() == nullptr) {
+    const config::Start oldest{config::Start::Kind::time,
+                               std::max<std::int64_t>(clusters.scheduler.timestamp() - retention, 0)};
+    partition.aged_to = co_await start_offset(route, view, oldest);
+  }
   partition.stable_end = co_await log.list_offset(leader, OffsetSpec::last_stable);
   partition.end = co_await log.list_offset(leader, OffsetSpec::high_watermark);
   co_return partition;

@@ -12,6 +12,7 @@ struct SurveyedPartition {
   bool is_being_merged = false;
   std::int64_t log_start = 0, stable_end = 0, end = 0;  // at the source
   std::int64_t first_offset = 0;                        // where `start` would begin it now
+  std::int64_t aged_to = 0;  // the records before it are older than the destination's retention.ms
   PositionChoice choice = {};
   std::int64_t kept_to = INT64_MAX;  // from there on, an unclean election has lost its records at either cluster
 

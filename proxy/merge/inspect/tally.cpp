@@ -30,6 +30,7 @@ void Tally::add_absent(const Sighting& sighting) {
     ++counts_.skipped;
   } else if (!last_copy_ && offset < excuses_.expired_to && counts_.expired < excuses_.expired_max) {
     ++counts_.expired;
+    counts_.last_expired = offset;
   } else {
     extend(gap_.all, offset);
     if (!sighting.is_superseded) extend(gap_.if_followed, offset);
@@ -43,7 +44,10 @@ void Tally::add(const Sighting& sighting) {
   const auto& copy = sighting.copy;
   // A move has replaced the IDs of what was merged the other way.
   const bool can_be_original = sighting.is_mirrored && copy.author == Author::client;
-  if (!sighting.is_found() || (copy.is_lookalike() && offset >= excuses_.merged_from && !can_be_original))
+  const bool is_merges = offset >= excuses_.merged_from && !can_be_original;
+  const bool is_elsewhere = copy.is_by_content() && copy.partition != partition_ && copy.author != Author::client;
+  if (!sighting.is_found() || (copy.is_lookalike() && is_merges) ||
+      (is_elsewhere && (is_merges || offset >= excuses_.position.value_or(0))))
     return add_absent(sighting);
   if (gap_.all) close_gap(gap_.if_followed, holes_before(copy));
   last_copy_ = copy;
@@ -73,6 +77,8 @@ void Tally::add(const Sighting& sighting) {
 Counts Tally::finish(std::int64_t holes) {
   if (!last_copy_ && !excuses_.position && all_)
     return {.missing = all_->records, .examples = {*all_}, .first_missing = all_->from, .next_missing = all_->from};
+  const auto& unexplained = holes_before(last_copy_) == holes ? gap_.all : gap_.if_followed;
+  if (unexplained) counts_.next_unexplained = unexplained->from;
   if (gap_.all) counts_.next_missing = close_gap(gap_.if_last, holes);
   return counts_;
 }

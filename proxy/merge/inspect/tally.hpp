@@ -33,8 +33,10 @@ struct Counts {
   // Offsets at the source; -1: there is none.
   std::int64_t first_missing = -1;
   std::int64_t last_found = -1;
-  std::int64_t last_foreign = -1;  // that was found as another tool has copied it
-  std::int64_t next_missing = -1;  // the first after `last_found`
+  std::int64_t last_foreign = -1;      // that was found as another tool has copied it
+  std::int64_t next_missing = -1;      // the first after `last_found`
+  std::int64_t next_unexplained = -1;  // the first of those that compaction cannot have removed
+  std::int64_t last_expired = -1;
 
   bool has_gap() const { return first_missing != next_missing; }
   std::uint64_t differences() const { return missing + doubled + out_of_order + undecided; }
@@ -49,7 +51,9 @@ struct Excuses {
   // The merge's position. Records from there on are not merged yet, so compaction does not excuse their absence.
   // Without a position, no excuse holds unless at least one record is found.
   std::optional<std::int64_t> position = {};
-  std::int64_t merged_from = INT64_MAX;  // from there on, a client's lookalike does not pass for a copy
+  // From there on the merge has written to its present partition. So a client's lookalike does not pass for a copy, and
+  // neither does an equal record in another partition.
+  std::int64_t merged_from = INT64_MAX;
 };
 
 class Tally {

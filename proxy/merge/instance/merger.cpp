@@ -120,13 +120,13 @@ Async<MirrorOutcome> Merger::copy_once() {
   bool has_failed = result.failed > 0 || !first_topics_->is_complete;
   topic_task_ = {};
   if (!has_failed) co_await topics_.finish();
-  for (const auto& finding : status("").findings) {
-    if (!fails_once(finding)) continue;
-    if (!finding.is(merge_found::not_merged) &&
-        !finding.is(merge_found::same_cluster_id))  // those are logged as errors
-      log::error(finding.text(), {{"mirror", clusters_.config.name}, {"code", finding.type->code}});
-    has_failed = true;
-  }
+  has_failed = has_failed || std::ranges::any_of(status("").findings, fails_once);
+  // The other problems were logged when they stopped the copy.
+  for (const auto& [partition, slot] : slots_)
+    for (const auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
+      if (is_loss(finding))
+        log::error(of_topic(finding, partition).text(),
+                   {{"mirror", clusters_.config.name}, {"code", finding.type->code}});
   if (has_failed) throw FatalError("not everything is copied: the lines above say why");
   co_return result.outcome();
 }

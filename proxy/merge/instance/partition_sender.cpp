@@ -99,7 +99,8 @@ void PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogVie
 
 Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs) {
   co_await checkpointer_.await_commits();
-  const auto limit = state_.writer.limit();
+  auto limit = state_.writer.limit();
+  if (lag.wants_responses(state_.scheduler.now())) limit.length = 1;
   co_await queue.fill(limit);
   if (queue.is_short_of(limit) && reader.has_slice()) {
     take_slice(reader, queue, logs.source);

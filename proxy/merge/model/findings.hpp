@@ -29,6 +29,7 @@ inline constexpr FindingType records_deleted{"records_deleted"};
 inline constexpr FindingType run_damaged{"run_damaged"};
 inline constexpr FindingType runs_unchecked{"unchecked"};
 inline constexpr FindingType small_batches{"small_batches"};
+inline constexpr FindingType source_id_changed{"source_id_changed"};
 inline constexpr FindingType stalled{"stalled"};
 inline constexpr FindingType position_unconfirmed{"position_unconfirmed"};
 inline constexpr FindingType records_would_expire{"records_would_expire"};
@@ -37,25 +38,11 @@ inline constexpr FindingType records_skipped{"records_skipped"};
 inline constexpr FindingType future_timestamp{"future_timestamp"};
 inline constexpr FindingType throttled{"throttled"};
 // These are stored with the partition's position, for `status`.
-inline constexpr std::array of_partitions{&position_missing,
-                                          &source_moved,
-                                          &blocked,
-                                          &position_inferred,
-                                          &source_truncated,
-                                          &destination_truncated,
-                                          &run_damaged,
-                                          &runs_unchecked,
-                                          &position_reset,
-                                          &records_deleted,
-                                          &small_batches,
-                                          &same_cluster_id,
-                                          &stalled,
-                                          &position_unconfirmed,
-                                          &records_would_expire,
-                                          &records_would_return,
-                                          &records_skipped,
-                                          &future_timestamp,
-                                          &throttled};
+inline constexpr std::array of_partitions{
+    &position_missing,      &source_moved,         &blocked,           &position_inferred, &source_truncated,
+    &destination_truncated, &run_damaged,          &runs_unchecked,    &position_reset,    &records_deleted,
+    &small_batches,         &same_cluster_id,      &source_id_changed, &stalled,           &position_unconfirmed,
+    &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled};
 
 // Only of `status`.
 inline constexpr FindingType not_running{"not_running"};

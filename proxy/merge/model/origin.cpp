@@ -92,7 +92,8 @@ Async<bool> Origin::has(mapping::TopicId topic, std::int32_t partition, mapping:
 Async<kafka::Nothing> Origin::update() {
   const auto began_at = cluster_.scheduler().now();
   try {
-    co_await read_state();
+    auto reading = cluster_.retry([this](kafka::Freshness) { return read_state(); });
+    co_await reading;
     denial_.reset();
   } catch (const kafka::Error& error) {
     if (!error.is_authorization_failure()) throw;

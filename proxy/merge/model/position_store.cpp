@@ -161,7 +161,8 @@ bool PositionStore::any_position(const std::string& prefix, const Predicate& pre
   return false;
 }
 
-PositionStore::Positions PositionStore::sources_of(const std::string& destination, const mapping::TopicId& id) const {
+PositionStore::Positions PositionStore::sources_of(const std::string& destination, const mapping::TopicId& id,
+                                                   Detail detail) const {
   Positions positions;
   const auto prefix = destination + ":";
   for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix); ++at) {
@@ -174,6 +175,7 @@ PositionStore::Positions PositionStore::sources_of(const std::string& destinatio
     PositionKey key{destination, source.substr(0, colon), {source.substr(colon + 1)}};
     std::from_chars(text.data() + text.rfind(':') + 1, text.data() + text.size(), key.source.partition);
     positions.emplace(std::move(key), std::move(*position));
+    if (detail == Detail::topics) at = std::prev(table_.values.lower_bound(prefix + source + ";"));
   }
   return positions;
 }

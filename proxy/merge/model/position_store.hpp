@@ -75,8 +75,10 @@ class PositionStore {
   // Those with a position or a departure under this topic's name.
   std::vector<std::string> source_ids(const std::string& destination) const;
   using Positions = std::map<PositionKey, StoredPosition>;
-  // All positions in this topic. This and the next one leave out what a newer release has stored.
-  Positions sources_of(const std::string& destination, const mapping::TopicId& id) const;
+  enum class Detail { partitions, topics };  // the latter: one partition stands for each source topic
+  // The positions in this topic. This and the next one leave out what a newer release has stored.
+  Positions sources_of(const std::string& destination, const mapping::TopicId& id,
+                       Detail detail = Detail::topics) const;
   // The positions of one source partition under any source id. None if its topic has no id.
   Positions of_partition(const std::string& destination, const TopicPartition& source,
                          const mapping::TopicId& id) const;

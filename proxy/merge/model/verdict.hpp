@@ -20,6 +20,12 @@ inline bool fails_once(const Finding& finding) {
   return finding.severity == Severity::problem && !finding.is(merge_found::source_fenced);
 }
 
+// Such a problem is about the past, and stops nothing.
+inline bool is_loss(const Finding& finding) {
+  return finding.severity == Severity::problem &&
+         (finding.is(merge_found::records_deleted) || finding.is(merge_found::destination_truncated));
+}
+
 // Adds what the source has deleted between a position and its log start.
 Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, std::int64_t log_start);
 // Nothing: no loss is reported now. It can be accepted only once the group's commit has it.

@@ -36,14 +36,16 @@ bool is_cleaned(const codec::RecordBatchHeader& header) {
 }
 
 // The record before the newest mark is the same in both logs, unless a truncation or a move has set that mark.
-Async<bool> differs_at_mark(const MergeRoute& route, CommitDetails details) {
-  if (details.marks.empty() || details.marks.back().epoch < 0 || details.serial > 0) co_return false;
+Async<LastRecord> compare_at_mark(const MergeRoute& route, CommitDetails details) {
+  if (details.marks.empty() || details.marks.back().epoch < 0 || details.serial > 0) co_return LastRecord::unknown;
   const auto mark = details.marks.back();
   const TopicPartition target{route.to.topic, details.partition};
   const auto stored = co_await batch_at(route.clusters.destination, target, mark.offset - 1);
-  if (!stored || !stored->record || stored->header.partition_leader_epoch != mark.epoch) co_return false;
+  if (!stored || !stored->record || stored->header.partition_leader_epoch != mark.epoch) co_return LastRecord::unknown;
   const auto original = co_await batch_at(route.clusters.source, route.from, mark.position - 1);
-  co_return original && !(original->record && is_same_record(*stored->record, stored->header, *original->record));
+  if (!original) co_return LastRecord::unknown;
+  const bool is_same = original->record && is_same_record(*stored->record, stored->header, *original->record);
+  co_return is_same ? LastRecord::present : LastRecord::absent;
 }
 
 // After an unclean election the next owner goes back to where the position's epoch ends.
@@ -57,15 +59,16 @@ Async<bool> is_truncated(const MergeRoute& route, MergeCommit copy) {
   co_return kept.offset >= 0 && kept.offset < copy.position;
 }
 
-Async<bool> lacks_last_record(const MergeRoute& route, MergeCommit copy) {
+Async<LastRecord> compare_last_record(const MergeRoute& route, MergeCommit copy) {
   const auto end = co_await route.clusters.source.offset(route.from, kafka::OffsetSpec::log_end);
-  if (end < copy.position) co_return true;
+  if (end < copy.position) co_return LastRecord::absent;
   const auto memory = co_await route.clusters.context().comparisons.acquire(256 << 10);
   const auto last = copy.details->last;
   std::optional<BatchAt> batch;
   if (last.offset >= 0) batch = co_await batch_at(route.clusters.source, route.from, last.offset);
-  if (batch && !is_cleaned(batch->header)) co_return batch->header.crc != last.crc;
-  co_return co_await differs_at_mark(route, *copy.details);  // as for a position of release 0.5
+  if (batch && !is_cleaned(batch->header))
+    co_return batch->header.crc == last.crc ? LastRecord::present : LastRecord::absent;
+  co_return co_await compare_at_mark(route, *copy.details);  // as for a position of release 0.5
 }
 
 }  // namespace
@@ -78,12 +81,12 @@ bool confirms(const std::optional<MergeCommit>& own, const MergeCommit& copy) {
   return rank(*own) >= rank(copy);
 }
 
-Async<bool> is_contradicted(const MergeRoute& route, MergeCommit copy) {
-  if (!copy.details) co_return false;
-  const bool lacks = co_await lacks_last_record(route, copy);
-  if (!lacks) co_return false;
+Async<LastRecord> find_last_record(const MergeRoute& route, MergeCommit copy) {
+  if (!copy.details) co_return LastRecord::unknown;
+  const auto result = co_await compare_last_record(route, copy);
+  if (result != LastRecord::absent) co_return result;
   const bool has_reason = co_await is_truncated(route, copy);
-  co_return !has_reason;
+  co_return !has_reason ? result : LastRecord::unknown;
 }
 
 }  // namespace proxy

@@ -9,7 +9,9 @@ namespace proxy {
 // Whether the group's commit shows that this cluster has reached the copy's position.
 bool confirms(const std::optional<MergeCommit>& own, const MergeCommit& copy);
 
-// Whether the source lacks the last record before the position, although it has not deleted or truncated it.
-Async<bool> is_contradicted(const MergeRoute& route, MergeCommit copy);
+enum class LastRecord { present, absent, unknown };
+
+// Whether the source has the last record before the position. Unknown: it has deleted, compacted or truncated it.
+Async<LastRecord> find_last_record(const MergeRoute& route, MergeCommit copy);
 
 }  // namespace proxy

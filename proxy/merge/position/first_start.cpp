@@ -10,20 +10,66 @@
 namespace proxy {
 namespace {
 
+std::string verify_command(const MergeClusters& clusters) {
+  const auto& config = clusters.config;
+  if (config.is_from_file())
+    return fmt::format("mirrorpid verify --config {} --merge={}", shell_word(config.place.file),
+                       shell_word(config.name));
+  auto command =
+      fmt::format("mirrorpid verify {} {} --merged", clusters.source.cluster().as_options("--from", "--source-config"),
+                  clusters.destination.cluster().as_options("--to", "--destination-config"));
+  for (const auto& pattern : config.topics) command += " " + shell_word(pattern);
+  const auto add = [&](const char* flag, const std::string& value) {
+    if (!value.empty()) command += fmt::format(" {}={}", flag, shell_word(value));
+  };
+  add("--into", config.into);
+  add("--source-id", config.source_id);
+  add("--instance-group", config.group);
+  if (config.partitions) add("--partitions", std::to_string(*config.partitions));
+  if (config.chained != config::Chained::automatic)
+    add("--chained", config.chained == config::Chained::skip ? "skip" : "copy");
+  for (const auto& pattern : config.exclude) add("--exclude", pattern);
+  return command;
+}
+
+// The command that would double the records is not spelled out, so that nobody pastes it by mistake.
 std::string how_to_set_position(const MergeRoute& route) {
-  const auto* options = route.clusters.config.is_from_file() ? "` with this file"
-                                                             : " --merged` with the same clusters, topics and --into";
   return fmt::format(
-      "Stop the merge and any other tool that copies the topic. `mirrorpid verify{} then prints the command that sets "
-      "the "
-      "position. To copy all again instead: {}",
-      options, route.reset_command("--to-earliest"));
+      "Stop the merge and any other tool that copies the topic. Any offset that you then commit in the group {} lets "
+      "it go on, "
+      "and this prints the command for the right one: {}",
+      route.clusters.group, verify_command(route.clusters));
+}
+
+// An earlier merge may have had a lower `partitions`. Looking for that in every partition is worth its cost only while
+// the first one, which goes to partition 0 in any case, waits for its position.
+Async<bool> was_folded(const MergeRoute& route, const std::set<std::string>& source_ids) {
+  if (route.from.partition == 0) co_return false;
+  const auto end = co_await route.clusters.source.offset(route.from, kafka::OffsetSpec::high_watermark);
+  if (end == 0) co_return false;
+  auto other = route;
+  other.from.partition = other.to.partition = 0;
+  const auto stored_end = co_await route.clusters.destination.offset(other.to, kafka::OffsetSpec::high_watermark);
+  if (stored_end == 0) co_return false;
+  auto choice = co_await find_position(other);
+  if (choice.position) co_return false;
+  const bool holds_first = co_await holds_records_of(other, source_ids);
+  if (holds_first) choice = co_await find_position(other);  // it may have begun meanwhile
+  if (!holds_first || choice.position) co_return false;
+  const auto topic = co_await route.clusters.destination.topic(route.to.topic, kafka::Freshness::cached);
+  for (other.from = route.from;
+       2 * other.to.partition < route.from.partition && other.to.partition < topic.partitions(); ++other.to.partition) {
+    const bool holds = co_await holds_records_of(other, source_ids);
+    if (holds) co_return true;
+  }
+  co_return false;
 }
 
 Async<> require_no_earlier_copy(const MergeRoute& route, LogPair logs, std::set<std::string> source_ids,
                                 config::Start start) {
   const char* sign = "already holds records that equal its own";
-  bool was_copied = co_await holds_records_of(route, std::move(source_ids));
+  bool was_copied = co_await holds_records_of(route, source_ids);
+  if (!was_copied) was_copied = co_await was_folded(route, source_ids);
   // The search above finds nothing if the source has deleted all records that were merged, and a `start` other than
   // `earliest` would then skip the rest. A move of the destination can lose the position, so with such a `start` any
   // record in a moved topic counts as a sign of an earlier merge.
@@ -49,8 +95,8 @@ FindingError would_expire(const MergeRoute& route, const char* key, std::int64_t
       fmt::format(
           "topic {} at the destination has its brokers' default {}={}, which would delete the first records at once",
           route.to.topic, key, limit),
-      fmt::format("Set {} to a later time, or give the topic a {} of its own. Any value lets the merge begin, and this "
-                  "is the source's: "
+      fmt::format("Set {} to a later time, or give the topic a {} of its own. The merge then begins, even if that "
+                  "deletes records too. This sets the source's: "
                   "{} --alter --entity-type topics --entity-name={} --add-config {}={}",
                   route.clusters.setting("start"), key,
                   route.clusters.destination.cluster().tool_command("kafka-configs.sh"), shell_word(route.to.topic),

@@ -111,7 +111,17 @@ Async<std::optional<std::int64_t>> add_stored(const MergeRoute& route, PositionS
     const bool is_own = entry.first == route.key();
     const auto serial = Position{copy}.serial();
     bool is_left_out = !is_own && !copy.is_for(route.settings);
-    if (copy.is_for(route.settings) && !confirms(facts.own, copy)) is_left_out = co_await is_contradicted(route, copy);
+    if (copy.is_for(route.settings) && !confirms(facts.own, copy)) {
+      const auto last = co_await find_last_record(route, copy);
+      const bool is_foreign =
+          copy.details && is_from_other_brokers(copy.details->broker, route.clusters.source.metadata());
+      // Where there is an alternative, a position from other brokers needs proof. The search finds what it has covered.
+      if (last == LastRecord::unknown && is_foreign && (!is_own || (facts.own && facts.own->pair == copy.pair))) {
+        if (facts.own && facts.own->details) facts.own->details->is_clean = false;
+        continue;
+      }
+      is_left_out = last == LastRecord::absent;
+    }
     if (!is_left_out) facts.stored.push_back(copy);
     if (is_own && is_left_out) contradicted = copy.position;
     // With `source_id`, the clusters before and after a move share this key.

@@ -89,6 +89,30 @@ std::optional<CommitDetails> details_after_reset(const std::optional<Position>& 
   return details->is_clean ? std::nullopt : details;
 }
 
+// A partition that has its own commit goes on, because a clone cannot be told from a cluster with new addresses.
+void note_clone(const MergeRoute& route, const Position& position, std::optional<std::int64_t> contradicted,
+                Takeover& takeover) {
+  const auto& clusters = route.clusters;
+  const auto& source = clusters.source.metadata();
+  const auto& details = position.commit.details;
+  std::string message;
+  if (contradicted) {
+    message =
+        fmt::format("a clone of this source has stored the position {} under the id {}, so their producer IDs collide",
+                    *contradicted, clusters.source_id);
+  } else if (details && is_from_other_brokers(details->broker, source)) {
+    if (const auto claim = clusters.positions.claim(clusters.source_id);
+        claim && kinship(claim->cluster, source) == Kinship::clone_or_readdressed)
+      message = fmt::format(
+          "the source {} was merged from {} before. If this is a clone of that cluster, and not the same one, their "
+          "producer IDs collide",
+          clusters.source_id, list_of(claim->cluster.brokers));
+  }
+  if (!message.empty())
+    takeover.findings.push_back(
+        {&merge_found::same_cluster_id, Severity::warning, {}, message, source_id_remedy(clusters)});
+}
+
 void note_source_id(const MergeRoute& route, const std::optional<Position>& previous, Takeover& takeover) {
   constexpr std::size_t former_ids_max = 8;
   auto& details = takeover.details;
@@ -99,6 +123,14 @@ void note_source_id(const MergeRoute& route, const std::optional<Position>& prev
   if (previous->commit.details) ids = previous->commit.details->former_ids;
   const auto id = source_id_of(route, *previous);
   if (id == route.clusters.source_id) return;
+  if (!previous->source)
+    takeover.findings.push_back(
+        {&merge_found::source_id_changed,
+         Severity::warning,
+         {},
+         fmt::format("it was merged as the source {}, and goes on as {}, so its producers get other IDs", id,
+                     route.clusters.source_id),
+         fmt::format("If that is a mistake, correct {}", route.clusters.setting("source_id"))});
   std::erase(ids, id);
   if (ids.size() >= former_ids_max) ids.erase(ids.begin());
   ids.push_back(id);
@@ -131,14 +163,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (is_reset) note_reset(route, previous, takeover);
   if (!position) co_await begin_without_position(route, logs, choice, takeover);
   if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
-  if (choice.contradicted && !is_reset && !position->source)
-    takeover.findings.push_back(
-        {&merge_found::same_cluster_id,
-         Severity::warning,
-         {},
-         fmt::format("a clone of this source has stored the position {} under the id {}, so their producer IDs collide",
-                     *choice.contradicted, route.clusters.source_id),
-         source_id_remedy(route.clusters)});
+  if (position && !is_reset && !position->source) note_clone(route, *position, choice.contradicted, takeover);
   // Another tool can lower a commit's offset and keep its metadata.
   std::erase_if(details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
   if (details.marks.empty()) details.marks = {{takeover.position, details.offset}};

@@ -20,22 +20,26 @@ class LagCause {
   // would take longer than another period.
   void note_run(const Run& run, std::int64_t lag, Scheduler::Time now) {
     constexpr std::chrono::seconds period{10};
+    // A broker averages a quota over several seconds, so not every period has a throttled response.
+    if (run.is_throttled) throttled_until_ = now + 6 * period;
     if (sum_.batches == 0) began_at_ = now - run.duration;
     sum_ = {sum_.batches + run.batches, sum_.joinable + run.joinable, sum_.offsets + run.offsets,
-            sum_.duration + run.duration, sum_.is_throttled || run.is_throttled};
+            sum_.duration + run.duration, false};
     if (lag > 0 && now - began_at_ < period) return;
-    // A broker averages a quota over several seconds, so not every period has a throttled response.
-    if (sum_.is_throttled) throttled_until_ = now + 6 * period;
     if (2 * sum_.duration <= now - began_at_ || lag <= (cause_ != nullptr ? 0 : sum_.offsets))
       cause_ = nullptr;
     else if (now < throttled_until_)
       cause_ = &merge_found::throttled;
+    else if (!probe_until_ && run.batches > 1 && sum_.duration > sum_.batches * std::chrono::milliseconds(1))
+      probe_until_ = now + period / 2;
     else
       cause_ = 5 * sum_.joinable >= 4 * sum_.batches ? &merge_found::small_batches : nullptr;
     sum_ = {};
   }
   void note_caught_up() { *this = {}; }
 
+  // Requests with acks=0 are throttled without a response. So slow runs are followed by single batches for a while.
+  bool wants_responses(Scheduler::Time now) const { return now < probe_until_ && now >= throttled_until_; }
   // Null: neither.
   const FindingType* cause() const { return cause_; }
 
@@ -43,6 +47,7 @@ class LagCause {
   Run sum_{};
   Scheduler::Time began_at_;
   Scheduler::Time throttled_until_ = Scheduler::Time::min();
+  std::optional<Scheduler::Time> probe_until_;
   const FindingType* cause_ = nullptr;
 };
 

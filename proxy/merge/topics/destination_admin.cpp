@@ -12,6 +12,36 @@ namespace proxy {
 using namespace std::chrono_literals;
 using kafka::AdminMode;
 
+namespace {
+
+// A source that has changed its id leaves its last position under the old one.
+PositionStore::Positions without_former_ids(const PositionStore::Positions& all) {
+  auto positions = all;
+  for (const auto& [key, position] : all) {
+    const auto details = parse_commit(position.commit).details.value_or(CommitDetails());
+    for (const auto& id : details.former_ids) {
+      const auto former = positions.find({key.destination, id, key.source});
+      if (id != key.source_id && positions.contains(key) && former != positions.end() &&
+          former->second.source_topic_id() == position.source_topic_id() &&
+          former->second.commit.offset <= details.id_changed_at)
+        positions.erase(former);
+    }
+  }
+  return positions;
+}
+
+// Whether the position is this topic's from before a change of its id or a move, which no commit shows yet.
+bool is_same_topic(const MergeClusters& clusters, const SourceTopic& topic, const StoredPosition& position,
+                   const CommitDetails& details) {
+  const auto id = position.source_topic_id();
+  const auto record = clusters.source_moves.record_of(topic.name, topic.id);
+  return id != mapping::TopicId() &&
+         ((record && record->source_topic_id == id) ||
+          (id == topic.id && !is_from_other_brokers(details.broker, clusters.source.metadata())));
+}
+
+}  // namespace
+
 std::int64_t needed_retention_bytes(const MergeClusters& clusters, const DestinationTopic& destination,
                                     const std::vector<SourceTopic>& sources) {
   std::map<std::int32_t, std::int64_t> sums;
@@ -28,11 +58,14 @@ std::int64_t needed_retention_bytes(const MergeClusters& clusters, const Destina
       add(clusters.destination_of(from).partition, bytes);
   }
   if (usual < 0) return usual;
-  for (const auto& [key, position] : clusters.positions.sources_of(destination.name, destination.id)) {
+  const auto positions = without_former_ids(
+      clusters.positions.sources_of(destination.name, destination.id, PositionStore::Detail::partitions));
+  for (const auto& [key, position] : positions) {
     const auto details = parse_commit(position.commit).details;
     const auto departure = clusters.positions.departure(key);
-    const bool is_own =
-        key.source_id == clusters.source_id && std::ranges::count(sources, key.source.topic, &SourceTopic::name) > 0;
+    const auto own = std::ranges::find(sources, key.source.topic, &SourceTopic::name);
+    const bool is_own = own != sources.end() && (key.source_id == clusters.source_id ||
+                                                 (details && is_same_topic(clusters, *own, position, *details)));
     // Release 0.5 does not store its source's limit.
     if (details && !is_own && !(departure && departure->serial > details->serial))
       add(details->partition, position.retention_bytes.value_or(usual));

@@ -135,7 +135,9 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
     // which matters if an application has members in the group.
     if (obstacle != findings_.end()) {
       for (const auto& source : selected) topics_.at(source.name).settings.reset();
-      throw BlockedError(obstacle->explanation());
+      throw BlockedError(obstacle->is(merge_found::same_cluster_id)
+                             ? "another source has the same id: set " + clusters_.setting("source_id")
+                             : obstacle->explanation());
     }
     std::vector<Async<SourceTopic>> describing;
     describing.reserve(selected.size());

@@ -17,23 +17,32 @@ ClaimFacts claim_facts(const MergeClusters& clusters, const Selection& selection
     const auto commit = parse_commit(entry.second);
     return commit.pair && (commit.details ? commit.details->source_id : "") == clusters.config.source_id;
   });
+  facts.has_operator_commit =
+      std::ranges::any_of(commits, [](const auto& entry) { return !parse_commit(entry.second).pair; });
   if (facts.holder == Kinship::same) return facts;
   if (claim && claim->cluster.cluster_id != source.cluster_id)
     facts.has_moved_from_holder = std::ranges::any_of(source.topics, [&](const auto& topic) {
-      return former_clusters(clusters.source_moves.record_of(topic.first, topic.second.id))
-          .contains(claim->cluster.cluster_id);
+      const auto record = clusters.source_moves.record_of(topic.first, topic.second.id);
+      return record && record->is_promoted() && !record->is_released &&
+             former_clusters(record).contains(claim->cluster.cluster_id);
     });
   for (const auto& topic : selection.topics) {
     if (const auto stored =
             clusters.positions.find({clusters.destination_of(topic.name), clusters.source_id, {topic.name, 0}})) {
-      const bool has_id = topic.id != mapping::TopicId();
-      if (has_id) (stored->source_topic_id() == topic.id ? facts.has_own_position : facts.has_other_position) = true;
+      if (topic.id == mapping::TopicId()) continue;
+      const auto details = parse_commit(stored->commit).details;
+      if (stored->source_topic_id() != topic.id)
+        facts.has_other_position = true;
+      else if (details && is_from_other_brokers(details->broker, source))
+        facts.has_cloned_position = true;
+      else
+        facts.has_own_position = true;
     }
   }
   return facts;
 }
 
-Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome) {
+Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome, const kafka::GroupOffsets& commits) {
   const auto claim = clusters.positions.claim(clusters.source_id);
   const auto* who = outcome == ClaimOutcome::possible_clone ? "a cluster with the same topics" : "another cluster";
   auto message =
@@ -46,6 +55,14 @@ Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome) {
   auto remedy = source_id_remedy(clusters);
   if (outcome == ClaimOutcome::possible_clone)
     remedy += ". If it is that cluster at new addresses, it then continues at its positions";
+  if (!claim)
+    remedy += fmt::format(". If the topic was recreated, reset its offsets in the group {} to the earliest instead",
+                          clusters.group);
+  for (const auto& entry : commits)
+    if (const auto details = parse_commit(entry.second).details;
+        details && !details->source_id.empty() && details->source_id != clusters.source_id)
+      remedy = fmt::format("This source was last merged as {0}, so set {1} to {0}", details->source_id,
+                           clusters.setting("source_id"));
   return {&merge_found::same_cluster_id,
           outcome == ClaimOutcome::shares ? Severity::warning : Severity::problem,
           {},
@@ -60,10 +77,13 @@ ClaimOutcome judge_claim(const ClaimFacts& facts) {
   if (facts.holder == Kinship::same || facts.has_moved_from_holder) return holds;
   // The same cluster would have the commits of what was merged from it.
   if (facts.holder == Kinship::clone_or_readdressed)
-    return !facts.has_any_commit && (facts.is_holders_group || facts.has_own_position) ? possible_clone : holds;
+    return !facts.has_any_commit && !facts.has_own_position && (facts.is_holders_group || facts.has_cloned_position)
+               ? possible_clone
+               : holds;
   const bool has_begun = facts.has_merged || facts.has_own_position;
   if (facts.holder) return has_begun ? shares : second_source;
-  return facts.has_other_position && !has_begun ? second_source : holds;  // release 0.5 claims nothing
+  return facts.has_other_position && !has_begun && !facts.has_operator_commit ? second_source
+                                                                              : holds;  // release 0.5 claims nothing
 }
 
 Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection selection, kafka::AdminMode mode) {
@@ -74,7 +94,12 @@ Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
   }
+  // That request has created __consumer_offsets in a new cluster.
+  if (commits->empty() && traits_of(clusters.source.metadata()).offsets_topic_id.empty())
+    co_await clusters.source.refresh_metadata();
   auto facts = claim_facts(clusters, selection, *commits);
+  // Commands often use another listener than the merge, and harm nothing before that has a position.
+  if (mode != kafka::AdminMode::apply) facts.is_holders_group = false;
   if (mode == kafka::AdminMode::apply && judge_claim(facts) == ClaimOutcome::holds &&
       clusters.positions.refusal().empty()) {
     const SourceClaim own{traits_of(clusters.source.metadata()), clusters.group};
@@ -83,12 +108,14 @@ Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection
       co_await clusters.positions.add_claim(clusters.source_id, own);
       co_await clusters.positions.refresh();
       facts = claim_facts(clusters, selection, *commits);
-    } else if (facts.has_merged && facts.holder == Kinship::same && claim->cluster.brokers != own.cluster.brokers) {
+    } else if (facts.has_merged && facts.holder == Kinship::same &&
+               (claim->cluster.brokers != own.cluster.brokers ||
+                (claim->cluster.offsets_topic_id.empty() && !own.cluster.offsets_topic_id.empty()))) {
       co_await clusters.positions.renew_claim(clusters.source_id, own);
     }
   }
   const auto outcome = judge_claim(facts);
-  co_return outcome == ClaimOutcome::holds ? std::nullopt : std::optional(shared_id(clusters, outcome));
+  co_return outcome == ClaimOutcome::holds ? std::nullopt : std::optional(shared_id(clusters, outcome, *commits));
 }
 
 }  // namespace proxy

@@ -9,9 +9,9 @@ struct ClaimFacts {
   std::optional<Kinship> holder = {};  // of the cluster that has claimed the id; nothing: none has
   bool is_holders_group = false;
   bool has_moved_from_holder = false;
-  bool has_any_commit = false, has_merged = false;  // the group; the latter under this id
-  // At the destination, for a selected topic: with this cluster's topic id, and with another one.
-  bool has_own_position = false, has_other_position = false;
+  bool has_any_commit = false, has_operator_commit = false, has_merged = false;  // the group; the last under this id
+  // At the destination, for a selected topic: with this cluster's topic id, with it from other brokers, and without.
+  bool has_own_position = false, has_cloned_position = false, has_other_position = false;
 };
 
 enum class ClaimOutcome {

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include "proxy/merge/model/findings.hpp"
+#include "proxy/merge/model/verdict.hpp"
 
 namespace standby {
 
 using namespace std::chrono_literals;
 using proxy::Finding;
+using proxy::is_loss;
 using proxy::inspect::MergeStatus;
 using proxy::inspect::PartitionVerdict;
 namespace found = proxy::merge_found;
@@ -20,11 +22,6 @@ std::int64_t number_after(const std::string& text, std::string_view words) {
 
 TopicPartition partition_of(const Finding& finding) {
   return {*finding.subjects.begin(), static_cast<std::int32_t>(number_after(finding.message, "partition "))};
-}
-
-bool is_loss(const Finding& finding) {
-  return finding.severity == proxy::Severity::problem &&
-         (finding.is(found::records_deleted) || finding.is(found::destination_truncated));
 }
 
 }  // namespace
@@ -158,6 +155,7 @@ void MergeAudit::check_merged(const std::string& claim) {
 bool MergeAudit::is_true(const Finding& finding) const {
   using enum Event;
   const auto has = [this](auto... events) { return (site_.happened.contains(events) || ...); };
+  if (finding.is(found::source_id_changed)) return has(source_id_changes);
   if (finding.is(found::position_inferred)) return has(source_moves, destination_moves);
   if (finding.is(found::source_truncated)) return has(source_moves, source_election);
   if (finding.is(found::destination_truncated)) return has(destination_moves, unclean_election, destination_recreated);

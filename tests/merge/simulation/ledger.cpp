@@ -113,7 +113,7 @@ void Ledger::check(const std::string& claim, const Filter& is_due) {
     std::int64_t previous = -1;
     for (const auto& record : records) {
       if (&record == record.copies.originals.front()) check_copies(record, claim, is_due);
-      if (record.has_twin() || record.copies.offsets.empty() || record.copies.has_expired) continue;
+      if (!is_due(record) || record.has_twin() || record.copies.offsets.empty() || record.copies.has_expired) continue;
       const auto first = record.copies.offsets.front();
       if (std::exchange(previous, first) > first && !use_excuse(Harm::reordered, record))
         reject(claim, record, "out of order");

@@ -61,7 +61,7 @@ class Ledger {
 
   void excuse(Harm harm, const Cause& cause, const Filter& is_affected);
   bool has(const Filter& is_sought) const;
-  // Throws Violation if a record is doubled, out of order, or due and absent, unless it has an excuse.
+  // Throws Violation if a record is doubled, or due and absent or out of order, unless it has an excuse.
   void check(const std::string& claim, const Filter& is_due);
   Truth truth_of(char site, const TopicPartition& partition) const;
 
