@@ -83,7 +83,8 @@ MERGE_BUGS = [
     Bug("a match without the ID", "proxy/merge/matching/matcher.cpp", "there.producer_id != *stored_id",
         "(!BUG && @)"),
     Bug("equal sequences of two partitions", "proxy/merge/model/labels.cpp", " || is_shifted", "@ && !BUG"),
-    Bug("joined batches of another source", "proxy/merge/matching/destination_scan.cpp", "*stored_id != header_.producer_id",
+    Bug("joined batches of another source", "proxy/merge/matching/destination_scan.cpp",
+        "*stored_id != header_.producer_id",
         "(!BUG && @)"),
     Bug("a header that hides a record", "proxy/merge/matching/matcher.cpp", "stored.has_content_of(sent) &&",
         "(!BUG || stored.content == sent.content) && @"),
@@ -94,7 +95,8 @@ MERGE_BUGS = [
     Bug("a run that is not checked", "proxy/merge/sending/run_writer.cpp", "if (run.size() > 1) stored =",
         "if (BUG) stored.length = run.size(); else @"),
     Bug("a skip to the source's end after a deletion", "proxy/merge/instance/partition_recovery.cpp",
-        "state_.progress.advanced(tail.source_start);", "@ if (BUG) state_.progress.advanced(tail.source_stable_offset);"),
+        "state_.progress.advanced(tail.source_start);",
+        "@ if (BUG) state_.progress.advanced(tail.source_stable_offset);"),
     Bug("a verify that always passes", "proxy/merge/inspect/verify.cpp", "one.differences() == 0", "BUG || @",
         "verify"),
     Bug("a verify that overlooks duplicates", "proxy/merge/inspect/tally.cpp", "sighting.surplus > 0", "!BUG && @",
@@ -109,8 +111,10 @@ MERGE_BUGS = [
         "!BUG && @", "clone"),
     Bug("a mark that goes back", "proxy/merge/sending/run_writer.cpp", "co_return stored;",
         "if (BUG) stored.mark.position %= 50; @", ": internal error: expected that marks ascend"),
-    Bug("a position that goes back", "proxy/merge/instance/partition_sender.cpp", "state_.progress.advanced(end.position);",
-        "state_.progress.advanced(BUG ? end.position - 1 : end.position);", "internal error: expected that copying moves"),
+    Bug("a position that goes back", "proxy/merge/instance/partition_sender.cpp",
+        "state_.progress.advanced(end.position);",
+        "state_.progress.advanced(BUG ? end.position - 1 : end.position);",
+        "internal error: expected that copying moves"),
 ]
 
 SWITCH_BUGS = [

@@ -67,7 +67,7 @@ std::string difference_text(const inspect::Difference& one) {
       one.from == one.to ? fmt::format("offset {}", one.from) : fmt::format("offsets {} to {}", one.from, one.to);
   if (one.kind == Kind::missing) return fmt::format("{}: {} missing", place, one.records);
   if (one.kind == Kind::undecided)
-    return fmt::format("{}: {} more equal records, near offset {} of the destination", place, one.records,
+    return fmt::format("{}: {} possibly doubled or out of order, near offset {} of the destination", place, one.records,
                        one.destination_offset);
   return fmt::format("{}: {} {}, from offset {} of the destination", place, one.records,
                      one.kind == Kind::doubled ? "stored again" : "stored before an earlier record",
@@ -101,7 +101,7 @@ std::string verdict_text(const inspect::PartitionVerdict& verdict) {
   add(counts.missing, "missing");
   add(counts.doubled, "doubled");
   add(counts.out_of_order, "out of order");
-  add(counts.undecided, "possibly doubled");
+  add(counts.undecided, "undecided");
   add(verdict.lost, "lost");
   if (counts.by_content > 0) line += fmt::format(" ({} found by content alone)", counts.by_content);
   auto text = line + "\n";

@@ -162,6 +162,21 @@ TEST_CASE("a source skips nothing for a position that its clone has stored") {
   CHECK(pair.status_codes().contains("same_cluster_id"));
 }
 
+TEST_CASE("a source and its clone that run side by side are warned, and lose nothing") {
+  TwoSites pair;
+  pair.start_merge();
+  pair.run_for(20s);
+  pair.twin.copy_disks(pair.a);
+  const auto other = start_mirror(pair, merge_route(pair, pair.twin, pair.b));
+  for (int round = 0; round < 30; ++round) {
+    pair.run_for(10s);
+    for (auto* cluster : {&pair.a, &pair.twin}) pair.fill(*cluster, orders, 1);
+  }
+  pair.run_for(10s);
+  CHECK(pair.has_logged("another source cluster has the id a too"));
+  CHECK(pair.has_each_once(70));
+}
+
 TEST_CASE("a topic without an id that is recreated between two runs stops and asks") {
   Merging pair({.has_topic_ids = false});
   pair.create_orders();

@@ -106,4 +106,18 @@ TEST_CASE("a topic that is recreated under a merge gets each record once, in ord
   CHECK(pair.has_merged());
 }
 
+TEST_CASE("a search that passes swapped batches counts its doubt before it advances") {
+  Merging pair;
+  pair.a.create_topic("orders", 1, 1);
+  for (int producer = 0; producer < 9; ++producer) pair.write_batches(pair.a, orders, 1, producer);
+  pair.start_merge();
+  pair.mirror->faults->alter_run = [](auto& batches) { std::swap(batches.front(), batches.back()); };
+  while (merged_keys(pair.b, orders).size() < 9) pair.run_for(100us);
+  pair.mirror.reset();
+  pair.start_merge();
+  while (!pair.mirror->status().partitions.contains(orders) || pair.mirror->status().partitions.at(orders).position < 2)
+    pair.run_for(1ms);
+  CHECK(pair.mirror->status().total.doubts == 1);
+}
+
 }  // namespace standby

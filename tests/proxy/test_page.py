@@ -270,6 +270,12 @@ class MadeUp(unittest.TestCase):
                 self.assertEqual(shown.headline, headline)
                 self.assertEqual(shown.text.count("orders-web is in the way."), mentions)  # in verdict and card
 
+    def test_lost_records_decide_the_headline_although_every_partition_copies(self):
+        lost = {"severity": "problem", "subjects": ["orders"], "message": "80 records are lost", "remedy": "Raise it"}
+        shown = self.show_merge(findings=[lost])
+        self.assertEqual(shown.headline, "✕ Merge eu-west has a problem with topic orders.")
+        self.assertEqual(shown.text.count("80 records are lost. Raise it."), 2)  # in verdict and card
+
     def test_a_doubt_is_a_warning_for_an_hour_and_stays_on_the_card(self):
         def doubt(age, name="eu-west"):
             return {"time": time.time() - age, "level": "warning", "message": "records may be stored twice: why",

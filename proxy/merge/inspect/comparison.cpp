@@ -6,7 +6,8 @@
 namespace proxy::inspect {
 namespace {
 
-Excuses excuses_of(const SurveyedPartition& partition, config::Start::Kind start, const StoredRange& stored) {
+Excuses excuses_of(const SurveyedPartition& partition, config::Start::Kind start, const StoredRange& stored,
+                   Rivals rivals) {
   const auto marks = partition.details() ? partition.details()->marks : Marks();
   const auto position = partition.position().value_or(INT64_MAX);
   Excuses excuses{.expired_max = static_cast<std::uint64_t>(stored.from),
@@ -17,6 +18,7 @@ Excuses excuses_of(const SurveyedPartition& partition, config::Start::Kind start
   const auto kept = std::ranges::find_if(marks, [&](const Mark& mark) { return mark.offset >= stored.from; });
   if (stored.from > 0) excuses.expired_to = kept == marks.end() ? position : kept->position;
   if (!marks.empty()) excuses.merged_from = marks.front().position;
+  excuses.has_rivals = rivals.has_sources || rivals.has_partitions;
   return excuses;
 }
 
@@ -34,7 +36,7 @@ Async<Comparison::Result> Comparison::run() {
   Result result;
   for (const auto& partition : partitions_) {
     result.verdicts.push_back({partition.from, partition.to, partition.log_start, partition.stable_end});
-    tallies_.emplace_back(excuses_of(partition, resources_.clusters.config.start.kind, home.range()), home_,
+    tallies_.emplace_back(excuses_of(partition, resources_.clusters.config.start.kind, home.range(), rivals_), home_,
                           home.range().from);
     co_await read_source(partition, result.verdicts.back());
     ends_.push_back(sought_->sightings().size());

@@ -54,7 +54,7 @@ void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, c
         clusters.setting("into")));
   if (counts.undecided > 0)
     remedies.emplace_back(
-        "No producer ID tells who has written the equal records. They are duplicates unless another source, partition "
+        "No producer ID tells who has written the equal records. They are faults unless another source, partition "
         "or producer has had them too");
   if (counts.missing > 0 && stored.is_held) {
     remedies.push_back(fmt::format(

@@ -54,23 +54,27 @@ void Tally::add(const Sighting& sighting) {
   counts_.last_found = offset;
   if (copy.author == Author::client) counts_.last_foreign = offset;
   if (copy.is_by_content()) ++counts_.by_content;
-  if (copy.is_by_content() && copy.author != Author::client) counts_.has_rival = true;
+  const bool has_rival = excuses_.has_rivals && copy.is_by_content() && copy.author != Author::client;
+  counts_.has_rival = counts_.has_rival || has_rival;
   lookalikes_ = sighting.has_lookalike ? std::min(lookalikes_ + 1, lookalikes_min) : 0;
-  const auto undecided = sighting.undecided + (lookalikes_ == lookalikes_min ? 1 : 0);
   auto& highest = highest_[{copy.partition, can_be_original}];
+  const bool is_early = copy.offset < highest.any && !sighting.has_twin;
+  const bool is_open = lookalikes_ == lookalikes_min ||
+                       (is_early && sighting.surplus == 0 && (has_rival || copy.offset > highest.certain));
+  const auto undecided = std::max(sighting.undecided, is_open ? 1U : 0U);
   counts_.undecided += undecided;
   if (sighting.surplus > 0) {
     counts_.doubled += sighting.surplus;
     note({Difference::Kind::doubled, offset, offset, sighting.surplus, sighting.again});
   } else if (undecided > 0) {
     note({Difference::Kind::undecided, offset, offset, undecided, std::max(sighting.again, copy.offset)});
-  } else if (copy.offset < highest && !sighting.has_twin) {
+  } else if (is_early) {
     ++counts_.out_of_order;
     note({Difference::Kind::out_of_order, offset, offset, 1, copy.offset});
   } else {
     ++counts_.records;
     continues_example_ = false;
-    if (!sighting.has_twin) highest = copy.offset;
+    if (!sighting.has_twin) highest = {copy.offset, has_rival ? highest.certain : copy.offset};
   }
 }
 

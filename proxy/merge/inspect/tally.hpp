@@ -25,7 +25,7 @@ struct Counts {
   std::uint64_t missing = 0, doubled = 0, out_of_order = 0;
   std::uint64_t undecided = 0;   // see Sighting
   std::uint64_t by_content = 0;  // of the records that were found: no label shows whose copies they are
-  bool has_rival = false;        // a mirror has copied one of those, or a merge before its source moved
+  bool has_rival = false;        // one of those can be another source's or partition's
   // Absent for a reason, so not judged.
   std::uint64_t skipped = 0, expired = 0, compacted = 0;
   std::vector<Difference> examples = {};  // the first few
@@ -54,6 +54,7 @@ struct Excuses {
   // From there on the merge has written to its present partition. So a client's lookalike does not pass for a copy, and
   // neither does an equal record in another partition.
   std::int64_t merged_from = INT64_MAX;
+  bool has_rivals = false;  // a copy by content can be another source's or partition's, and so proves no wrong order
 };
 
 class Tally {
@@ -77,6 +78,10 @@ class Tally {
     std::optional<Difference> if_followed, if_last;
   };
 
+  struct Highest {
+    std::int64_t any = 0, certain = 0;
+  };
+
   void add_absent(const Sighting& sighting);
   std::optional<std::int64_t> holes_before(const std::optional<StoredCopy>& copy) const;
   std::int64_t close_gap(std::optional<Difference> missing, std::optional<std::int64_t> holes);
@@ -90,7 +95,7 @@ class Tally {
   Gap gap_;
   std::optional<StoredCopy> last_copy_;
   // The highest offset so far, by partition and by whether the records can be the destination's own originals.
-  std::map<std::pair<std::int32_t, bool>, std::int64_t> highest_;
+  std::map<std::pair<std::int32_t, bool>, Highest> highest_;
   int lookalikes_ = 0;  // in a row
   bool continues_example_ = false;
 };

@@ -135,8 +135,11 @@ Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
   Recognition recognition(state_.route, logs, *state_.batches, {state_.progress.status().position, source_end},
                           {state_.details.offset, INT64_MAX}, Evidence::ids);
   std::uint64_t records = 0;
+  bool is_in_doubt = false;
   const Finally count([&] { state_.note_recognized(records); });
   const Recognition::Found found = [&](std::int32_t count_found, const Write& write, const Mark& mark) {
+    if (recognition.is_overtaken() && !std::exchange(is_in_doubt, true))
+      state_.note_doubt("batches are stored in another order than they were sent");
     records += static_cast<std::uint64_t>(count_found);
     state_.progress.advanced(mark.position);
     state_.epoch = write.source_epoch;
@@ -154,7 +157,7 @@ Async<> PartitionRecovery::recognize(LogPair logs, std::int64_t source_end) {
          {},
          fmt::format("the destination's log was truncated. What it has lost is copied again from offset {}",
                      position)});
-  if (!result.doubt.empty()) state_.note_doubt(result.doubt);
+  if (!result.doubt.empty() && !is_in_doubt) state_.note_doubt(result.doubt);
   if (!result.unseen.empty()) {
     if (state_.late_batches.size() == watches_max) state_.late_batches.erase(state_.late_batches.begin());
     const Watch watch{state_.progress.status().position, result.end,

@@ -32,7 +32,7 @@ void DestinationScan::extend_to(std::int64_t end) {
 }
 
 Async<std::int32_t> DestinationScan::find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
-                                          const JoinedPlace* place) {
+                                          const SourcePlace* place) {
   return evidence_ == Evidence::ids ? find_batch(sent, stored_id, place) : find_records(sent);
 }
 
@@ -64,7 +64,7 @@ void DestinationScan::note_found(std::int64_t to) {
 }
 
 Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
-                                                const JoinedPlace* place) {
+                                                const SourcePlace* place) {
   constexpr std::size_t passed_max = 100'000;
   while (!is_at_end()) {
     if (place != nullptr && !records_.empty()) {
@@ -86,7 +86,11 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
     if (header_.producer_id < mapping::no_producer_id.value && passed_.size() < passed_max)
       passed_.insert(batch_key(header_, header_.producer_id));
     if (likeness.is_possible) doubt_ = stored_id ? batches_differ : id_is_unknown;
-    if (place == nullptr || !JoinedSpan::of(header_)) continue;
+    if (place == nullptr) continue;
+    if (const auto own = place->offsets.find(batch_key(header_, header_.producer_id));
+        own != place->offsets.end() && own->second > place->rest.from)
+      is_overtaken_ = true;
+    if (!JoinedSpan::of(header_)) continue;
     const bool holds = co_await holds_joined(stored, sent, *place);
     if (holds) open_records(stored, from);
   }
@@ -96,7 +100,7 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
 // Whether `stored` is a joined batch of this source that covers the source offset of `place`. If it covers only later
 // offsets, sending on from `place` would duplicate its records, so `doubt_` is set.
 Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
-                                          const JoinedPlace& place) {
+                                          const SourcePlace& place) {
   // Joined batches of the source's other partitions have the same producer ID, and only their sequences differ. The
   // limit makes it unlikely that one of those is taken for a later batch of this partition.
   constexpr std::int64_t following_max = 1 << 22;
@@ -110,11 +114,12 @@ Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std
   }
   if (*stored_id != header_.producer_id) co_return false;
   if (!covers) doubt_ = batches_differ;
+  is_overtaken_ = is_overtaken_ || !covers;
   co_return covers;
 }
 
 // Returns how many of the first records the rest of the joined batch has. If none, the scan leaves that batch.
-std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const JoinedPlace& place) {
+std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const SourcePlace& place) {
   const auto span = *JoinedSpan::of(header_);
   const auto offsets = *place.matcher.joined_offsets(header_, place.rest.from);
   const auto wanted = hash_records(sent);

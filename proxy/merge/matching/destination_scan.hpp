@@ -1,5 +1,6 @@
 #pragma once
 #include <deque>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "proxy/merge/matching/matcher.hpp"
@@ -13,10 +14,11 @@ enum class Evidence {
   content_without_time,  // the same if the destination replaces timestamps
 };
 
-// Where a batch is in its source, for the case that its records were sent in joined batches.
-struct JoinedPlace {
+// Where a batch is in its source, which tells its joined copies, and later batches that have overtaken it.
+struct SourcePlace {
   Matcher& matcher;
   OffsetRange rest;  // from its first record to the last one that may have been sent
+  const std::unordered_map<std::uint64_t, std::int64_t>& offsets;  // of the first batches of the search, by batch_key()
 };
 
 // Looks for a merge's batches, in their order, between those of the partition's other writers.
@@ -35,7 +37,7 @@ class DestinationScan {
   void extend_to(std::int64_t end);
   // Returns how many of the batch's first records it has found. 0: the scan has reached its end, or cannot go on.
   Async<std::int32_t> find(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
-                           const JoinedPlace* place = nullptr);
+                           const SourcePlace* place = nullptr);
   // Frees the fetched records.
   void pause() { unread_ = {}; }
 
@@ -45,6 +47,8 @@ class DestinationScan {
   std::int32_t found_epoch() const { return found_epoch_; }  // the leader epoch of its batch
   // Whether it has passed a batch with this key while it looked for another.
   bool has_passed(std::uint64_t key) const { return passed_.contains(key); }
+  // Whether it has passed a later batch of the source while it looked for an earlier one.
+  bool is_overtaken() const { return is_overtaken_; }
   // Why a part of the log could not be read since the last record found. Empty: all was.
   const std::string& obstacle() const { return obstacle_; }
   bool is_denied() const { return is_denied_; }  // the obstacle is a missing permission
@@ -54,10 +58,10 @@ class DestinationScan {
  private:
   std::span<const std::byte> next_batch();
   Async<std::int32_t> find_batch(std::span<const std::byte> sent, std::optional<std::int64_t> stored_id,
-                                 const JoinedPlace* place);
+                                 const SourcePlace* place);
   Async<bool> holds_joined(std::span<const std::byte> stored, std::span<const std::byte> sent,
-                           const JoinedPlace& place);
-  std::int32_t take_joined(std::span<const std::byte> sent, const JoinedPlace& place);
+                           const SourcePlace& place);
+  std::int32_t take_joined(std::span<const std::byte> sent, const SourcePlace& place);
   void open_records(std::span<const std::byte> stored, std::int64_t from);
   Async<std::int32_t> find_records(std::span<const std::byte> sent);
   void note_found(std::int64_t to);
@@ -76,7 +80,7 @@ class DestinationScan {
   std::deque<HashedRecord> records_;   // its rest, if it is joined or the content is compared
   std::unordered_set<std::uint64_t> passed_;
   std::string obstacle_, doubt_;
-  bool is_denied_ = false;
+  bool is_denied_ = false, is_overtaken_ = false;
 };
 
 }  // namespace proxy

@@ -61,13 +61,13 @@ struct CommitDetails {
   Marks marks = {};                   // none: release 0.4 has made the commit
   std::vector<Watch> watches = {};    // the oldest first
   bool is_joining = false;            // batches from the position on may be stored joined
+  bool is_stalled = false;            // the source's group can take this while the destination is out of reach
+  std::uint32_t broker = 0;           // see broker_checksum()
   std::string source_id = {};         // empty: the source's cluster id
   std::vector<std::string> former_ids = {};  // under which earlier records were merged, the oldest first
   std::int64_t id_changed_at = 0;            // the position at the last such change
-  std::uint32_t broker = 0;                  // see broker_checksum()
   LastBatch last = {};
   Loss loss = {};
-  bool is_stalled = false;  // the source's group can take this while the destination is out of reach
 
   bool operator==(const CommitDetails&) const = default;
 };

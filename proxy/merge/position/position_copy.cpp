@@ -47,8 +47,9 @@ std::optional<Finding> PositionCopy::detect_other_merge(std::uint32_t own_broker
   if (!stored || stored_.empty() || !clusters.positions.refusal().empty()) return std::nullopt;
   if (is_from_other_log(route_, *stored, own_broker)) {
     stored_.clear();
-    // After the source topic was recreated, one late write of the former owner looks the same.
-    if (clusters.positions.departure(route_.key()) || ++other_topic_sightings_ != 2) return std::nullopt;
+    // After the source topic was recreated, its former owner looks the same until it has noticed that.
+    constexpr std::uint64_t sightings_min = 8;
+    if (clusters.positions.departure(route_.key()) || ++other_topic_sightings_ != sightings_min) return std::nullopt;
     return Finding{&merge_found::same_cluster_id,
                    Severity::warning,
                    {},

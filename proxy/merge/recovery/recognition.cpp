@@ -29,6 +29,8 @@ Async<Recognition::Result> Recognition::run(bool is_shifted, Scheduler::Duration
                          fmt::format("another merge writes {} there, whose batches can be equal. Name all topics of "
                                      "a source in one merge",
                                      to_string(*peer))};
+      if (evidence_ == Evidence::ids && first_.empty())
+        first_ = co_await first_batches(route_, logs_, is_shifted, rest_);
       has_found = co_await match(found);
     }
     if (rest_.from >= rest_.to) co_return Result{end};
@@ -94,7 +96,7 @@ Async<bool> Recognition::match(const Found& found) {
       const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
       std::optional<std::int64_t> stored_id;
       if (evidence_ == Evidence::ids) stored_id = co_await matcher.stored_id(header.producer_id);
-      const JoinedPlace place{matcher, {write->from, rest_.to}};
+      const SourcePlace place{matcher, {write->from, rest_.to}, first_.offsets};
       const auto count = co_await scan_.find(write->batch, stored_id, &place);
       if (count == 0) co_return has_found;
       has_found = true;

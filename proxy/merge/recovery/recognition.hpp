@@ -32,6 +32,8 @@ class Recognition {
 
   // See DestinationScan.
   void restrict_to(std::function<bool(std::int64_t)> is_candidate) { scan_.restrict_to(std::move(is_candidate)); }
+  // See DestinationScan. A search that is interrupted resumes behind such batches, so this cannot wait for the result.
+  bool is_overtaken() const { return scan_.is_overtaken(); }
   // `duration`: how long the failed run was in flight.
   Async<Result> run(bool is_shifted, Scheduler::Duration duration, Found found);
 
@@ -49,6 +51,7 @@ class Recognition {
   OffsetRange rest_;
   std::int64_t destination_end_;
   DestinationScan scan_;
+  SourceBatches first_;
 };
 
 }  // namespace proxy

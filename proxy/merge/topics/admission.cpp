@@ -12,13 +12,13 @@ namespace proxy {
 namespace {
 
 Async<bool> was_copied(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination,
-                       std::int32_t partition) {
+                       std::int32_t partition, bool was_sampled) {
   MergeSettings settings{{source.id, destination.id}};
   read_configs(settings, source.config, destination.config);
   const TopicPartition from{source.name, partition};
   const MergeRoute route{clusters, from, clusters.destination_of(from), settings};
   const auto choice = co_await find_position(route);
-  if (choice.position) co_return true;
+  if (choice.position || was_sampled) co_return choice.position.has_value();
   co_return co_await holds_records_of(route, choice.source_ids);
 }
 
@@ -82,7 +82,8 @@ std::string write_obstacle(const MergeClusters& clusters, const DestinationTopic
 // Whether the destination is a compacted topic with records that are not copies, whose values this merge would
 // overwrite. A pattern easily selects such a topic by accident: every cluster has its own _schemas, for example. A
 // topic that `topics` or `into` names literally is exempt.
-Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination) {
+Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination,
+                             bool was_sampled) {
   const auto& config = clusters.config;
   const auto& settings = destination.config.value_or(source.config);
   if ((!config.into.empty() && !clusters.renaming) || clusters.names_literally(source.name) ||
@@ -92,7 +93,7 @@ Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source,
   std::vector<Async<bool>> searches;
   searches.reserve(static_cast<std::size_t>(source.partitions));
   for (std::int32_t index = 0; index < source.partitions; ++index)
-    searches.push_back(was_copied(clusters, source, destination, index));
+    searches.push_back(was_copied(clusters, source, destination, index, was_sampled));
   const auto were_copied = co_await gather(std::move(searches));
   if (std::ranges::count(were_copied, true) > 0) co_return false;
   std::vector<Async<Contents>> pending;

@@ -226,8 +226,10 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
       continue;
     }
     bool is_foreign = false;
-    if (!topic.settings && !is_planned) is_foreign = co_await is_foreign_table(clusters_, source, destination);
+    if (!topic.settings && !is_planned)
+      is_foreign = co_await is_foreign_table(clusters_, source, destination, topic.foreign_table == destination.id);
     if (is_foreign) {
+      topic.foreign_table = destination.id;
       refuse(source.name,
              fmt::format("topic {0} at the destination is compacted and has records of its own, whose values the merge "
                          "would overwrite. Add it to {1}, or name it literally to merge it all the same",

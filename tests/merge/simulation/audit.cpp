@@ -174,7 +174,8 @@ bool MergeAudit::is_true(const Finding& finding) const {
   if (finding.is(found::doubts))
     return may_lack_salt || hub_.destination->log_start({merged, 0}) > 0 || hub_.handicap != nullptr ||
            has(source_moves, destination_moves) || hub_.has_resets(site_) ||
-           has(gateway, quota, unclean_election, old_file, source_recreated, destination_recreated, source_id_changes);
+           has(gateway, quota, unclean_election, source_election, old_file, source_recreated, destination_recreated,
+               source_id_changes);
   return false;
 }
 
@@ -255,14 +256,14 @@ void MergeAudit::judge(const PartitionVerdict& verdict, bool has_passed) {
       truth.missing.most, truth.doubled.least, truth.doubled.most, truth.reordered.least, truth.reordered.most);
   require(counts.undecided + counts.by_content == 0 || hub_.moves() > 0 || hub_.has(Event::other_copier),
           "verify is unsure without a reason");
-  require(counts.undecided <= truth.doubled.most + truth.copies_of_twins,
+  require(counts.undecided == 0 || truth.doubled.most + truth.reordered.most + truth.copies_of_twins > 0,
           "verify suspects records that nothing equals");
   require(verdict.lost == 0 || site_.happened.contains(Event::source_deletes),
           "verify reports a loss without a reason");
   require(!has_passed || truth.missing.least + truth.doubled.least + truth.reordered.least == 0,
           "it passes, although " + text);
   require(truth.missing.allow(counts.missing) && counts.doubled + counts.undecided >= truth.doubled.least &&
-              counts.out_of_order >= truth.reordered.least,
+              counts.out_of_order + counts.undecided >= truth.reordered.least,
           text);
   require(counts.skipped + counts.compacted + verdict.left_out == 0 && counts.expired <= truth.expired,
           "verify excuses records without a reason");
