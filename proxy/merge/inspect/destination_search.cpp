@@ -90,18 +90,17 @@ Async<> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, Scope sc
     }
     // A mirror turns the time of the append into an ordinary timestamp.
     copy.is_stamped = header.has_append_time() || (is_stamped_ && copy.author == Author::mirror);
-    const bool is_labelled = header.producer_id < mapping::no_producer_id.value;
     const bool is_in_scope = scope != Scope::merged || copy.author != Author::client;
     hash(scanner, records);
     sought.begin_batch(header, copy.partition, copy.author);
     for (const auto& record : records) {
       if (record.offset < stretch.from || record.offset >= stretch.to) continue;
       copy.offset = record.offset;
-      copy.can_be_surplus = (scope == Scope::all || is_labelled) && !is_set(was_taken_, copy.ordinal);
+      copy.can_be_surplus = !is_set(was_taken_, copy.ordinal);
       if (is_first) index(record, copy);
       if (is_in_scope && (copy.is_stamped || sought.overlaps(record.timestamp, record.timestamp)) &&
           (!has_stable_ordinals || !is_set(is_taken_, copy.ordinal)))
-        sought.see(record, copy);
+        sought.see(record, copy, scope != Scope::all);
       ++copy.ordinal;
     }
   }

@@ -176,12 +176,13 @@ std::optional<std::size_t> SoughtRecords::find_by_content(Proof proof, std::uint
   return std::nullopt;
 }
 
-void SoughtRecords::see(const HashedRecord& record, StoredCopy copy) {
+void SoughtRecords::see(const HashedRecord& record, StoredCopy copy, bool is_elsewhere) {
   if (readings_.empty() && !unlabelled_) return;
   const auto timestamp = copy.is_stamped ? std::nullopt : std::optional(static_cast<std::uint32_t>(record.timestamp));
   const auto place = wrapped(record.offset - base_offset_);
   const auto take = [&](std::size_t index, Proof proof) {
     copy.proof = proof;
+    if (is_elsewhere && copy.is_by_content()) copy.can_be_surplus = false;
     assign(index, copy);
   };
   const auto take_labelled = [&](std::size_t index, Reading& reading) {

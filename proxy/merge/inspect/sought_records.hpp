@@ -32,7 +32,8 @@ class SoughtRecords {
 
   // Takes the destination's batches in their order, and after each its records.
   void begin_batch(const codec::RecordBatchHeader& header, std::int32_t partition, Author author);
-  void see(const HashedRecord& record, StoredCopy copy);
+  // `is_elsewhere`: the partition is that of other records, so only a label makes this one a duplicate.
+  void see(const HashedRecord& record, StoredCopy copy, bool is_elsewhere);
   // After the last one.
   void find_twins();
 
