@@ -159,6 +159,14 @@ void PartitionProgress::stuck(const std::string& reason) {
   blocked(reason);
 }
 
+void PartitionProgress::stuck(const std::string& reason, const FindingType& type) {
+  if (!std::exchange(status_.is_stuck, true))
+    link_.context.log(log::Level::warn, "waiting " + to_string(link_.name) + ": " + reason,
+                      {{"mirror", link_.context.mirror}, {"code", type.code}});
+  status_.state = State::waiting;
+  status_.reason = reason;
+}
+
 void PartitionProgress::stopped(const std::string& reason, std::string remedy) {
   if (status_.state == State::stopped) return;
   status_.state = State::stopped;

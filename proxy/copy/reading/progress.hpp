@@ -41,6 +41,8 @@ class PartitionProgress {
   void retrying(const std::string& reason);
   void blocked(const std::string& reason);
   void stuck(const std::string& reason);
+  // The same for a finding, whose code the log line gets.
+  void stuck(const std::string& reason, const FindingType& type);
   void stopped(const std::string& reason, std::string remedy = {});
   void diverged(const std::string& reason, std::string remedy);
   void warn(std::string_view message, std::int64_t offsets) const;

@@ -182,8 +182,9 @@ void SoughtRecords::see(const HashedRecord& record, StoredCopy copy, bool is_els
   const auto place = wrapped(record.offset - base_offset_);
   const auto take = [&](std::size_t index, Proof proof) {
     copy.proof = proof;
-    if (is_elsewhere && copy.is_by_content()) copy.can_be_surplus = false;
-    assign(index, copy);
+    const bool is_stand_in = is_elsewhere && copy.is_by_content();
+    if (is_stand_in) copy.can_be_surplus = false;
+    if (!is_stand_in || !sightings_[index].is_found()) assign(index, copy);
   };
   const auto take_labelled = [&](std::size_t index, Reading& reading) {
     reading.next = ((identities_[index].number(reading.proof) - reading.base) & number_max) + 1;

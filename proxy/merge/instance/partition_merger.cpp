@@ -72,7 +72,7 @@ void PartitionMerger::handle(const std::exception_ptr& error) {
     state_.progress.retrying("the source's log was truncated");
   } catch (const FindingError& finding) {
     state_.findings.set_obstacle(finding.type());
-    state_.progress.stuck(finding.what());
+    state_.progress.stuck(finding.what(), finding.type());
   } catch (const BlockedError& blocked) {
     state_.progress.stuck(blocked.what());
   } catch (const std::exception& fatal) {  // one partition must not end the others

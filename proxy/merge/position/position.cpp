@@ -200,8 +200,9 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   facts.departure = departure;
   if (const auto stored =
           facts.former_source ? clusters.positions.find(key_at(route, *facts.former_source)) : std::nullopt) {
-    facts.stored.push_back(parse_commit(stored->commit));
-    facts.former_serial = Position{facts.stored.back()}.serial();
+    const auto commit = parse_commit(stored->commit);
+    if (key_at(route, *facts.former_source) != route.key()) facts.stored.push_back(commit);
+    facts.former_serial = Position{commit}.serial();
   }
   auto choice = choose_position(facts);
   choice.contradicted = contradicted;

@@ -298,6 +298,13 @@ class Happening {
   void recreate_destination() {
     world_.happen("recreated destination");
     ledger_.count(destination_);
+    // An operator's commit names no topic, so one that no owner has replaced yet counts for the new topic too.
+    for (const auto& site : hub_.sites)
+      for (const auto& commit : site.cluster().commits(hub_.group()))
+        if (commit.second.metadata.empty())
+          ledger_.excuse(Harm::lost, because::reset, [&](const Record& record) {
+            return record.is_in(site.name, commit.first) && record.offset < commit.second.offset;
+          });
     destination_.delete_topic(merged);
     hub_.create_merged_topic();
     lose_at_destination(ends_at(destination_));
