@@ -42,9 +42,4 @@ bool Excuses::use(Harm harm, const LogId& log, std::int64_t offset, std::size_t 
   return false;
 }
 
-bool Excuses::has_used(Harm harm, const Cause& cause) const {
-  const auto found = usage_.find(title_of(harm, cause));
-  return found != usage_.end() && found->second.used > 0;
-}
-
 }  // namespace standby

@@ -41,7 +41,6 @@ class Excuses {
   bool has(Harm harm, const LogId& log, std::int64_t offset) const;
   // Returns whether the harm is excused. `warned_at`: the log's length after the last warning of it.
   bool use(Harm harm, const LogId& log, std::int64_t offset, std::size_t warned_at = 0);
-  bool has_used(Harm harm, const Cause& cause) const;
 
   // By harm and cause.
   const std::map<std::string, Usage>& usage() const { return usage_; }

@@ -121,10 +121,13 @@ Route Hub::in_some_form(Route route) {
 
 std::unique_ptr<MirrorProcess> Hub::start_with_faults(Site& site) {
   auto instance = start_mirror(world, in_some_form(site.route));
-  instance->faults->decide = [this, &site](const config::HostPort&, std::string_view api) {
-    if (!world.one_in(api == "Produce" ? 15 : 100)) return memory::Fault::none;
-    if (handicap != nullptr) interrupt(uncommitted(&site));
-    return static_cast<memory::Fault>(1 + world.draw(4));
+  instance->faults->decide = [this, &site, breaks_at = std::map<std::string, memory::Time>()](
+                                 const config::HostPort& to, std::string_view api) mutable {
+    const bool fails = world.one_in(api == "Produce" ? 15 : 100);
+    // A fault closes its connection within a round trip, and so also fails the requests that are sent until then.
+    if (fails) breaks_at[to.host] = world.clock.now() + 2 * world.network.latency_max;
+    if (handicap != nullptr && world.clock.now() <= breaks_at[to.host]) interrupt(uncommitted(&site));
+    return fails ? static_cast<memory::Fault>(1 + world.draw(4)) : memory::Fault::none;
   };
   instance->faults->alter_run = [this, &site](std::vector<std::vector<std::byte>>& batches) {
     if (damaged_runs == 0 || !world.one_in(3)) return;
