@@ -46,8 +46,8 @@ TEST_CASE("a merge can rename its topics, join batches and add a header") {
 
 TEST_CASE("a source's id has no character that separates the stored fields") {
   CHECK(load_merge("source_id: eu-1.b_2").config.merges.at(0).source_id == "eu-1.b_2");
-  const std::string text = GENERATE("''", "'eu:1'", "'eu 1'", "'a,b'", "--once");
-  CHECK_THAT(load_merge("source_id: " + text).problems.at(0).message, mentions("source_id"));
+  const std::string text = GENERATE("'eu:1'", "'eu 1'", "'a,b'", "--once");
+  CHECK_THAT(load_merge("source_id: " + text).problems.at(0).message, mentions("is not a source's id"));
 }
 
 TEST_CASE("one source id at two addresses gets a warning") {

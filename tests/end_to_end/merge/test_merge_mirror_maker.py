@@ -1,6 +1,9 @@
 """A merge replaces MirrorMaker 2 under traffic: stop it, start the merge, and follow the message."""
 
 import itertools
+import re
+import shlex
+import subprocess
 import time
 import unittest
 
@@ -10,6 +13,7 @@ from tests.end_to_end.merge.commands import PROBLEM, Merge, paste, printed_comma
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.source_topics import produce
 from tests.support import ports
+from tests.support.mirrorpid import program
 from tests.support.process import Process, temporary_directory, wait_until
 
 MIRROR_MAKER_VERSION = "4.3.1"
@@ -96,13 +100,16 @@ class Replacement(unittest.TestCase):
 
         merge = Merge(self.site, self.hub, PATTERN, *(("--into", prefix + "{topic}") if prefix else ()))
         with merge.running() as process:
-            wait_until(lambda: "`mirrorpid verify --merged`" in process.log(), merging.TIMEOUT, "the message")
+            wait_until(lambda: "mirrorpid verify --from" in process.log(), merging.TIMEOUT, "the message")
             with self.subTest("status, while the merge creates its own topics"):
                 self.assertIn("position_missing", merge.codes(PROBLEM))
             wait_until(lambda: process.log().count(" waiting shop-") >= len(FILLED), merging.TIMEOUT, "all to wait")
             self.wait_for_traffic(process, self.site)
         self.assertEqual(ends(self.hub, prefix), copied)
-        report = merge.verify(PROBLEM)
+        words = shlex.split(re.search(r"mirrorpid (verify --from .*) mirror=merge", process.log())[1])
+        result = subprocess.run([program(), *words], capture_output=True, timeout=merging.TIMEOUT, check=False)
+        self.assertEqual(result.returncode, PROBLEM, result.stderr)
+        report = result.stdout.decode()
         *singly, at_once = printed_commands(report)
         self.assertEqual((len(singly), at_once.count("shop-")), (len(FILLED), len(FILLED)), report)
         paste(at_once)
