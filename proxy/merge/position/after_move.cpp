@@ -161,7 +161,8 @@ Async<> follow_id_change(const MergeRoute& route, LogPair logs, std::string form
   const bool was_watching = !std::exchange(takeover.details.watches, {}).empty();
   co_await search(former, logs, Evidence::ids, std::nullopt, INT64_MAX, takeover, nullptr);
   if (takeover.details.is_clean && takeover.recognized == 0) takeover.doubt.clear();
-  if (was_watching || (!takeover.details.is_clean && !origin.table().is_registered()))
+  // No watch would know a late request by its former ID.
+  if (was_watching || !takeover.details.is_clean)
     takeover.doubt = "the source's id has changed while a request may have been in flight";
 }
 
