@@ -68,6 +68,7 @@ void PartitionState::note_recognized(std::uint64_t records) {
 void PartitionState::note_doubt(const std::string& reason) {
   ++doubts;
   ++details.doubts;
+  is_announced = false;  // a search from an older copy of the position would meet the same doubt, and repeat more
   log::warn("records may be stored twice: " + reason, {{"mirror", link.context.mirror},
                                                        {"partition", to_string(link.name)},
                                                        {"from_offset", std::to_string(progress.status().position)}});
