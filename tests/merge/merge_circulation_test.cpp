@@ -36,6 +36,68 @@ TEST_CASE("no ring of merges and mirrors circulates records") {
   for (const auto* cluster : ring) CHECK(merged_keys(*cluster, orders).size() == 20);
 }
 
+namespace {
+
+// Four clusters, each of which copies `orders` to the next.
+struct RingOfFour {
+  void start(std::size_t step, bool is_mirror) {
+    auto &from = *clusters.at(step), &to = *clusters.at((step + 1) % clusters.size());
+    auto route = is_mirror ? Merging::mirror_route(from, to) : merge_route(pair, from, to, "site-" + from.id());
+    if (route.merge) {
+      route.merge->batches = batches;
+      route.merge->group = "own-group";
+    }
+    steps.push_back(start_mirror(pair, route));
+  }
+  std::size_t records(std::size_t cluster) const { return merged_keys(*clusters.at(cluster), orders).size(); }
+
+  Merging pair;
+  std::array<decltype(&pair.a), 4> clusters{&pair.a, &pair.b, &pair.add(named("c")), &pair.add(named("d"))};
+  config::Batches batches = config::Batches::keep;
+  std::vector<std::unique_ptr<MirrorProcess>> steps;
+};
+
+}  // namespace
+
+TEST_CASE("a ring that hides the records' origin does not circulate them") {
+  RingOfFour ring;
+  ring.pair.create_orders();
+  ring.batches = GENERATE(config::Batches::keep, config::Batches::join);
+  const auto mirrors = GENERATE(0U, 1U, 2U, 3U, 4U, 5U, 6U, 7U);  // a bit for each of the first three steps
+  const auto pause = GENERATE(0s, 40s);
+  CAPTURE(mirrors, ring.batches, pause.count());
+  for (std::size_t step = 0; step < 4; ++step) {
+    ring.start(step, (mirrors >> step & 1U) != 0);
+    ring.pair.run_for(pause);
+  }
+  ring.pair.run_for(2min);
+  ring.pair.fill(ring.pair.a, orders, 10);
+  ring.pair.run_for(1min);
+  for (std::size_t cluster = 0; cluster < 4; ++cluster) CHECK(ring.records(cluster) == 20);
+  CHECK(ring.steps.back()->status().findings.empty() == (mirrors == 0));
+}
+
+TEST_CASE("a ring of merges passes each member's records round once, and waits at those from outside") {
+  RingOfFour ring;
+  ring.pair.create_orders();
+  for (std::size_t step = 0; step < 4; ++step) ring.start(step, false);
+  ring.pair.run_for(2min);
+  for (auto* cluster : ring.clusters) ring.pair.fill(*cluster, orders, 5);
+  ring.pair.run_for(1min);
+  for (std::size_t cluster = 0; cluster < 4; ++cluster) CHECK(ring.records(cluster) == 30);
+
+  auto& outside = ring.pair.add(named("outside"));
+  outside.create_topic("orders", 1, 1, {});
+  ring.pair.fill(outside, orders, 3);
+  REQUIRE(ring.pair.copy_once(merge_route(ring.pair, outside, ring.pair.a)) == 0);
+  ring.pair.run_for(1min);
+  CHECK(ring.records(0) == 33);
+  CHECK(ring.records(1) == 30);
+  const auto findings = ring.steps.front()->status().findings;
+  REQUIRE(findings.size() == 1);
+  CHECK(findings.front().message.find("would circulate") != std::string::npos);
+}
+
 TEST_CASE("a copy takes its original's place only once it is promoted, whichever merge begins first") {
   Merging pair;
   pair.create_orders();

@@ -108,6 +108,7 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "seed_ends") record.seed_ends = read_offsets(value);
     if (key == "replicas") record.replicas = read_replicas(value);
     if (key == "upstream") record.upstream = read_upstream(value);
+    if (key == "source_steps") record.source_steps = steps_from_json(value);
     if (key == "ancestors") record.ancestors = read_upstream(value);
     if (key == "end_unconfirmed") record.is_end_unconfirmed = value.as_bool();
     if (key == "released") record.is_released = value.as_bool();
@@ -198,6 +199,7 @@ std::string serialize(const TopicRecord& record) {
   };
   if (mirror.holds_offsets) json["mirror"].as_object()["hold_offsets"] = true;
   if (mirror.starts_latest) json["mirror"].as_object()["starts_latest"] = true;
+  if (!record.source_steps.empty()) json["source_steps"] = steps_to_json(record.source_steps);
   if (!record.ancestors.empty()) json["ancestors"] = to_json(record.ancestors);
   if (record.is_end_unconfirmed) json["end_unconfirmed"] = true;
   if (record.is_released) json["released"] = true;

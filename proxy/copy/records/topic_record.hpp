@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "proxy/copy/reading/context.hpp"
+#include "proxy/copy/records/copy_steps.hpp"
 
 namespace proxy {
 
@@ -110,6 +111,8 @@ struct TopicRecord {
   // By partition, the records before which only one of the two topics has. `reverse` swaps these.
   std::vector<std::int64_t> start_offsets = {};  // only the source: this topic began late
   std::vector<std::int64_t> history_ends = {};   // only this topic: the source began later
+
+  CopySteps source_steps = {};  // by which records reach the source
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

@@ -23,6 +23,7 @@ Async<> Checkpointer::run() {
       }
       if (state_.clusters.context().lease()) co_await store_position();
       co_await look_for_late_batches();
+      if (state_.route.from.partition == 0) co_await steps_.update();
     } catch (const std::runtime_error& error) {
       log::debug("the position is not stored at the destination", {{"reason", error.what()}});
     }
@@ -46,6 +47,12 @@ Async<> Checkpointer::await_commits() {
     const auto pause = is_late ? 500ms : 50ms;
     co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(pause));
   }
+}
+
+Async<> Checkpointer::await_steps() {
+  const auto read_at = state_.batches->ways_read_at();
+  if (steps_read_at_ != read_at) co_await steps_.update();
+  steps_read_at_ = read_at;
 }
 
 Async<> Checkpointer::finish() {

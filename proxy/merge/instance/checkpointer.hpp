@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/merge/instance/partition_state.hpp"
+#include "proxy/merge/model/rings.hpp"
 #include "proxy/merge/position/position_copy.hpp"
 
 namespace proxy {
@@ -13,6 +14,8 @@ class Checkpointer {
   Async<> run();
   // Returns once the partition may send.
   Async<> await_commits();
+  // Before a run: a ring must be visible by the time that its first batch has gone round.
+  Async<> await_steps();
   // The last checkpoint. It gives up after a few seconds.
   Async<> finish();
 
@@ -22,6 +25,8 @@ class Checkpointer {
 
   PartitionState& state_;
   PositionCopy position_copy_;
+  StepPublisher steps_{state_.route};
+  std::optional<Scheduler::Time> steps_read_at_;  // of those that await_steps() has stored
 };
 
 }  // namespace proxy

@@ -113,6 +113,7 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
     state_.epoch = end.source_epoch;
     co_return;
   }
+  co_await checkpointer_.await_steps();
   const auto joinable = state_.clusters.config.batches == config::Batches::keep ? count_joinable(candidates) : 0;
   const auto began_at = state_.scheduler.now();
   const auto position = state_.progress.status().position;

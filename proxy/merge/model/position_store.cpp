@@ -261,6 +261,13 @@ Async<bool> PositionStore::put(const PositionKey& key, const Departure& departur
   return write(text_of(key) + std::string(departure_suffix), boost::json::serialize(json));
 }
 
+Async<bool> PositionStore::put(const CopyStep& last, const CopySteps& steps) {
+  const auto key = steps_key(last), value = steps_value(steps);
+  const auto stored = table_.values.find(key);
+  if (value == (stored == table_.values.end() ? "" : stored->second)) co_return true;
+  co_return co_await write(key, value);
+}
+
 Async<bool> PositionStore::write(std::string key, std::string value) {
   const bool is_written = co_await topic_.put(std::move(key), std::move(value));
   write_refusal_ = is_written ? "" : topic_.refusal();

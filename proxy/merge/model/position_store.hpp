@@ -1,11 +1,10 @@
 #pragma once
 #include "proxy/copy/records/internal_topic.hpp"
+#include "proxy/copy/records/topic_record.hpp"
 #include "proxy/merge/model/commit.hpp"
 #include "proxy/merge/model/identity.hpp"
 
 namespace proxy {
-
-inline constexpr const char* positions_topic_name = "__mirrorpid_merges";
 
 // A source partition, and the topic that it is merged into.
 struct PositionKey {
@@ -88,9 +87,14 @@ class PositionStore {
   bool is_fed_without(const std::string& destination, const std::string& source_id,
                       const std::string& source_topic) const;
 
+  CopySteps steps_to(const mapping::TopicId& topic, const std::optional<TopicRecord>& record) const {
+    return steps_into(topic, table_.values, record ? &*record : nullptr);
+  }
+
   // `value` is a serialized StoredPosition. False: the cluster refuses.
   Async<bool> put(const PositionKey& key, std::string value);
   Async<bool> put(const PositionKey& key, const Departure& departure);
+  Async<bool> put(const CopyStep& last, const CopySteps& steps);
   Async<bool> add_claim(const std::string& source_id, const SourceClaim& claim);
   // Replaces the claim that counts, and deletes the others.
   Async<> renew_claim(std::string source_id, SourceClaim claim);

@@ -27,6 +27,7 @@ class OutgoingBatches {
   void isolate_first(const Write& write) { isolated_until_ = std::max(isolated_until_, write.from + 1); }
   // The records that were left out, as config::Chained says.
   std::uint64_t returning() const { return returning_; }
+  Scheduler::Time ways_read_at() const { return filter_.read_at(); }
 
  private:
   const MergeRoute& route_;

@@ -36,10 +36,11 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
   ways.is_two_way = opposite && opposite->pair == topic_pair_id(route_.settings);
   co_await clusters.source_moves.refresh_unlisted();
   ways.source_record = clusters.source_moves.record_of(route_.from.topic, route_.settings.source_id);
+  co_await refresh_source_positions(clusters);
+  const CopyStep step{route_.settings.source_id, route_.settings.destination_id};
+  ways.ring = co_await find_ring(clusters, route_.from.topic, step);
   if (clusters.is_one_cluster()) co_return ways;
 
-  const auto permissions = co_await clusters.source.topic_permissions(positions_topic_name);
-  if (!permissions.lacks(kafka::Permission::read)) co_await clusters.source_positions.refresh();
   auto ids = former_clusters(clusters.destination_moves.record_of(route_.to.topic, route_.settings.destination_id));
   ids.insert(ways.onward.former_ids.begin(), ways.onward.former_ids.end());
   const auto cluster_id = clusters.destination.metadata().cluster_id;
@@ -59,6 +60,8 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
   for (const auto& id : ids)
     ways.destination_ids[id] = !ways.onward.source_ids.empty() ||
                                !clusters.source_positions.is_fed_without(route_.from.topic, id, route_.to.topic);
+  if (ways.ring)
+    for (const auto& id : ways.ring->destination_ids) ways.destination_ids[id] = true;
   co_return ways;
 }
 
@@ -112,7 +115,26 @@ Async<bool> ReturnFilter::is_returning(std::int64_t producer_id) {
         "would circulate. Set {} to skip in both directions, and merge their source into each topic directly",
         route_.to.topic, ways_.is_two_way ? "merged" : "mirrored, and a copy from there is merged",
         clusters.setting("chained")));
+  if (ways_.ring) co_await require_ring_member(id);
   co_return false;
+}
+
+// In a ring, only the merge into a batch's own cluster stops it.
+Async<> ReturnFilter::require_ring_member(mapping::ProducerId id) {
+  auto& clusters = route_.clusters;
+  const auto members = ways_.ring->member_ids;
+  for (const auto& member : members) {
+    if (clusters.is_one_cluster() && member == clusters.source_id) continue;
+    auto& origin = clusters.source_origins.of(member);
+    const bool is_members = co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at_);
+    if (is_members) co_return;
+  }
+  throw BlockedError(fmt::format(
+      "topic {0} at the destination is copied back into this one through other topics, and no merge on that way would "
+      "stop the records of producer {1}, so they would circulate. Set {2} to skip, and merge each source into that "
+      "topic "
+      "directly. If that way no longer exists, set {2} to copy",
+      route_.to.topic, id.value, clusters.setting("chained")));
 }
 
 }  // namespace proxy

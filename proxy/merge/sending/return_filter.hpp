@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/model/labels.hpp"
+#include "proxy/merge/model/rings.hpp"
 
 namespace proxy {
 
@@ -19,6 +20,8 @@ class ReturnFilter {
   }
   // Throws BlockedError if an operator has to decide.
   Async<bool> is_returning(std::int64_t producer_id);
+  // When the ways into the source were last read.
+  Scheduler::Time read_at() const { return read_at_; }
 
  private:
   // What the clusters say about the ways between the two topics.
@@ -27,12 +30,14 @@ class ReturnFilter {
     // The source ids that stand for the destination, and whether their records would circulate if they were sent.
     std::map<std::string, bool> destination_ids = {};
     std::set<std::string> cloned_ids = {};  // those among them that may stand for a clone of it instead
+    std::optional<Ring> ring = {};
     bool is_two_way = false;
     std::optional<TopicRecord> source_record = {};
   };
 
   Async<Ways> read_ways();
   bool is_mirrored_back() const;
+  Async<> require_ring_member(mapping::ProducerId id);
 
   const MergeRoute& route_;
   Scheduler::Time fetched_at_;

@@ -4,6 +4,7 @@
 
 #include "proxy/merge/model/findings.hpp"
 #include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/model/rings.hpp"
 
 namespace proxy {
 namespace {
@@ -28,7 +29,12 @@ Async<bool> leads_to(MergeClusters& clusters, SelectedTopic topic, TopicRecord::
       co_return true;
   }
   const auto onward = co_await opposite_commit(clusters, target, original);
-  co_return onward.has_value();
+  if (onward) co_return true;
+  const auto& listed = clusters.destination.metadata().topics;
+  if (!listed.contains(target.topic)) co_return false;
+  const CopyStep step{topic.id, listed.at(target.topic).id};
+  const auto ring = co_await find_ring(clusters, topic.name, step);
+  co_return ring.has_value();
 }
 
 bool is_original_merged(const MergeClusters& clusters, const std::string& destination, const TopicRecord& record) {

@@ -125,7 +125,29 @@ Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic to
   const auto& topics = source.metadata().topics;
   if (const auto listed = topics.find(records_topic_name); listed != topics.end() && listed->second.partitions() > 0)
     co_await source_records_.refresh();
+  if (source.metadata().topics.contains(positions_topic_name)) co_await refresh_source_merges_();
   co_return record_about(source_records_.all(), topic.name, topic.id);
+}
+
+// Only a merge from the copy needs these, so they never keep a mirror from copying.
+Async<kafka::Nothing> MirrorClusters::read_source_merges() {
+  const auto read = [this]() -> Async<> {
+    const auto permissions = co_await source.topic_permissions(positions_topic_name);
+    InternalTopic topic(source, config.name, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
+    if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(source_merges_);
+  };
+  try {
+    co_await finishes_within(scheduler, std::chrono::seconds(5), read());
+  } catch (const std::runtime_error& error) {
+    log::debug("the merges into the source are not known", {{"reason", error.what()}});
+  }
+  co_return kafka::Nothing();
+}
+
+CopySteps MirrorClusters::source_steps(const SelectedTopic& topic) const {
+  const auto record = record_about(source_records_.all(), topic.name, topic.id);
+  return steps_before({topic.id, topic.destination_id},
+                      steps_into(topic.id, source_merges_.values, record ? &*record : nullptr));
 }
 
 Async<Subscribers> MirrorClusters::subscribers_of(std::string destination_topic) {

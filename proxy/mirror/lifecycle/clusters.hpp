@@ -33,6 +33,8 @@ class MirrorClusters {
   // records that was created since the last listing.
   Async<std::optional<TopicRecord>> source_record(SelectedTopic topic,
                                                   kafka::Freshness freshness = kafka::Freshness::cached);
+  // The mirrors and merges that lead to a source topic, as source_record() has last read them.
+  CopySteps source_steps(const SelectedTopic& topic) const;
   // In bytes. Limits the reads that are not replication.
   Semaphore& lookup_memory() { return comparisons_; }
   void warn(const std::string& message) const { log::warn(message, {{"mirror", config.name}}); }
@@ -48,8 +50,11 @@ class MirrorClusters {
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();
+  Async<kafka::Nothing> read_source_merges();
 
   TopicRecords source_records_;
+  InternalTopic::Table source_merges_;
+  Coalesced<kafka::Nothing> refresh_source_merges_{scheduler, [this] { return read_source_merges(); }};
   Semaphore comparisons_;
   ReplicationContext context_;
   Coalesced<std::shared_ptr<const kafka::Subscription>> subscriptions_;  // of all groups at the destination

@@ -83,6 +83,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     record.generation = seen_record_->generation;
   if (source_record && source_record->is_promoted()) record.generation = source_record->generation + 1;
   note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
+  record.source_steps = clusters_.source_steps(topic_);
   const auto source_starts = co_await gather(std::move(starts));
   record.initial_offsets = source_starts;
   const auto copied = co_await gather(std::move(ends));
@@ -189,6 +190,7 @@ void RecordKeeper::note_source(const kafka::TopicConfig& source, const std::opti
   if (topic_.id != mapping::TopicId()) record.source_topic_id = topic_.id;  // an upgraded source gains topic ids
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
+  record.source_steps = clusters_.source_steps(topic_);
   // A failover within the delay must not restore the retention that was lowered by mistake.
   const auto delayed = delayed_retention(record, source);
   note_source_config(record, source);

@@ -1,0 +1,98 @@
+#include "proxy/copy/records/copy_steps.hpp"
+
+#include <boost/json.hpp>
+
+#include "proxy/copy/records/topic_record.hpp"
+
+namespace proxy {
+namespace {
+
+constexpr std::int64_t steps_version = 1;
+
+// No topic's name has a slash, so release 0.5 never reads these keys.
+std::string steps_prefix(const mapping::TopicId& to) {
+  return "/" + to.text() + "/";
+}
+
+CopySteps parse_steps(const std::string& text) {
+  try {
+    const auto json = boost::json::parse(text);
+    return json.at("version") == steps_version ? steps_from_json(json.at("steps")) : CopySteps();
+  } catch (const std::exception&) {  // no position depends on it
+    return {};
+  }
+}
+
+using StepEnd = mapping::TopicId CopyStep::*;
+
+CopySteps walk_steps(const CopySteps& steps, const mapping::TopicId& start, StepEnd near, StepEnd far,
+                     std::set<mapping::TopicId> visited) {
+  constexpr std::size_t steps_max = 500;
+  CopySteps found;
+  std::vector queue{start};
+  for (std::size_t index = 0; index < queue.size(); ++index) {
+    if (!visited.insert(queue[index]).second) continue;
+    for (const auto& step : steps) {
+      if (step.*near != queue[index] || found.size() == steps_max) continue;
+      found.insert(step);
+      queue.push_back(step.*far);
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+CopySteps steps_into(const mapping::TopicId& topic, const std::map<std::string, std::string>& merges,
+                     const TopicRecord* record) {
+  CopySteps steps;
+  if (record != nullptr && !record->is_promoted()) {
+    steps = record->source_steps;
+    steps.insert({record->source_topic_id, topic});
+  } else {
+    const auto prefix = steps_prefix(topic);
+    for (auto at = merges.lower_bound(prefix); at != merges.end() && at->first.starts_with(prefix); ++at)
+      steps.merge(parse_steps(at->second));
+  }
+  // Before Kafka 2.8 all topics have the same id.
+  std::erase_if(steps,
+                [](const CopyStep& step) { return step.from == mapping::TopicId() || step.to == mapping::TopicId(); });
+  return steps;
+}
+
+CopySteps steps_before(const CopyStep& last, const CopySteps& steps) {
+  return walk_steps(steps, last.from, &CopyStep::to, &CopyStep::from, {last.to});
+}
+
+CopySteps steps_from(const mapping::TopicId& topic, const CopySteps& steps) {
+  return walk_steps(steps, topic, &CopyStep::from, &CopyStep::to, {});
+}
+
+std::string steps_key(const CopyStep& last) {
+  return steps_prefix(last.to) + last.source_id + "/" + last.from.text();
+}
+
+std::string steps_value(const CopySteps& steps) {
+  if (steps.empty()) return "";
+  return boost::json::serialize(boost::json::object{{"version", steps_version}, {"steps", steps_to_json(steps)}});
+}
+
+boost::json::array steps_to_json(const CopySteps& steps) {
+  boost::json::array json;
+  for (const auto& step : steps)
+    json.push_back(boost::json::object{
+        {"from", step.from.text()}, {"to", step.to.text()}, {"source_id", step.source_id}, {"group", step.group}});
+  return json;
+}
+
+CopySteps steps_from_json(const boost::json::value& json) {
+  CopySteps steps;
+  for (const auto& step : json.as_array()) {
+    const auto text = [&](const char* key) { return std::string(step.at(key).as_string()); };
+    const auto from = mapping::TopicId::parse(text("from")), to = mapping::TopicId::parse(text("to"));
+    if (from && to) steps.insert({*from, *to, text("source_id"), text("group")});
+  }
+  return steps;
+}
+
+}  // namespace proxy
