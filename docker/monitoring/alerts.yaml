@@ -191,6 +191,14 @@ groups:
           summary: "{{ $labels.instance }} cannot use a user's file or folder."
           description: >-
             It keeps the last usable content until it restarts. `mirrorpid check` names the fault.
+      - alert: MirrorpidUserFileDoubtful
+        expr: mirrorpid_user_file_warnings > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses a user's file that may not mean what it should."
+          description: >-
+            The user may act with mirrorpid's own login, for example. `mirrorpid check` names the file and the remedy.
 
   - name: mirrorpid-mirrors
     rules:

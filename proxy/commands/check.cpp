@@ -15,6 +15,7 @@
 #include "proxy/commands/switch.hpp"
 #include "proxy/commands/trial.hpp"
 #include "proxy/logins/login_tests.hpp"
+#include "proxy/logins/user_reader.hpp"
 #include "proxy/merge/model/identity.hpp"
 #include "proxy/server/forwarding_checks.hpp"
 #include "proxy/server/server.hpp"
@@ -199,6 +200,19 @@ Connected connect_all(const config::Config& config, CheckDepth depth, Format for
   return connected;
 }
 
+json::array list_logins(const Users& users, Format format) {
+  json::array logins;
+  for (const auto& user : users.names)
+    for (const auto& [key, cluster] : users.clusters) {
+      const auto login = cluster.logins.find(user);
+      if (login == cluster.logins.end() || !login->second) continue;
+      const auto& identity = login->second->identity();
+      if (format == Format::text) print(fmt::format("user {}: logs in at {} as {}", user, cluster.label, identity));
+      logins.push_back({{"user", user}, {"cluster", cluster.label}, {"identity", identity}});
+    }
+  return logins;
+}
+
 }  // namespace
 
 int check(const std::string& config_path, CheckDepth depth, Format format) {
@@ -213,8 +227,10 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
   if (!config) return exit_usage;
   // `serve` starts in spite of these, because one user's file must not lock out the others.
   const auto users = read_users(*config);
-  for (const auto& problem : users->problems) std::fprintf(stderr, "%s\n", problem.c_str());
-  if (!users->problems.empty()) return exit_usage;
+  for (const auto& problem : users->findings.problems) std::fprintf(stderr, "%s\n", problem.c_str());
+  for (const auto& warning : users->findings.warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  const auto logins = list_logins(*users, format);
+  if (!users->findings.problems.empty()) return exit_usage;
   const auto connected = connect ? connect_all(*config, depth, format) : Connected();
   const auto& nodes = connected.nodes;
   json::array sources;
@@ -263,6 +279,9 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
   if (format == Format::json) {
     json::object all{{"file", config_path}, {"sources", sources}};
     all["findings"] = findings;
+    const auto& warnings = users->findings.warnings;
+    if (config::identifies_clients(*config))
+      all["users"] = {{"logins", logins}, {"warnings", json::array(warnings.begin(), warnings.end())}};
     if (connect) {
       all["destination_nodes"] = found;
       all["problems"] = connected.problems;
@@ -272,7 +291,9 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
     if (!connected.peer_trial.results.empty()) all["peer_trial"] = verdict_json(connected.peer_trial);
     print(json::serialize(all));
   } else if (findings.empty() && connected.problems.empty()) {
-    print(config_path + (connected.warnings.empty() ? ": no problems" : ": usable, but see the warnings"));
+    print(config_path + (connected.warnings.empty() && users->findings.warnings.empty()
+                             ? ": no problems"
+                             : ": usable, but see the warnings"));
   }
   if (connected.exit_code != exit_done) return connected.exit_code;
   return findings.empty() ? exit_done : exit_findings;

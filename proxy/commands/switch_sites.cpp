@@ -1,17 +1,14 @@
 #include "proxy/commands/switch_sites.hpp"
 
 #include "proxy/base/descriptor_limit.hpp"
-#include "proxy/logins/users.hpp"
+#include "proxy/logins/user_reader.hpp"
 
 namespace proxy {
 
 // A user's client is made when it is first needed, and then kept.
 void SwitchSites::add_users(EventLoop& loop, const config::Config& file) {
   raise_descriptor_limit();
-  auto without_passwords = file;  // deriving their keys takes seconds with many users
-  for (auto& source : without_passwords.sources)
-    if (source.identify) source.identify->passwords.clear();
-  const auto users = read_users(without_passwords);
+  const auto users = read_users(file);
   const auto client_of = [this, &loop, &file, users](const switching::Site& site, const std::string& user) {
     auto& client = user_clients_[{&site.client, user}];
     const auto& cluster = *config::clusters_of(file).at(&site.client == &clients.front() ? 0 : 1);

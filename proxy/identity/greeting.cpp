@@ -27,7 +27,11 @@ std::string_view text_of(std::span<const std::byte> bytes) {
 Step step_for(const SaslServer::Reply& reply, std::vector<std::byte> response) {
   using enum SaslServer::Reply::Verdict;
   const auto kind = reply.verdict == accepted ? Kind::accept : reply.verdict == open ? Kind::respond : Kind::refuse;
-  return {.kind = kind, .response = std::move(response), .user = reply.user, .reason = reply.reason};
+  return {.kind = kind,
+          .response = std::move(response),
+          .user = reply.user,
+          .password = reply.password,
+          .reason = reply.reason};
 }
 
 // After SaslHandshake version 0, tokens have no Kafka header, and a refusal has no response.

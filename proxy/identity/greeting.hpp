@@ -29,10 +29,11 @@ class Greeting {
 
     Kind kind = Kind::more;
     std::size_t consumed = 0;
-    codec::RequestHead head = {};          // of `versions`
-    std::vector<std::byte> response = {};  // a whole frame
-    std::string user = {};                 // of `accept`
-    std::string reason = {};               // of `refuse`, for the log
+    codec::RequestHead head = {};                   // of `versions`
+    std::vector<std::byte> response = {};           // a whole frame
+    std::string user = {};                          // of `accept`
+    std::shared_ptr<const Password> password = {};  // likewise
+    std::string reason = {};                        // of `refuse`, for the log
   };
 
   // See SaslServer.

@@ -1,5 +1,6 @@
 #include "proxy/identity/rules.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace proxy::identity {
@@ -11,18 +12,27 @@ std::string keyed_digest(std::string_view purpose, std::string_view text) {
   return scram::hmac(scram::Hash::sha256, key + std::string(purpose), text);
 }
 
+std::string owner_of(const std::string& name, const std::set<std::string>& users) {
+  const auto& first = *users.begin();
+  const auto is_copy = [&](const std::string& user) { return user.starts_with(first + '.'); };
+  return std::all_of(std::next(users.begin()), users.end(), is_copy) ? first : name;
+}
+
 }  // namespace
 
 std::shared_ptr<const Password> Password::make(std::string name, std::string_view password) {
   if (name.empty() || password.empty()) return nullptr;
-  auto made = std::make_shared<Password>();
+  auto made = std::make_shared<Password>(std::move(name));
   for (const auto hash : {scram::Hash::sha256, scram::Hash::sha512}) {
-    const auto keys = scram::derive_keys(hash, password, salt_of(name), scram::iterations_min);
+    const auto keys = scram::derive_keys(hash, password, salt_of(made->name_), scram::iterations_min);
     made->verifiers_.at(static_cast<std::size_t>(hash)) = {scram::digest(hash, keys.client), keys.server};
   }
-  made->name_ = std::move(name);
-  made->digest_ = keyed_digest("password", password);
+  made->digest_ = fingerprint_of(made->name_, password);
   return made;
+}
+
+std::string Password::fingerprint_of(std::string_view name, std::string_view password) {
+  return keyed_digest("password", salt_of(name) + std::string(password));
 }
 
 std::string Password::salt_of(std::string_view name) {
@@ -30,7 +40,7 @@ std::string Password::salt_of(std::string_view name) {
 }
 
 bool Password::is(std::string_view password) const {
-  return scram::is_same_secret(keyed_digest("password", password), digest_);
+  return scram::is_same_secret(fingerprint_of(name_, password), digest_);
 }
 
 std::string Password::verify(scram::Hash hash, std::string_view exchange, std::string_view proof) const {
@@ -40,17 +50,20 @@ std::string Password::verify(scram::Hash hash, std::string_view exchange, std::s
   return scram::hmac(hash, server_key, exchange);
 }
 
-Sorted sort_claims(const std::vector<Claim>& claims, const Accounts& before) {
+Sorted sort_claims(const std::vector<Claim>& claims) {
   Sorted sorted;
   for (const auto& [user, password] : claims) sorted.disputed[password->name()].insert(user);
+  for (const auto& [user, password] : claims)
+    if (user == owner_of(password->name(), sorted.disputed.at(password->name())))
+      sorted.accounts.try_emplace(password->name(), Account{user}).first->second.passwords.push_back(password);
   std::erase_if(sorted.disputed, [](const auto& entry) { return entry.second.size() == 1; });
-  for (const auto& [user, password] : claims) {
-    const auto earlier = before.find(password->name());
-    if (sorted.disputed.contains(password->name()) && (earlier == before.end() || earlier->second.user != user))
-      continue;
-    sorted.accounts.try_emplace(password->name(), Account{user}).first->second.passwords.push_back(password);
-  }
   return sorted;
+}
+
+std::string Rules::user_with(const Password& password) const {
+  const auto account = accounts.find(password.name());
+  const auto is_it = [&](const auto& one) { return *one == password; };
+  return account != accounts.end() && std::ranges::any_of(account->second.passwords, is_it) ? account->second.user : "";
 }
 
 std::string Rules::user_of(std::string_view subject) const {

@@ -15,13 +15,18 @@ namespace proxy::identity {
 // What verifies one name and password. The password itself is not kept.
 class Password {
  public:
+  // It matches no password.
+  explicit Password(std::string name) : name_(std::move(name)) {}
   // Null if either is empty. It takes a few milliseconds, so it is done at load and never for a client.
   static std::shared_ptr<const Password> make(std::string name, std::string_view password);
+  // Equal for equal names and passwords within this process, and cheap.
+  static std::string fingerprint_of(std::string_view name, std::string_view password);
   // The same for a name that exists and for one that does not.
   static std::string salt_of(std::string_view name);
 
   const std::string& name() const { return name_; }
   bool is(std::string_view password) const;
+  bool operator==(const Password& other) const { return digest_ == other.digest_; }
   // SCRAM's server signature, or empty if the proof is wrong.
   std::string verify(scram::Hash hash, std::string_view exchange, std::string_view proof) const;
 
@@ -49,8 +54,9 @@ struct Sorted {
   Accounts accounts;
   std::map<std::string, std::set<std::string>> disputed;  // the users who claim one name
 };
-// A name that several users claim stays with the one who had it in `before`, and otherwise matches nobody.
-Sorted sort_claims(const std::vector<Claim>& claims, const Accounts& before);
+// A name that several users claim belongs to the one whose copies the others are, as `shop.old` is of `shop`, or else
+// to the user of that name. Otherwise it matches nobody.
+Sorted sort_claims(const std::vector<Claim>& claims);
 
 // How one listener identifies its clients. At most one of the three is not empty.
 struct Rules {
@@ -60,6 +66,8 @@ struct Rules {
 
   // The user of a client that sends no login, or empty. `subject` is that of its verified certificate, or empty.
   std::string user_of(std::string_view subject) const;
+  // Empty: no file has this name and password any more.
+  std::string user_with(const Password& password) const;
   std::set<std::string> users() const;
 };
 

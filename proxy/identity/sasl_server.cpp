@@ -1,5 +1,6 @@
 #include "proxy/identity/sasl_server.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <utility>
 #include <vector>
@@ -60,16 +61,20 @@ Reply SaslServer::take_plain(std::string_view token) const {
   if (!fields[0].empty() && fields[0] != fields[1]) return refuse(impersonating);
   const auto& account = account_of(fields[1]);
   for (const auto& password : account.passwords)
-    if (password->is(fields[2])) return {.verdict = Verdict::accepted, .user = account.user};
+    if (password->is(fields[2])) return {.verdict = Verdict::accepted, .user = account.user, .password = password};
   return refuse_password(fields[1]);
 }
 
-// The token is `n,[a=NAME],n=NAME,r=NONCE`. Kafka's only extension, `tokenauth`, would make the name a token's.
+// The token is `n,[a=NAME],n=NAME,r=NONCE[,EXTENSION...]`. Kafka ignores all extensions but `tokenauth=true`, which
+// would make the name a token's.
 Reply SaslServer::take_first(std::string_view token) {
   const auto fields = split(token, ',');
   if (fields.size() < 4 || fields[0] != "n" || !fields[2].starts_with("n=") || !fields[3].starts_with("r="))
     return refuse(malformed);
-  if (fields.size() > 4) return refuse("it uses a delegation token or another SCRAM extension");
+  for (std::size_t index = 4; index < fields.size(); ++index) {
+    if (fields[index].find('=') == std::string_view::npos) return refuse(malformed);
+    if (boost::iequals(fields[index], "tokenauth=true")) return refuse("it uses a delegation token");
+  }
   const auto name = fields[2].substr(2);
   if (!fields[1].empty() && fields[1] != "a=" + std::string(name)) return refuse(impersonating);
 
@@ -98,7 +103,10 @@ Reply SaslServer::take_final(std::string_view token, const Challenge& challenge,
   const auto& account = account_of(challenge.name);
   for (const auto& password : account.passwords)
     if (const auto signature = password->verify(hash, exchange, proof); !signature.empty())
-      return {.verdict = Verdict::accepted, .token = "v=" + scram::to_base64(signature), .user = account.user};
+      return {.verdict = Verdict::accepted,
+              .token = "v=" + scram::to_base64(signature),
+              .user = account.user,
+              .password = password};
   return refuse_password(challenge.name);
 }
 

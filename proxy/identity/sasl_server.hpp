@@ -18,8 +18,9 @@ class SaslServer {
 
     Verdict verdict = Verdict::refused;
     std::string token = {};
-    std::string user = {};    // if accepted
-    std::string reason = {};  // if refused: for the log only. It has nothing that the client sent
+    std::string user = {};                          // if accepted
+    std::shared_ptr<const Password> password = {};  // that has matched
+    std::string reason = {};                        // if refused: for the log only. It has nothing that the client sent
   };
 
   // `mechanism` is one of `mechanisms`. `nonce` is random, printable and has no comma. `accounts` outlives the server.

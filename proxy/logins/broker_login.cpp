@@ -8,7 +8,7 @@
 #include "codec/messages.hpp"
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/authenticate.hpp"
-#include "proxy/clusters/auth/client_properties.hpp"
+#include "proxy/logins/user_file.hpp"
 
 namespace proxy {
 
@@ -16,18 +16,14 @@ std::string label_of(const config::Cluster& cluster) {
   return cluster.bootstrap_servers.empty() ? "" : to_string(cluster.bootstrap_servers.front());
 }
 
-Result<std::shared_ptr<BrokerLogin>> BrokerLogin::make(const config::Cluster& cluster, std::string user,
-                                                       const std::string& path, const config::ClientFile& file) {
-  auto login = std::make_shared<BrokerLogin>();
-  login->user_ = std::move(user);
-  auto& settings = login->settings_;
-  settings = {
-      .client_key = path, .bootstrap_servers = cluster.bootstrap_servers, .tls = cluster.tls, .client_file = path};
-  if (settings.tls) settings.tls->certificate = {};
-  const auto report = auth::apply_client_file(file, settings);
-  if (!report.problems.empty()) return failure("{}", fmt::join(report.problems, "; "));
+Result<std::shared_ptr<BrokerLogin>> BrokerLogin::make(config::Cluster settings, std::string user) {
   auto access = Access::make(settings);
   if (!access) return access.error();
+  auto login = std::make_shared<BrokerLogin>();
+  const auto named = sasl_identity(settings);
+  login->identity_ = log::printable(named.empty() ? (*access)->principal() : named);
+  login->user_ = std::move(user);
+  login->settings_ = std::move(settings);
   login->access_ = std::move(*access);
   return login;
 }

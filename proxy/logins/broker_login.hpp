@@ -23,13 +23,13 @@ class BrokerLogin {
   static constexpr std::chrono::seconds failure_validity{30};
   static constexpr std::int32_t any_node = -1;
 
-  // The user's file inherits the cluster's `tls`: its CA, minimum version, ciphers and server name. It inherits neither
-  // the client certificate nor the `client` properties, with which the user would act as mirrorpid's own principal.
-  static Result<std::shared_ptr<BrokerLogin>> make(const config::Cluster& cluster, std::string user,
-                                                   const std::string& path, const config::ClientFile& file);
+  // Opens the stores that the settings name.
+  static Result<std::shared_ptr<BrokerLogin>> make(config::Cluster settings, std::string user);
 
   const config::Cluster& settings() const { return settings_; }
   std::string principal() const { return access_->principal(); }
+  // Like principal(), but known without a token or a ticket.
+  const std::string& identity() const { return identity_; }
   // Valid while this object lives.
   ClientOptions options() const;
   // Brokers refuse to renew a session under another mechanism or name.
@@ -43,7 +43,7 @@ class BrokerLogin {
   bool is_failing(Clock::time_point now) const;
 
  private:
-  std::string user_;
+  std::string user_, identity_;
   config::Cluster settings_;
   std::unique_ptr<const Access> access_;
   mutable std::mutex mutex_;

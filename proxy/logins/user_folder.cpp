@@ -12,7 +12,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Thousands of users can name one truststore, so its content is not read.
 std::uint64_t fingerprint_of(const config::ClientFile& file) {
   std::size_t all = 0;
   for (const auto& problem : file.problems) boost::hash_combine(all, problem.message);
@@ -20,6 +19,14 @@ std::uint64_t fingerprint_of(const config::ClientFile& file) {
     boost::hash_combine(all, property.key);
     boost::hash_combine(all, property.written);
     boost::hash_combine(all, property.value);
+  }
+  return all;
+}
+
+// Thousands of users can name one truststore, so its content is not read.
+std::uint64_t stores_of(const config::ClientFile& file) {
+  std::size_t all = 0;
+  for (const auto& property : file.properties) {
     if (!property.key.ends_with(".location")) continue;
     std::error_code ignored;
     boost::hash_combine(all, fs::file_size(property.value, ignored));
@@ -51,12 +58,65 @@ Result<FolderListing> list_user_files(const std::string& folder) {
     }
     if (listing.files.size() == users_max) return failure("{}: has more than {} users", folder, users_max);
     auto content = read_user_file(path);
-    const auto fingerprint = fingerprint_of(content);
-    listing.files.emplace(user, UserFile{user, path, std::move(content), fingerprint});
+    const auto fingerprint = fingerprint_of(content), stores = stores_of(content);
+    listing.files.emplace(user, UserFile{user, path, std::move(content), fingerprint, stores});
   }
   if (error) return failure("{}: the folder cannot be read: {}", folder, error.message());
   std::ranges::sort(listing.problems);
   return listing;
+}
+
+std::vector<UserFolder::Due> UserFolder::look(const Result<FolderListing>& listing, Time now) {
+  const auto problems = listing ? listing->problems : std::vector{listing.error().reason};
+  if (std::exchange(problems_, problems) != problems) has_changed_ = true;
+  if (!listing) return {};
+  const auto seen_at = std::exchange(has_looked_, true) ? now : now - settle_time;
+  for (const auto& entry : listing->files) entries_.try_emplace(entry.first);
+  std::vector<Due> due;
+  for (auto& [user, entry] : entries_) {
+    const auto found = listing->files.find(user);
+    const auto* file = found == listing->files.end() ? nullptr : &found->second;
+    const auto version = file != nullptr ? Version({file->fingerprint, file->stores}) : std::nullopt;
+    if (std::exchange(entry.seen, version) != version) changed_at_ = entry.seen_since = seen_at;
+    if (entry.taken == version || now < entry.seen_since + settle_time) continue;
+    if (file != nullptr) {
+      due.push_back({file, {entry.taken && entry.taken->first != file->fingerprint, entry.seen_since}});
+    } else {
+      entry.taken.reset();
+      has_changed_ = true;
+    }
+  }
+  std::erase_if(entries_, [](const auto& one) { return !one.second.taken && !one.second.seen; });
+  return due;
+}
+
+void UserFolder::take(const UserFile& file, LoadedFile loaded) {
+  auto& entry = entries_.at(file.user);
+  entry.taken = entry.seen;
+  if (loaded.secrets)
+    entry.secrets = std::move(*loaded.secrets);
+  else
+    loaded.findings.warnings = std::move(entry.findings.warnings);  // they are about the content that stays
+  entry.findings = std::move(loaded.findings);
+  has_changed_ = true;
+}
+
+void UserFolder::invalidate() {
+  for (auto& [user, entry] : entries_)
+    if (entry.taken) ++entry.taken->second;
+}
+
+std::map<std::string, const UserSecrets*> UserFolder::secrets() const {
+  std::map<std::string, const UserSecrets*> all;
+  for (const auto& [user, entry] : entries_)
+    if (entry.taken) all.emplace(user, &entry.secrets);
+  return all;
+}
+
+FileFindings UserFolder::findings() const {
+  FileFindings all{{problems_.begin(), problems_.end()}};
+  for (const auto& one : entries_) all.add(one.second.findings);
+  return all;
 }
 
 }  // namespace proxy

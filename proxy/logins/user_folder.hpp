@@ -1,6 +1,5 @@
 #pragma once
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +9,9 @@
 
 #include "config/client_file.hpp"
 #include "proxy/base/result.hpp"
+#include "proxy/identity/rules.hpp"
+#include "proxy/logins/broker_login.hpp"
+#include "proxy/logins/user_file.hpp"
 
 // A folder with one client file for each user: NAME.properties.
 namespace proxy {
@@ -17,7 +19,8 @@ namespace proxy {
 struct UserFile {
   std::string user, path;
   config::ClientFile content;
-  std::uint64_t fingerprint = 0;  // of the content, and of the size and modification time of each keystore it names
+  std::uint64_t fingerprint = 0;  // of the content
+  std::uint64_t stores = 0;       // of the size and modification time of each keystore that it names
 };
 
 struct FolderListing {
@@ -26,59 +29,54 @@ struct FolderListing {
 };
 Result<FolderListing> list_user_files(const std::string& folder);
 
-// What each user's file was last made into. A broken file or folder keeps that, and has a problem.
-template <typename T>
+// All that one file gives.
+struct UserSecrets {
+  std::map<std::string, std::shared_ptr<BrokerLogin>> logins = {};  // by cluster_key()
+  std::shared_ptr<const identity::Password> password = {};
+};
+struct LoadedFile {
+  std::optional<UserSecrets> secrets = {};  // nothing: the file is refused
+  FileFindings findings = {};
+};
+
+// What each user's file was last loaded as. A refused file or an unreadable folder keeps that, and has a problem.
 class UserFolder {
  public:
-  using Make = std::function<Result<std::shared_ptr<T>>(const UserFile&)>;
+  using Time = std::chrono::steady_clock::time_point;
   // A file that is being written or replaced may be empty or missing for a moment, and an empty one is valid.
-  enum class Patience { none, until_seen_twice };
+  static constexpr std::chrono::milliseconds settle_time{500};
 
-  struct Entry {
-    std::shared_ptr<T> value = {};  // null: the file has always been broken, or `Make` has no use for it
-    std::string problem = {};
-    std::optional<std::uint64_t> taken = {}, seen = {};  // fingerprints; none: there is no file
+  struct Due {
+    const UserFile* file;
+    std::pair<bool, Time> urgency;  // whether its own text has changed, and when
   };
 
-  // Returns whether anything has changed. Another `context` makes all files be made again.
-  bool take(const Result<FolderListing>& listing, std::uint64_t context, Patience patience, const Make& make) {
-    auto problems = listing ? listing->problems : std::vector{listing.error().reason};
-    bool has_changed = std::exchange(problems_, problems) != problems;
-    if (!listing) return has_changed;
-    for (const auto& entry : listing->files) entries_.try_emplace(entry.first);
-    for (auto& [user, entry] : entries_) {
-      const auto file = listing->files.find(user);
-      const auto now = file == listing->files.end() ? std::nullopt : std::optional(file->second.fingerprint + context);
-      const bool is_settled = std::exchange(entry.seen, now) == now || patience == Patience::none;
-      if (!is_settled || entry.taken == now) continue;
-      has_changed = true;
-      entry.taken = now;
-      if (!now) continue;
-      auto made = make(file->second);
-      entry.problem = made ? "" : made.error().reason;
-      if (made) entry.value = std::move(*made);
-    }
-    std::erase_if(entries_, [](const auto& one) { return !one.second.taken && !one.second.seen; });
-    return has_changed;
-  }
+  // Removes the users whose files are gone, and returns the files to load. Those of the first listing are due at once.
+  std::vector<Due> look(const Result<FolderListing>& listing, Time now);
+  void take(const UserFile& file, LoadedFile loaded);
+  // Makes all files due, as for other settings of their cluster.
+  void invalidate();
 
-  std::map<std::string, std::shared_ptr<T>> values() const {
-    std::map<std::string, std::shared_ptr<T>> all;
-    for (const auto& [user, entry] : entries_)
-      if (entry.taken) all.emplace(user, entry.value);
-    return all;
-  }
-
-  std::vector<std::string> problems() const {
-    auto all = problems_;
-    for (const auto& one : entries_)
-      if (!one.second.problem.empty()) all.push_back(one.second.problem);
-    return all;
-  }
+  bool is_settling(Time now) const { return now < changed_at_ + settle_time; }
+  // Whether secrets() or findings() have changed since the last call.
+  bool take_change() { return std::exchange(has_changed_, false); }
+  // By user. Empty secrets: the file has never been usable.
+  std::map<std::string, const UserSecrets*> secrets() const;
+  FileFindings findings() const;
 
  private:
+  using Version = std::optional<std::pair<std::uint64_t, std::uint64_t>>;  // a file's fingerprints; none: no file
+  struct Entry {
+    UserSecrets secrets = {};
+    FileFindings findings = {};
+    Version taken = {}, seen = {};
+    Time seen_since = {};
+  };
+
   std::map<std::string, Entry> entries_;  // by user
   std::vector<std::string> problems_;
+  Time changed_at_ = Time::min();
+  bool has_looked_ = false, has_changed_ = true;
 };
 
 }  // namespace proxy

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <random>
 #include <thread>
 #include <utility>
 
@@ -29,11 +30,31 @@ std::string name_for(const config::Config& config) {
   return fmt::format("@mirrorpid/{:016x}", std::hash<std::string>()(served));
 }
 
+// A joining process states its `identify` in the name of its own socket. Release 0.5 neither sends nor reads that name,
+// so it can still join and be joined.
+std::string identify_prefix(const config::Config& config) {
+  std::string all;
+  for (const auto& source : config.sources)
+    all += fmt::format(" {}", source.identify ? source.identify->fingerprint : 0);
+  return fmt::format("mirrorpid/joining/{:016x}/", std::hash<std::string>()(all));
+}
+
+bool has_same_identify(int peer, const config::Config& config) {
+  sockaddr_un address{};
+  socklen_t size = sizeof address - 1;
+  if (getpeername(peer, reinterpret_cast<sockaddr*>(&address), &size) != 0) return false;
+  const std::string_view name(&address.sun_path[1]);
+  return name.empty() || name.starts_with(identify_prefix(config));
+}
+
 // The connection to one who opens `name`, or -1.
-int enter(const std::string& name) {
+int enter(const std::string& name, const config::Config& config) {
   const int socket = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   const LocalAddress address(name);
-  if (socket >= 0 && connect(socket, address.data(), address.size) == 0 && is_same_user(socket)) return socket;
+  const LocalAddress own(fmt::format("@{}{}", identify_prefix(config), std::random_device()()));
+  if (socket >= 0 && bind(socket, own.data(), own.size) == 0 && connect(socket, address.data(), address.size) == 0 &&
+      is_same_user(socket))
+    return socket;
   ::close(socket);
   return -1;
 }
@@ -76,7 +97,7 @@ std::vector<int> Door::knock(const config::Config& config, const std::function<b
   const std::chrono::seconds patience{is_open() ? 0 : 5};
   const auto give_up = std::chrono::steady_clock::now() + patience;
   int socket = -1;
-  while ((socket = enter(name)) < 0) {
+  while ((socket = enter(name, config)) < 0) {
     if (is_cancelled() || (!has_company() && is_free(config.sources.front().listen))) return {};
     if (std::chrono::steady_clock::now() >= give_up) {
       if (!is_open())
@@ -94,6 +115,10 @@ std::vector<int> Door::knock(const config::Config& config, const std::function<b
   if (!all.empty()) {
     join(all.front());
     all.erase(all.begin());
+  } else if (config::identifies_clients(config) && !is_cancelled()) {
+    log::warn(
+        "nobody to join: the running mirrorpid shares its ports only with one that has the same `identify`. Change its "
+        "file first");
   }
   note_shared(all);
   ::close(socket);  // says that it has company now
@@ -116,7 +141,7 @@ void Door::answer(const config::Config& config, const std::vector<int>& sockets)
     if (bind(socket_, address.data(), address.size) != 0 || listen(socket_, 8) != 0) close_own();
   }
   for (int peer = 0; (peer = accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC)) >= 0; ::close(peer)) {
-    if (!is_same_user(peer)) continue;
+    if (!is_same_user(peer) || !has_same_identify(peer, config)) continue;
     constexpr std::chrono::seconds patience{1};
     limit_waiting(peer, SO_SNDTIMEO, patience);
     limit_waiting(peer, SO_RCVTIMEO, patience);

@@ -2,6 +2,7 @@
 
 #include "codec/messages.hpp"
 #include "proxy/clusters/wire/channel.hpp"
+#include "proxy/logins/user_reader.hpp"
 #include "proxy/net/tls.hpp"
 
 namespace proxy {

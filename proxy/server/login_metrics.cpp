@@ -25,7 +25,9 @@ void add_users(std::vector<prometheus::MetricFamily>& families, const Users& use
   add_gauge("mirrorpid_users", "Users with a file under `logins`.").emplace_back().gauge.value =
       static_cast<double>(users.names.size());
   add_gauge("mirrorpid_user_file_problems", "Faults of the users' files and folders.").emplace_back().gauge.value =
-      static_cast<double>(users.problems.size());
+      static_cast<double>(users.findings.problems.size());
+  add_gauge("mirrorpid_user_file_warnings", "Warnings about users' files that are in use.").emplace_back().gauge.value =
+      static_cast<double>(users.findings.warnings.size());
   auto& failing =
       add_gauge("mirrorpid_broker_login_failing", "1 while the proxy cannot log in for a user at a cluster.");
   for (const auto& [user, cluster] : failing_logins(users)) {
@@ -38,7 +40,10 @@ void add_users(std::vector<prometheus::MetricFamily>& families, const Users& use
 boost::json::object users_object(const Users& users) {
   boost::json::array failing;
   for (const auto& [user, cluster] : failing_logins(users)) failing.push_back({{"user", user}, {"cluster", cluster}});
-  return {{"count", users.names.size()}, {"problems", users.problems.size()}, {"failing", std::move(failing)}};
+  return {{"count", users.names.size()},
+          {"problems", users.findings.problems.size()},
+          {"warnings", users.findings.warnings.size()},
+          {"failing", std::move(failing)}};
 }
 
 }  // namespace proxy

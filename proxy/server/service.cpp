@@ -146,7 +146,6 @@ Result<> Service::prepare(OpenListeners open) {
   configure_log(config().log);
   MemoryBudget::shared().set_max(config().limits.memory_max);
   users_->configure(config());
-  log_users();
   return generations_.back().server.prepare(std::move(open));
 }
 
@@ -226,16 +225,12 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
 void Service::take_users(const config::Config& config) {
   users_->configure(config);
   const std::unique_lock lock(mutex_);
-  generations_.back().config.fingerprint = config.fingerprint;
+  auto& running = generations_.back().config;
+  running.fingerprint = config.fingerprint;
+  for (std::size_t index = 0; index < config.sources.size(); ++index)
+    if (auto& identify = running.sources.at(index).identify)
+      identify->fingerprint = config.sources[index].identify.value_or(*identify).fingerprint;
   log::milestone("configuration taken: only `identify` has changed");
-}
-
-void Service::log_users() {
-  const auto users = users_->current(), before = std::exchange(logged_users_, users);
-  for (const auto& problem : users->problems)
-    if (!before->problems.contains(problem)) log::error("the users' files have a fault", {{"reason", problem}});
-  if (users != before && !users->clusters.empty())
-    log::info("users read", {{"users", users->summary()}, {"problems", std::to_string(users->problems.size())}});
 }
 
 void Service::replace_copies(const std::set<std::string>& gone, Runners begun) {
@@ -302,8 +297,6 @@ void Service::follow_switch() {
 }
 
 void Service::look_after() {
-  users_->refresh();
-  log_users();
   follow_switch();
   std::erase_if(ending_,
                 [](const auto& end) { return end.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });

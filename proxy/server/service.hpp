@@ -91,14 +91,12 @@ class Service {
   void end(Generations::iterator generation);
   void follow_switch();
   void take_users(const config::Config& config);
-  void log_users();
   std::shared_ptr<SharedStore> store_for(const config::Config& config) const;
   static Runners runners_of(const Generation& generation, const std::set<std::string>& names);
   void replace_copies(const std::set<std::string>& gone, Runners begun);
 
   std::function<void()> on_failure_;
   const std::shared_ptr<UserDirectory> users_ = std::make_shared<UserDirectory>();
-  std::shared_ptr<const Users> logged_users_ = users_->current();
   mutable std::shared_mutex mutex_;        // of all below, which one thread changes
   Generations generations_;                // the latest last
   std::map<std::string, Counters> ended_;  // what servers that have ended had counted, by source

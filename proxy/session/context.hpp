@@ -25,7 +25,7 @@
 #include "proxy/filters/switch/client_view.hpp"
 #include "proxy/filters/switch/gate_rules.hpp"
 #include "proxy/logins/login_pace.hpp"
-#include "proxy/logins/users.hpp"
+#include "proxy/logins/user_directory.hpp"
 #include "proxy/net/tls.hpp"
 #include "proxy/net/uptime.hpp"
 #include "proxy/session/admission.hpp"

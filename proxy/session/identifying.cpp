@@ -19,10 +19,10 @@ asio::awaitable<bool> Session::identify_client() {
     const bool is_accepted = co_await greet(greeting);
     if (!is_accepted) co_return false;
   } else {
-    user_->subject = client_.peer_subject();
-    const auto name = known->rules.user_of(user_->subject);
+    user_->proof.subject = client_.peer_subject();
+    const auto name = known->rules.user_of(user_->proof.subject);
     if (name.empty()) {
-      log_refused_login("no user has its certificate's subject " + user_->subject);
+      log_refused_login("no user has its certificate's subject " + user_->proof.subject);
       co_await delay_refusal();
     }
     if (name.empty() || !admit_user(name)) co_return false;
@@ -61,6 +61,7 @@ asio::awaitable<bool> Session::greet(identity::Greeting& greeting) {
       to_client_.retry();
     }
     if (step.kind == Kind::refuse) break;
+    user_->proof.password = step.password;
     // A limit closes the connection only behind the response, or the client would take it for a wrong password.
     if (step.kind == Kind::accept) co_return !is_over() && admit_user(step.user);
   }
@@ -101,13 +102,17 @@ bool Session::admit_user(const std::string& name) {
 }
 
 bool Session::is_revoked() const {
-  return thread_.users->is_revoked(listener_.source.config, route_->upstream.config, user_->name, user_->subject);
+  return thread_.users->is_revoked(listener_.source.config, route_->upstream.config, user_->name, user_->proof);
 }
 
 void Session::follow_users() {
   if (!user_ || is_stranger() || is_over() || !is_revoked()) return;
   thread_.denials.write(log::Level::warn, "connection closed: its user is revoked, or has no file under `logins`",
-                        {{"source", source()}, {"peer", peer()}, {"user", user_->name}});
+                        {{"source", source()},
+                         {"peer", peer()},
+                         {"user", user_->name},
+                         {"identified_by", user_->proof.password ? "a password, which may have been changed"
+                                                                 : "`subjects` or `everyone`"}});
   close(Cause::revoked);
 }
 

@@ -4,14 +4,14 @@
 #include <string>
 
 #include "proxy/clusters/broker_connection.hpp"
-#include "proxy/logins/broker_login.hpp"
+#include "proxy/logins/users.hpp"
 
 namespace proxy {
 
 // What a session of a listener with `identify` knows of its client, and of its own login at the broker.
 struct SessionUser {
-  std::string name;     // empty: the client is a stranger still
-  std::string subject;  // of the certificate that has identified it
+  std::string name;  // empty: the client is a stranger still
+  ClientProof proof;
   // Until the login at the broker: the versions that the client was told. Afterwards: the broker's of SASL.
   BrokerConnection::Spoken versions;
   std::shared_ptr<BrokerLogin> login;  // the last that the broker accepted

@@ -22,7 +22,7 @@ struct Greeted {
 // As a session does it, with reads of `piece` bytes.
 Greeted greet_in_pieces(Input input, std::size_t piece) {
   static const auto accounts =
-      proxy::identity::sort_claims({{"billing", proxy::identity::Password::make("app", known_password)}}, {}).accounts;
+      proxy::identity::sort_claims({{"billing", proxy::identity::Password::make("app", known_password)}}).accounts;
   Greeting greeting(accounts, "nonce");
   Greeted greeted;
   for (Bytes window;;) {

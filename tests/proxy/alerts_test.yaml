@@ -235,9 +235,11 @@ tests:
       - {series: 'mirrorpid_broker_login_failing{instance="b", user="shop", cluster="b:9092"}', values: _x11 1 stale}
       - {series: 'mirrorpid_user_file_problems{instance="a"}', values: 1x20}
       - {series: 'mirrorpid_user_file_problems{instance="b"}', values: 0x10 1 1 0x8}
+      - {series: 'mirrorpid_user_file_warnings{instance="b"}', values: 1x20}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing", instance!=""})
         eval_time: 6m
         exp_samples:
+          - {labels: '{alertname="MirrorpidUserFileDoubtful", instance="b"}', value: 1}
           - {labels: '{alertname="MirrorpidBrokerLoginFailing", instance="a"}', value: 1}
           - {labels: '{alertname="MirrorpidUserFileBroken", instance="a"}', value: 1}

@@ -2,7 +2,6 @@
 #include "proxy/clusters/login.hpp"
 #include "proxy/identity/sasl_server.hpp"
 #include "proxy/logins/login_pace.hpp"
-#include "proxy/logins/user_folder.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy::identity_test {
@@ -14,19 +13,19 @@ using LoginVerdict = SaslServer::Reply::Verdict;
 identity::Accounts accounts_of(const std::string& name, std::initializer_list<const char*> passwords) {
   std::vector<identity::Claim> claims;
   for (const auto* password : passwords) claims.push_back({"billing", identity::Password::make(name, password)});
-  return identity::sort_claims(claims, {}).accounts;
+  return identity::sort_claims(claims).accounts;
 }
 
 // A final SCRAM message whose proof is right for whatever nonce it has.
-SaslServer::Reply log_in_with_nonce(const std::string& nonce) {
+SaslServer::Reply log_in_with_nonce(const std::string& nonce, const std::string& extensions = "") {
   constexpr auto hash = scram::Hash::sha256;
   const auto accounts = accounts_of("app", {"secret"});
   SaslServer server(accounts, "SCRAM-SHA-256", "server");
-  const auto challenge = server.take("n,,n=app,r=client").token;
+  const auto challenge = server.take("n,,n=app,r=client" + extensions).token;
   const auto keys = scram::derive_keys(hash, "secret", identity::Password::salt_of("app"), scram::iterations_min);
   const auto final = "c=biws,r=" + nonce;
-  const auto signature =
-      scram::hmac(hash, scram::digest(hash, keys.client), "n=app,r=client," + challenge + "," + final);
+  const auto signature = scram::hmac(hash, scram::digest(hash, keys.client),
+                                     "n=app,r=client" + extensions + "," + challenge + "," + final);
   return server.take(final + ",p=" + scram::to_base64(scram::exclusive_or(keys.client, signature)));
 }
 
@@ -56,25 +55,11 @@ TEST_CASE("SCRAM takes this connection's nonce, also as old librdkafka writes it
     CHECK(log_in_with_nonce(nonce).verdict == LoginVerdict::refused);
 }
 
-TEST_CASE("a user's file that is empty or missing for one look changes nothing") {
-  using Folder = UserFolder<std::uint64_t>;
-  Folder folder;
-  const auto look = [&](std::optional<std::uint64_t> fingerprint,
-                        Folder::Patience patience = Folder::Patience::until_seen_twice) {
-    FolderListing listing;
-    if (fingerprint) listing.files["app"].fingerprint = *fingerprint;
-    folder.take(listing, 0, patience,
-                [](const UserFile& file) { return std::make_shared<std::uint64_t>(file.fingerprint); });
-    const auto values = folder.values();
-    return values.empty() ? 0 : *values.at("app");
-  };
-  CHECK(look(1, Folder::Patience::none) == 1);
-  CHECK(look(2) == 1);
-  CHECK(look(std::nullopt) == 1);
-  CHECK(look(3) == 1);
-  CHECK(look(3) == 3);
-  CHECK(look(std::nullopt) == 3);
-  CHECK(look(std::nullopt) == 0);
+TEST_CASE("SCRAM ignores extensions, except that of delegation tokens") {
+  for (const auto* ignored : {",tokenauth=false", ",trace=7,other=x"})
+    CHECK(log_in_with_nonce("clientserver", ignored).user == "billing");
+  for (const auto* refused : {",tokenauth=true", ",a=b,tokenauth=TRUE", ",bare"})
+    CHECK(log_in_with_nonce("clientserver", refused).verdict == LoginVerdict::refused);
 }
 
 TEST_CASE("after a broker has limited the logins, fewer than 100 a second begin there, and any number elsewhere") {

@@ -118,10 +118,17 @@ class WrongPerson(IdentifyCase):
         self.add_user("search")
         put(self.passwords, "search", plain_login("billing", f"{MARK}-search"))
         self.start()
-        self.assertFalse(self.may_log_in("billing") or self.may_log_in("billing", f"{MARK}-search"))
+        self.assertFalse(self.may_log_in("billing", f"{MARK}-search"))
+        self.assertEqual(self.principal(self.log_in("billing")), "key-billing")
         self.change_users(lambda: put(self.passwords, "search", plain_login("shop", f"{MARK}-search")))
         self.assertFalse(self.may_log_in("shop", f"{MARK}-search"))
         self.assertEqual(self.principal(self.log_in("shop")), "key-shop")
+
+    def test_a_login_name_that_two_unrelated_users_claim_admits_neither(self):
+        for user in ("billing", "shop"):
+            put(self.passwords, user, plain_login("app", f"{MARK}-{user}"))
+        self.start()
+        self.assertFalse(self.may_log_in("app", f"{MARK}-billing") or self.may_log_in("app", f"{MARK}-shop"))
 
     def test_later_logins_and_delegation_tokens_are_not_forwarded(self):
         self.start()

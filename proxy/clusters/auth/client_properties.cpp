@@ -114,7 +114,7 @@ class Translation {
 
   ClientFileReport run() {
     for (const auto& problem : file_.problems) fail_if_relevant(problem);
-    for (const auto& warning : file_.warnings) report_.notes.push_back(log::printable(to_string(warning)));
+    for (const auto& warning : file_.warnings) doubt(log::printable(to_string(warning)));
     if (!report_.problems.empty()) return report_;
     for (const auto& property : file_.properties) translate(property);
     if (uses_msk_iam() && mechanism() != "AWS_MSK_IAM") override_mechanism("AWS_MSK_IAM");
@@ -143,6 +143,10 @@ class Translation {
 
   std::string at_line(int line, const std::string& message) const {
     return log::printable(to_string(config::Problem{{cluster_.client_file, line, 1}, message}));
+  }
+  void doubt(const std::string& note) {
+    report_.notes.push_back(note);
+    report_.doubts.push_back(note);
   }
   void fail(int line, const std::string& message) { report_.problems.push_back(at_line(line, message)); }
 
@@ -257,7 +261,7 @@ class Translation {
     const bool has_backslash = (username + password).find('\\') != npos;
     const bool is_verbatim = !is_valid || (has_backslash && !has_only_needed_escapes(jaas.written));
     if (has_backslash)
-      report_.notes.push_back(at_line(
+      doubt(at_line(
           jaas.line,
           fmt::format("backslashes in sasl.jaas.config are read {}; sasl.username and sasl.password need no escapes",
                       is_verbatim ? "literally, unlike in Java" : "as Java's escapes")));

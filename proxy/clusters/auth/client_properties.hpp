@@ -10,6 +10,7 @@ namespace proxy::auth {
 struct ClientFileReport {
   std::vector<std::string> problems;
   std::vector<std::string> notes;
+  std::vector<std::string> doubts;  // those notes that concern how a value was read
 };
 
 // Adds the relevant properties of `file`, which was read from `cluster.client_file`, to `cluster.client`. The

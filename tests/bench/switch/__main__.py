@@ -5,7 +5,7 @@ import contextlib
 import functools
 from collections.abc import Callable
 
-from tests.bench.switch import estate, logins, outages, pauses, throughput
+from tests.bench.switch import estate, logins, outages, pauses, revocation, throughput
 
 LOADS: dict[str, Callable[[contextlib.ExitStack], None]] = {
     "small": pauses.small,
@@ -15,6 +15,7 @@ LOADS: dict[str, Callable[[contextlib.ExitStack], None]] = {
     "throughput": throughput.compare,
     "identify": logins.throughput,
     "login-storm": logins.storm,
+    "revocation": revocation.measure,
 }
 
 

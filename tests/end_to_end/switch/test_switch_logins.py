@@ -193,7 +193,8 @@ class Logins(SwitchCase):
 
         def may_log_in(password):
             try:
-                return topics_of(log_in("billing", password)) == set()
+                with log_in("billing", password) as client:  # the next password would close it
+                    return topics_of(client) == set()
             except secured.RefusedLogin:
                 return False
 

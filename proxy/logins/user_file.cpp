@@ -1,0 +1,185 @@
+#include "proxy/logins/user_file.hpp"
+
+#include <boost/algorithm/string/predicate.hpp>
+
+#include "proxy/base/log.hpp"
+#include "proxy/clusters/auth/client_properties.hpp"
+#include "proxy/clusters/auth/settings.hpp"
+#include "proxy/logins/typos.hpp"
+
+namespace proxy {
+namespace {
+
+bool has_sasl(const auth::Settings& settings) {
+  return boost::istarts_with(settings.get("security.protocol"), "SASL");
+}
+
+std::string mechanism_of(const auth::Settings& settings) {
+  return settings.get("sasl.mechanism", settings.has("sasl.password") ? "PLAIN" : "GSSAPI");
+}
+
+bool takes_password(const std::string& mechanism) {
+  return mechanism == "PLAIN" || scram::hash_of(mechanism);
+}
+
+std::string aws_identity(const std::string& role, const std::string& key, const std::string& profile) {
+  constexpr std::size_t shown = 6;
+  if (!role.empty()) return "the AWS role " + role;
+  if (!key.empty()) return "the AWS key that ends in " + key.substr(key.size() - std::min(key.size(), shown));
+  return profile.empty() ? "" : "the AWS profile " + profile;
+}
+
+std::string cache_identity(const std::string& cache) {
+  return cache.empty() ? "" : "the owner of the Kerberos cache " + cache.substr(cache.starts_with("FILE:") ? 5 : 0);
+}
+
+std::string kerberos_identity(const auth::Settings& settings) {
+  const auto get = [&](const char* key) { return settings.get(std::string("sasl.kerberos.") + key); };
+  // As in librdkafka, 0 turns off the keytab.
+  if (get("keytab").empty() || get("min.time.before.relogin") == "0") return cache_identity(get("ticket.cache"));
+  return get("principal").empty() ? "" : "the Kerberos principal " + get("principal");
+}
+
+std::string oauth_identity(const auth::Settings& settings) {
+  const std::string prefix = "sasl.oauthbearer.", key = prefix + "token.endpoint.url";
+  if (is_token_file(key, settings.get(key))) return "the subject of the token in " + token_file_of(settings.get(key));
+  const auto client = settings.get(prefix + "client.credentials.client.id", settings.get(prefix + "client.id"));
+  return client.empty() ? "" : "the OAuth client " + client;
+}
+
+std::string nameless_reason(const std::string& mechanism) {
+  if (mechanism == "AWS_MSK_IAM")
+    return "the user would act with mirrorpid's own AWS identity: name its awsRoleArn, its awsProfileName, or its "
+           "awsRoleAccessKeyId and awsRoleSecretAccessKey in sasl.jaas.config";
+  if (mechanism == "GSSAPI")
+    return "the user would act with mirrorpid's own Kerberos identity: name its keyTab and principal, or its "
+           "ticketCache, in sasl.jaas.config, or set another sasl.mechanism";
+  if (mechanism == "OAUTHBEARER") return "OAUTHBEARER needs the user's clientId in sasl.jaas.config, or a token file";
+  return mechanism + " needs username and password in sasl.jaas.config, or sasl.username and sasl.password";
+}
+
+class FileJudge {
+ public:
+  FileJudge(const std::string& path, const config::ClientFile& file) : path_(path), file_(file) {}
+
+  JudgedFile run(const FileUse& use) {
+    JudgedFile::Content content;
+    for (const auto* cluster : use.clusters) content.logins.push_back(login_at(*cluster));
+    if (use.has_passwords) read_password(content, use);
+    if (!refusals_.empty()) return {.findings = {refusals_}};
+    if (const auto* jaas = file_.find("sasl.jaas.config");
+        jaas != nullptr && std::ranges::any_of(jaas->written, [](unsigned char byte) { return byte > '~'; }))
+      findings_.warnings.insert(at(
+          jaas->line,
+          R"(sasl.jaas.config has characters outside ASCII. Java reads a UTF-8 file as ISO 8859-1, and then sends other text than mirrorpid reads. Write what the client sends as escapes, such as \u00c3\u00a4 for an a with umlaut in such a file)"));
+    return {std::move(content), findings_};
+  }
+
+ private:
+  std::string at(int line, const std::string& message) const {
+    return log::printable(to_string(config::Problem{{path_, line, 1}, message}));
+  }
+
+  int line_of(std::initializer_list<const char*> keys) const {
+    for (const auto* key : keys)
+      if (const auto* property = file_.find(key)) return property->line;
+    return 0;
+  }
+
+  // Returns whether the settings can be judged further.
+  bool translate(config::Cluster& cluster) {
+    cluster.client_places.resize(cluster.client.size());
+    const auto report = auth::apply_client_file(file_, cluster);
+    refusals_.insert(report.problems.begin(), report.problems.end());
+    if (!refusals_.empty()) return false;
+    findings_.warnings.insert(report.doubts.begin(), report.doubts.end());
+    for (const auto& typo : find_typos(file_, cluster)) refusals_.insert(at(typo.line, typo.message));
+    return refusals_.empty();
+  }
+
+  config::Cluster login_at(const config::Cluster& cluster) {
+    config::Cluster login{
+        .client_key = path_, .bootstrap_servers = cluster.bootstrap_servers, .tls = cluster.tls, .client_file = path_};
+    if (login.tls) login.tls->certificate = {};
+    if (!translate(login)) return login;
+    const auth::Settings settings(login);
+    if (!has_sasl(settings))
+      note_unused_login(settings, login);
+    else if (sasl_identity(login).empty())
+      refusals_.insert(at(line_of({"sasl.jaas.config", "sasl.mechanism", "security.protocol"}),
+                          nameless_reason(mechanism_of(settings))));
+    return login;
+  }
+
+  void note_unused_login(const auth::Settings& settings, const config::Cluster& login) {
+    const bool has_tls = boost::iends_with(settings.get("security.protocol", login.tls ? "SSL" : ""), "SSL");
+    const auto unused = std::ranges::find_if(file_.properties, [&](const config::Property& property) {
+      return !property.value.empty() &&
+             (property.key.starts_with("sasl.") || (!has_tls && property.key.starts_with("ssl.key")));
+    });
+    if (unused == file_.properties.end()) return;
+    const bool is_chosen = settings.has("security.protocol");
+    (is_chosen ? findings_.warnings : findings_.problems)
+        .insert(at(
+            unused->line,
+            fmt::format(
+                "this login is not used {} security.protocol, so the user acts as ANONYMOUS{}. Set security.protocol "
+                "to {}. For a cluster without logins, leave the file empty, and keep passwords in another folder",
+                is_chosen ? "with the file's" : "without", has_tls ? ", or with its certificate" : "",
+                unused->key.starts_with("sasl.") ? "SASL_SSL or SASL_PLAINTEXT" : "SSL")));
+  }
+
+  // Only the name and the password count, so a file for a client's new password needs nothing else. A missing password
+  // is no reason to refuse the file, because the last one would keep working.
+  void read_password(JudgedFile::Content& content, const FileUse& use) {
+    config::Cluster cluster{.client_key = path_, .client_file = path_};
+    if (file_.find("security.protocol") == nullptr) cluster.client = {{"security.protocol", "SASL_PLAINTEXT"}};
+    if (!translate(cluster)) return;
+    const auth::Settings settings(cluster);
+    const bool is_for_password = has_sasl(settings) && takes_password(mechanism_of(settings));
+    if (is_for_password) {
+      content.name = settings.get("sasl.username");
+      content.password = settings.get("sasl.password");
+    }
+    if ((content.name.empty() || content.password.empty()) && (is_for_password || use.clusters.empty()))
+      findings_.problems.insert(at(0,
+                                   "has no name and password for PLAIN or SCRAM, so it admits nobody: write "
+                                   "sasl.username and sasl.password, or delete it"));
+  }
+
+  const std::string& path_;
+  const config::ClientFile& file_;
+  std::set<std::string> refusals_;
+  FileFindings findings_;
+};
+
+}  // namespace
+
+JudgedFile judge_user_file(const std::string& path, const config::ClientFile& file, const FileUse& use) {
+  return FileJudge(path, file).run(use);
+}
+
+std::string sasl_identity(const config::Cluster& settings) {
+  const auth::Settings all(settings);
+  if (!has_sasl(all)) return "";
+  const auto mechanism = mechanism_of(all);
+  if (mechanism == "AWS_MSK_IAM")
+    return aws_identity(all.get("sasl.aws.role.arn"), all.get("sasl.aws.access.key.id"), all.get("sasl.aws.profile"));
+  if (mechanism == "GSSAPI") return kerberos_identity(all);
+  if (mechanism == "OAUTHBEARER") return oauth_identity(all);
+  return all.get("sasl.username").empty() ? "" : "User:" + all.get("sasl.username");
+}
+
+std::set<std::string> ambient_identities(const config::Cluster& settings, const config::Environment& environment) {
+  if (!has_sasl(auth::Settings(settings)) || !sasl_identity(settings).empty()) return {};
+  const auto get = [&](const char* name, const std::string& fallback = "") {
+    return environment(name).value_or(fallback);
+  };
+  std::set identities{aws_identity(get("AWS_ROLE_ARN"), "", ""), aws_identity("", get("AWS_ACCESS_KEY_ID"), ""),
+                      aws_identity("", "", get("AWS_PROFILE", get("AWS_DEFAULT_PROFILE", "default"))),
+                      cache_identity(get("KRB5CCNAME"))};
+  identities.erase("");
+  return identities;
+}
+
+}  // namespace proxy
