@@ -185,7 +185,12 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   const auto contradicted = co_await add_stored(route, copies, facts);
   if (facts.own) facts.last_serial = std::max(facts.last_serial, Position{*facts.own}.serial());
   const auto is_from_cloned_disk = [&](const MergeCommit& commit) {
-    return contradicted && commit.details && is_from_other_brokers(commit.details->broker, clusters.source.metadata());
+    const auto stored = contradicted ? clusters.positions.find(route.key()) : std::nullopt;
+    if (!stored) return false;
+    // An operator's commit names no broker, and is cloned like any other.
+    const auto details =
+        commit.pair || facts.source_id == mapping::TopicId() ? commit.details : parse_commit(stored->commit).details;
+    return details && is_from_other_brokers(details->broker, clusters.source.metadata());
   };
   if (facts.own && is_from_cloned_disk(*facts.own)) facts.own.reset();
   std::erase_if(facts.former_groups, is_from_cloned_disk);
