@@ -136,6 +136,32 @@ TEST_CASE("a cloned disk stops and asks, and with an id of its own adds only its
   CHECK(pair.verifies());
 }
 
+TEST_CASE("a clone does not go on at an operator's commit that it has inherited") {
+  TwoSites pair;
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.commit(pair.group(), orders, 10);
+  pair.twin.copy_disks(pair.a);
+  pair.fill(pair.a, orders, 10);
+  pair.fill(pair.twin, orders, 20);
+  REQUIRE(pair.merge_once() == 0);
+  pair.aim(pair.twin);
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_each_once(20));
+}
+
+TEST_CASE("a source whose topics were all recreated since release 0.5 goes on after the printed reset") {
+  TwoSites pair;
+  REQUIRE(pair.merge_once() == 0);
+  pair.forget_claims();
+  pair.a.delete_topic("orders");
+  pair.create_orders();
+  REQUIRE(pair.merge_once() == 1);
+  CHECK(pair.has_logged("reset its offsets in the group " + pair.group()));
+  pair.a.commit(pair.group(), orders, 0);
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_each_once(20));
+}
+
 TEST_CASE("a clone with an id of its own does not take a position that nothing confirms") {
   TwoSites pair;
   pair.twin.copy_disks(pair.a);

@@ -58,7 +58,7 @@ Async<std::size_t> RunWriter::prepare(std::span<const Write> batches, kafka::Lea
   const bool maps_ids = route_.clusters.mapper != nullptr;
   // Without epochs nothing would confirm a run.
   if (leader.epoch < 0) batches = batches.first(1);
-  if (!maps_ids && batches.size() == 1) co_return 1;
+  if (!maps_ids && batches.size() == 1 && are_ids_named_) co_return 1;
   std::map<std::int64_t, Async<std::optional<std::int64_t>>> pending;
   for (const auto& write : batches)
     if (const auto id = producer_of(write); !pending.contains(id)) pending[id] = route_.stored_id(leader, id);
@@ -69,6 +69,7 @@ Async<std::size_t> RunWriter::prepare(std::span<const Write> batches, kafka::Lea
   }
   for (std::size_t index = 0; index < batches.size(); ++index) {
     const auto stored_id = stored_ids.at(producer_of(batches[index]));
+    are_ids_named_ = stored_id.has_value();
     if (!stored_id) co_return std::max<std::size_t>(index, 1);
     stored_ids_.push_back(*stored_id);
     if (!maps_ids) continue;
@@ -108,7 +109,9 @@ Async<RunWriter::Stored> RunWriter::write(std::span<const Write> run, LogView de
   const OffsetRange span{from, produced.base_offset + records_of(run.back())};
   Stored stored{1, {run.back().to, span.to, destination.leader.epoch}, span.to};
   was_throttled_ = produced.is_throttled;
-  if (run.size() == 1 && !route_.settings.is_readable) stored.is_epoch_known = co_await is_in_epoch(destination);
+  // A mark with a stale leader epoch looks truncated later, and only a search could show that it is not.
+  if (run.size() == 1 && (!route_.settings.is_readable || !are_ids_named_))
+    stored.is_epoch_known = co_await is_in_epoch(destination);
   if (run.size() > 1) stored = co_await check(run, destination, span);
   is_uncertain_ = false;
   written_at_ = scheduler_.now();

@@ -64,6 +64,7 @@ class RunWriter {
   bool is_in_flight_ = false;
   bool is_uncertain_ = false;
   std::vector<std::int64_t> stored_ids_;  // of the prepared batches
+  bool are_ids_named_ = false;            // when the listener was last asked
   std::string read_refusal_;
   Scheduler::Time next_read_at_ = Scheduler::Time::min();  // after that refusal
   Signal landed_;
