@@ -106,13 +106,16 @@ Parsed<JaasEntry> parse_jaas(std::string_view text) {
     return {{}, "must begin with a login module and a flag, as in `PlainLoginModule required`"};
   JaasEntry entry{*login_module, {}};
   for (int number = 1; !tokens.accept(';'); ++number) {
-    if (tokens.at_end()) return {{}, "must end with a semicolon; end a line with a backslash to continue it"};
+    if (tokens.at_end())
+      return {{}, "must end with a semicolon; end a line with a backslash to continue it, with no space behind that"};
     const auto name = tokens.word();
     const auto value = name && tokens.accept('=') ? tokens.word() : std::nullopt;
     if (!value) return {{}, "has a malformed option " + std::to_string(number) + ": write name=\"value\""};
     entry.options[*name] = *value;
   }
-  if (!tokens.at_end()) return {{}, "continues after its semicolon: a client has exactly one login module"};
+  if (!tokens.at_end())
+    return {{},
+            "continues after its semicolon: a client has exactly one login module, and a comment needs its own line"};
   return {std::move(entry), {}};
 }
 

@@ -29,14 +29,15 @@ std::size_t edit_distance(std::string_view from, std::string_view to) {
 
 }  // namespace
 
-std::optional<std::string_view> closest_spelling(std::string_view typed, std::span<const std::string_view> known) {
+std::optional<std::string_view> closest_spelling(std::string_view typed, std::span<const std::string_view> known,
+                                                 std::size_t edits_max) {
   constexpr std::size_t size_max = 64;
   if (known.empty() || typed.size() > size_max) return std::nullopt;
   const auto distance = [typed](std::string_view other) { return edit_distance(typed, other); };
   // Of equally near names the longer one keeps more of what was typed: `stats` is `status` rather than `state`.
   const auto rank = [&](std::string_view other) { return std::pair(distance(other), -std::ssize(other)); };
   const auto nearest = *std::ranges::min_element(known, {}, rank);
-  if (distance(nearest) > std::max<std::size_t>(1, nearest.size() / 3)) return std::nullopt;
+  if (distance(nearest) > std::clamp<std::size_t>(nearest.size() / 3, 1, edits_max)) return std::nullopt;
   return nearest;
 }
 

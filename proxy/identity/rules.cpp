@@ -14,7 +14,7 @@ std::string keyed_digest(std::string_view purpose, std::string_view text) {
 
 std::string owner_of(const std::string& name, const std::set<std::string>& users) {
   const auto& first = *users.begin();
-  const auto is_copy = [&](const std::string& user) { return user.starts_with(first + '.'); };
+  const auto is_copy = [&](const std::string& user) { return user.starts_with(first); };
   return std::all_of(std::next(users.begin()), users.end(), is_copy) ? first : name;
 }
 
@@ -58,12 +58,6 @@ Sorted sort_claims(const std::vector<Claim>& claims) {
       sorted.accounts.try_emplace(password->name(), Account{user}).first->second.passwords.push_back(password);
   std::erase_if(sorted.disputed, [](const auto& entry) { return entry.second.size() == 1; });
   return sorted;
-}
-
-std::string Rules::user_with(const Password& password) const {
-  const auto account = accounts.find(password.name());
-  const auto is_it = [&](const auto& one) { return *one == password; };
-  return account != accounts.end() && std::ranges::any_of(account->second.passwords, is_it) ? account->second.user : "";
 }
 
 std::string Rules::user_of(std::string_view subject) const {

@@ -66,8 +66,6 @@ struct Rules {
 
   // The user of a client that sends no login, or empty. `subject` is that of its verified certificate, or empty.
   std::string user_of(std::string_view subject) const;
-  // Empty: no file has this name and password any more.
-  std::string user_with(const Password& password) const;
   std::set<std::string> users() const;
 };
 

@@ -73,7 +73,8 @@ Reply SaslServer::take_first(std::string_view token) {
     return refuse(malformed);
   for (std::size_t index = 4; index < fields.size(); ++index) {
     if (fields[index].find('=') == std::string_view::npos) return refuse(malformed);
-    if (boost::iequals(fields[index], "tokenauth=true")) return refuse("it uses a delegation token");
+    if (fields[index].starts_with("tokenauth=") && boost::iends_with(fields[index], "=true"))
+      return refuse("it uses a delegation token");
   }
   const auto name = fields[2].substr(2);
   if (!fields[1].empty() && fields[1] != "a=" + std::string(name)) return refuse(impersonating);

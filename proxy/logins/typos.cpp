@@ -12,6 +12,7 @@
 namespace proxy {
 namespace {
 
+constexpr std::size_t typo_edits_max = 2;
 constexpr std::string_view identity_keys[] = {
     "security.protocol",     "sasl.mechanism",          "sasl.jaas.config",           "sasl.username",
     "sasl.password",         "sasl.aws.role.arn",       "sasl.aws.profile",           "sasl.aws.access.key.id",
@@ -22,26 +23,32 @@ constexpr std::string_view identity_options[] = {"username",           "password
                                                  "ticketCache",        "useTicketCache", "clientId",   "clientSecret"};
 
 // Empty if the text looks like a value. Each pattern is narrow enough that a random password practically never has it.
-std::string value_typo(const std::string& text, const config::ClientFile& file) {
-  static const std::pair<boost::regex, const char*> patterns[] = {
-      {boost::regex(R"(\$\{[\w.-]+:[\w.:/ -]*(\}|$))"),
-       "has a variable that is not replaced: close its brace, and declare its provider in config.providers"},
-      {boost::regex(R"(^[${(][\w.:/ ${(-]+[})]+$|^\$\{[\w.-]+$|^\$[A-Z]+_[A-Z0-9_]+$|^<[\w -]+>$|^%[A-Z_]+%$)"),
-       "is a placeholder: write the value, or ${PROVIDER:KEY} with config.providers"},
-      {boost::regex(R"(^".*"$|^'.*'$)"), "has quotes, which would be part of it: remove them"},
-      {boost::regex(R"(\s(#|//))"),
-       "is followed by a comment, which would be part of it: move that to a line of its own"},
-      {boost::regex(R"((sasl|ssl|security|config|bootstrap|client|group)\.[a-z.]+ ?=|\b(password|username)=)"),
+std::string value_typo(const std::string& text, const config::Property& line) {
+  struct Pattern {
+    boost::regex expression;
+    bool concerns_jaas;  // whose quotes show where a value ends
+    const char* message;
+  };
+  static const Pattern patterns[] = {
+      {boost::regex(R"(\$\{[\w.-]+:[^}]*\})"), true,
+       "has a variable that is not replaced: declare its provider in config.providers, and its class in "
+       "config.providers.NAME.class"},
+      {boost::regex(R"(^\$\{[\w.:/ -]+$)"), true, "has a variable without its closing brace"},
+      {boost::regex(
+           R"(^(\$|\{[$a-z]+:)[\w.:/ ${(-]+[})]+$|^\{\{.*\}\}$|^\$[A-Z_]{2,}$|^\$[A-Z]+_[A-Z0-9_]+$|^<[\w .:/#-]+>$|^%[A-Z_]+%$)"),
+       true, "is a placeholder: write the value, or ${PROVIDER:KEY} with config.providers"},
+      {boost::regex(R"(^".*"$|^'.*'$)"), false, "has quotes, which would be part of it: remove them"},
+      {boost::regex("^\xe2\x80[\x9c\x9d].*\xe2\x80\x9d$"), true, "has typographic quotes, which would be part of it"},
+      {boost::regex(R"(^#\s|\s(#|//|;))"), false,
+       "has a comment, which would be part of it: move that to a line of its own"},
+      {boost::regex(R"((sasl|ssl|security|config|bootstrap|client|group)\.[a-z.]+ ?=|\b(password|username)=)"), true,
        "runs into the next setting: check its line's end and its quotes"}};
   constexpr std::size_t size_max = 1024;  // certificates and tokens are longer
-  for (const auto& [pattern, message] : patterns) {
-    boost::smatch match;
+  for (const auto& [expression, concerns_jaas, message] : patterns) {
+    if (text.size() > size_max || (!concerns_jaas && line.key == "sasl.jaas.config")) continue;
     // A provider's value is never a typo, so any secret can be given in that way.
-    const auto is_typed = [&](const config::Property& one) {
-      return one.written.find(match.str()) != std::string::npos;
-    };
-    if (text.size() <= size_max && boost::regex_search(text, match, pattern) &&
-        std::ranges::any_of(file.properties, is_typed))
+    if (boost::smatch match;
+        boost::regex_search(text, match, expression) && line.written.find(match.str()) != std::string::npos)
       return message;
   }
   return "";
@@ -61,20 +68,22 @@ std::string choice_typo(const std::string& key, const std::string& value) {
   constexpr std::string_view mechanisms[] = {"PLAIN",       "SCRAM-SHA-256", "SCRAM-SHA-512",
                                              "OAUTHBEARER", "GSSAPI",        "AWS_MSK_IAM"};
   if (key == "security.protocol" && std::ranges::count(protocols, boost::to_upper_copy(value)) == 0)
-    return fmt::format("{} must be one of {}", key, fmt::join(protocols, ", "));
-  if (key.starts_with("sasl.mechanism") && std::ranges::count(mechanisms, value) == 0)
-    return fmt::format("{} must be one of {}", key, fmt::join(mechanisms, ", "));
+    return fmt::format("{} must be one of {}, in capitals and without quotes", key, fmt::join(protocols, ", "));
+  if (key.starts_with("sasl.mechanism") && !value.empty() && std::ranges::count(mechanisms, value) == 0)
+    return fmt::format("{} must be one of {}, in capitals and without quotes", key, fmt::join(mechanisms, ", "));
   return "";
 }
 
 std::string jaas_typo(const std::string& text) {
   auto entry = config::parse_jaas(text);
-  // Only a forgotten semicolon leaves no doubt about the values.
+  // A semicolon too few or too many, or a comment behind it, leaves no doubt about the values.
+  static const boost::regex ending(R"(";[; ]*(#[^"]*)?$)");
+  if (!entry.value) entry = config::parse_jaas(boost::regex_replace(text, ending, "\";"));
   if (!entry.value && text.find(';') == std::string::npos) entry = config::parse_jaas(text + ";");
   if (!entry.value) return "sasl.jaas.config " + entry.problem;
   for (const auto& option : entry.value->options) {
     const auto& name = option.first;
-    const auto meant = config::closest_spelling(name, identity_options);
+    const auto meant = config::closest_spelling(name, identity_options, typo_edits_max);
     if (meant && !name.starts_with('#') && !entry.value->options.contains(std::string(*meant)))
       return fmt::format("sasl.jaas.config has an unknown option: did you mean {}?", *meant);
   }
@@ -85,10 +94,11 @@ std::string jaas_typo(const std::string& text) {
 std::string key_typo(const config::Property& property, const config::ClientFile& file) {
   if (auth::is_supported_property(property.key) || property.key.starts_with("config.providers")) return "";
   const auto line = boost::to_lower_copy(property.key + (property.is_simple ? "=" : "") + property.written);
-  auto meant = config::closest_spelling(std::string_view(line).substr(0, line.find('=')), identity_keys);
+  auto meant =
+      config::closest_spelling(std::string_view(line).substr(0, line.find('=')), identity_keys, typo_edits_max);
   for (const auto key : identity_keys)
     if (!meant && property.written.find(std::string(key) + "=") != std::string::npos) meant = key;
-  if (!meant || file.find(*meant) != nullptr || property.key == "group.protocol") return "";
+  if (!meant || file.find(*meant) != nullptr) return "";
   return fmt::format("this line would be ignored: did you mean {}?", *meant);
 }
 
@@ -106,13 +116,23 @@ std::vector<Typo> find_typos(const config::ClientFile& file, const config::Clust
   for (std::size_t index = 0; index < settings.client.size(); ++index) {
     const auto& [key, value] = settings.client[index];
     auto message = choice_typo(key, value);
-    if (const auto typo = key.starts_with("sasl.") ? value_typo(value, file) : ""; !typo.empty())
+    const auto line = std::ranges::find(file.properties, settings.client_places[index].line, &config::Property::line);
+    if (line == file.properties.end()) continue;
+    if (const auto typo = key.starts_with("sasl.") ? value_typo(value, *line) : ""; !typo.empty())
       message =
           fmt::format("the value for {} {}. If that is the real value, read it through a config provider", key, typo);
-    typos.push_back({settings.client_places[index].line, message});
+    typos.push_back({line->line, message});
   }
   std::erase_if(typos, [](const Typo& typo) { return typo.message.empty(); });
   return typos;
+}
+
+bool is_password_withdrawn(const config::ClientFile& file) {
+  static const boost::regex pattern(
+      R"((^|\s)(#|//|;)[ =]*(sasl\.)?password ?=|(^sasl\.|\s)password=(""|'')? *(;? *$|#\s))");
+  return std::ranges::any_of(file.properties, [](const config::Property& one) {
+    return boost::regex_search(one.key + "=" + one.written, pattern);
+  });
 }
 
 }  // namespace proxy

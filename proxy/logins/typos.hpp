@@ -13,4 +13,7 @@ struct Typo {
 // user's file they would define a password or choose a principal. `settings` are translated from `file`.
 std::vector<Typo> find_typos(const config::ClientFile& file, const config::Cluster& settings);
 
+// Whether somebody has blanked the password or commented it out, in a way that the syntax does not have.
+bool is_password_withdrawn(const config::ClientFile& file);
+
 }  // namespace proxy

@@ -15,7 +15,7 @@ bool has_sasl(const auth::Settings& settings) {
 }
 
 std::string mechanism_of(const auth::Settings& settings) {
-  return settings.get("sasl.mechanism", settings.has("sasl.password") ? "PLAIN" : "GSSAPI");
+  return settings.mechanism().empty() ? "PLAIN" : settings.mechanism();
 }
 
 bool takes_password(const std::string& mechanism) {
@@ -66,6 +66,8 @@ class FileJudge {
     JudgedFile::Content content;
     for (const auto* cluster : use.clusters) content.logins.push_back(login_at(*cluster));
     if (use.has_passwords) read_password(content, use);
+    if (!refusals_.empty() && use.clusters.empty() && is_password_withdrawn(file_))
+      return {JudgedFile::Content(), {refusals_}};
     if (!refusals_.empty()) return {.findings = {refusals_}};
     if (const auto* jaas = file_.find("sasl.jaas.config");
         jaas != nullptr && std::ranges::any_of(jaas->written, [](unsigned char byte) { return byte > '~'; }))
@@ -94,6 +96,11 @@ class FileJudge {
     if (!refusals_.empty()) return false;
     findings_.warnings.insert(report.doubts.begin(), report.doubts.end());
     for (const auto& typo : find_typos(file_, cluster)) refusals_.insert(at(typo.line, typo.message));
+    const auth::Settings settings(cluster);
+    for (const auto& [key, value] : cluster.client)
+      if ((key == "sasl.username" || key == "sasl.password") && value != settings.get(key))
+        findings_.warnings.insert(
+            at(line_of({key.c_str()}), key + " differs from sasl.jaas.config, and the later line counts: remove one"));
     return refusals_.empty();
   }
 
@@ -142,9 +149,10 @@ class FileJudge {
       content.password = settings.get("sasl.password");
     }
     if ((content.name.empty() || content.password.empty()) && (is_for_password || use.clusters.empty()))
-      findings_.problems.insert(at(0,
-                                   "has no name and password for PLAIN or SCRAM, so it admits nobody: write "
-                                   "sasl.username and sasl.password, or delete it"));
+      findings_.problems.insert(at(
+          0,
+          "has no name and password for PLAIN or SCRAM, so it admits nobody: it needs sasl.username and sasl.password, "
+          "and no other mechanism or security.protocol without SASL. To revoke the user, delete all its files"));
   }
 
   const std::string& path_;
@@ -167,19 +175,30 @@ std::string sasl_identity(const config::Cluster& settings) {
     return aws_identity(all.get("sasl.aws.role.arn"), all.get("sasl.aws.access.key.id"), all.get("sasl.aws.profile"));
   if (mechanism == "GSSAPI") return kerberos_identity(all);
   if (mechanism == "OAUTHBEARER") return oauth_identity(all);
-  return all.get("sasl.username").empty() ? "" : "User:" + all.get("sasl.username");
+  // A lost line break can have appended a secret to the name.
+  const auto name = all.get("sasl.username");
+  const auto end = name.find_first_of("=: \t");
+  return name.empty() ? ""
+                      : "User:" + name.substr(0, end) +
+                            (end == std::string::npos
+                                 ? ""
+                                 : fmt::format("... ({:04x})", std::hash<std::string>()(name) & UINT16_MAX));
 }
 
-std::set<std::string> ambient_identities(const config::Cluster& settings, const config::Environment& environment) {
-  if (!has_sasl(auth::Settings(settings)) || !sasl_identity(settings).empty()) return {};
+std::set<std::string> ambient_identities(const config::Environment& environment, const std::string& default_cache) {
   const auto get = [&](const char* name, const std::string& fallback = "") {
     return environment(name).value_or(fallback);
   };
   std::set identities{aws_identity(get("AWS_ROLE_ARN"), "", ""), aws_identity("", get("AWS_ACCESS_KEY_ID"), ""),
                       aws_identity("", "", get("AWS_PROFILE", get("AWS_DEFAULT_PROFILE", "default"))),
-                      cache_identity(get("KRB5CCNAME"))};
+                      cache_identity(get("KRB5CCNAME", default_cache))};
   identities.erase("");
   return identities;
+}
+
+bool is_same_identity(const std::string& one, const std::string& other) {
+  return one == other ||
+         (one.starts_with("the Kerberos principal ") && (one.starts_with(other + '@') || other.starts_with(one + '@')));
 }
 
 }  // namespace proxy

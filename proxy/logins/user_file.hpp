@@ -41,7 +41,9 @@ JudgedFile judge_user_file(const std::string& path, const config::ClientFile& fi
 
 // Whom the SASL settings name, such as "User:shop" or "the AWS profile shop". Empty: they name nobody, or are not used.
 std::string sasl_identity(const config::Cluster& settings);
-// The identities that settings which name nobody can get from the process's environment.
-std::set<std::string> ambient_identities(const config::Cluster& settings, const config::Environment& environment);
+// The identities that the process has without any setting. `default_cache` is that of Kerberos.
+std::set<std::string> ambient_identities(const config::Environment& environment, const std::string& default_cache);
+// A Kerberos principal may be written without its realm.
+bool is_same_identity(const std::string& one, const std::string& other);
 
 }  // namespace proxy

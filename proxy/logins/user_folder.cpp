@@ -1,10 +1,12 @@
 #include "proxy/logins/user_folder.hpp"
 
 #include <algorithm>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/container_hash/hash.hpp>
 #include <filesystem>
 
 #include "config/identify.hpp"
+#include "config/spelling.hpp"
 #include "proxy/base/log.hpp"
 
 namespace proxy {
@@ -35,11 +37,31 @@ std::uint64_t stores_of(const config::ClientFile& file) {
   return all;
 }
 
-// Reading a pipe would wait for ever.
-config::ClientFile read_user_file(const std::string& path) {
+// Reading a pipe would wait for ever, and so would all revocations.
+constexpr const char* irregular_file = "is not a regular file, or a link to one";
+
+config::Parsed<std::string> read_regular_file(const std::string& path) {
   std::error_code ignored;
-  if (fs::is_regular_file(path, ignored)) return config::read_client_file(path, config::process_environment);
-  return {{}, {config::Problem{{path, 0, 0}, "is not a regular file, or a link to one"}}, {}};
+  return fs::is_other(path, ignored) ? config::Parsed<std::string>{{}, irregular_file} : config::read_small_file(path);
+}
+
+config::ClientFile read_user_file(const std::string& path) {
+  const auto text = read_regular_file(path);
+  if (!text.value) return {{}, {config::Problem{{path, 0, 0}, text.problem}}, {}};
+  auto file = config::parse_client_file(*text.value, path, config::process_environment, read_regular_file);
+  std::error_code ignored;
+  for (const auto& property : file.properties)
+    if (property.key.ends_with(".location") && fs::is_other(property.value, ignored))
+      file.problems.push_back({{path, property.line, 1}, fmt::format("its file {}", irregular_file)});
+  return file;
+}
+
+// Editors' backups end in .properties and something else, and are left alone.
+bool is_misnamed(const fs::path& path) {
+  constexpr std::string_view right[] = {".properties"};
+  const auto extension = path.extension().string();
+  return path.string().ends_with(".properties.txt") ||
+         (!extension.starts_with(right[0]) && config::closest_spelling(boost::to_lower_copy(extension), right));
 }
 
 }  // namespace
@@ -51,6 +73,8 @@ Result<FolderListing> list_user_files(const std::string& folder) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     const auto path = at->path().string(), user = at->path().stem().string();
+    if (!user.starts_with('.') && is_misnamed(at->path()))
+      listing.problems.push_back(log::printable(path + ": is ignored, because its name does not end in .properties"));
     if (user.starts_with('.') || at->path().extension() != ".properties") continue;
     if (const auto name = config::parse_user_name(user); !name.value) {
       listing.problems.push_back(log::printable(fmt::format("{}: the name of its user {}", path, name.problem)));
@@ -66,7 +90,8 @@ Result<FolderListing> list_user_files(const std::string& folder) {
   return listing;
 }
 
-std::vector<UserFolder::Due> UserFolder::look(const Result<FolderListing>& listing, Time now) {
+std::vector<UserFolder::Due> UserFolder::look(const Result<FolderListing>& listing, Time now,
+                                              const std::function<bool(const std::string& user)>& may_have_moved) {
   const auto problems = listing ? listing->problems : std::vector{listing.error().reason};
   if (std::exchange(problems_, problems) != problems) has_changed_ = true;
   if (!listing) return {};
@@ -81,7 +106,7 @@ std::vector<UserFolder::Due> UserFolder::look(const Result<FolderListing>& listi
     if (entry.taken == version || now < entry.seen_since + settle_time) continue;
     if (file != nullptr) {
       due.push_back({file, {entry.taken && entry.taken->first != file->fingerprint, entry.seen_since}});
-    } else {
+    } else if (now >= entry.seen_since + 2 * settle_time || !may_have_moved(user)) {
       entry.taken.reset();
       has_changed_ = true;
     }
@@ -90,13 +115,19 @@ std::vector<UserFolder::Due> UserFolder::look(const Result<FolderListing>& listi
   return due;
 }
 
-void UserFolder::take(const UserFile& file, LoadedFile loaded) {
+void UserFolder::take(const UserFile& file, const std::function<LoadedFile(const UserFile&)>& load) {
   auto& entry = entries_.at(file.user);
   entry.taken = entry.seen;
-  if (loaded.secrets)
-    entry.secrets = std::move(*loaded.secrets);
-  else
-    loaded.findings.warnings = std::move(entry.findings.warnings);  // they are about the content that stays
+  auto loaded = load(file);
+  if (loaded.secrets) {
+    entry.usable = file;
+  } else if (entry.usable) {  // its cluster's settings may have changed
+    const auto refusals = std::exchange(loaded, load(*entry.usable)).findings.problems;
+    loaded.findings.problems.clear();
+    for (const auto& refusal : refusals)
+      loaded.findings.problems.insert(refusal + ". The file's last content, with its password, stays in use");
+  }
+  if (loaded.secrets) entry.secrets = std::move(*loaded.secrets);
   entry.findings = std::move(loaded.findings);
   has_changed_ = true;
 }

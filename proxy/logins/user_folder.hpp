@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -52,12 +53,14 @@ class UserFolder {
   };
 
   // Removes the users whose files are gone, and returns the files to load. Those of the first listing are due at once.
-  std::vector<Due> look(const Result<FolderListing>& listing, Time now);
-  void take(const UserFile& file, LoadedFile loaded);
+  // A file that `may_have_moved` to another folder counts a little longer, because that may have been listed too early.
+  std::vector<Due> look(const Result<FolderListing>& listing, Time now,
+                        const std::function<bool(const std::string& user)>& may_have_moved);
+  void take(const UserFile& file, const std::function<LoadedFile(const UserFile&)>& load);
   // Makes all files due, as for other settings of their cluster.
   void invalidate();
 
-  bool is_settling(Time now) const { return now < changed_at_ + settle_time; }
+  bool is_settling(Time now) const { return now < changed_at_ + 2 * settle_time; }
   // Whether secrets() or findings() have changed since the last call.
   bool take_change() { return std::exchange(has_changed_, false); }
   // By user. Empty secrets: the file has never been usable.
@@ -71,6 +74,7 @@ class UserFolder {
     FileFindings findings = {};
     Version taken = {}, seen = {};
     Time seen_since = {};
+    std::optional<UserFile> usable = {};  // that has given `secrets`
   };
 
   std::map<std::string, Entry> entries_;  // by user

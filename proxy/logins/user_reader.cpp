@@ -1,5 +1,6 @@
 #include "proxy/logins/user_reader.hpp"
 
+#include <unistd.h>
 #include <boost/container_hash/hash.hpp>
 #include <filesystem>
 
@@ -62,14 +63,21 @@ UserReader::Progress UserReader::read(const Configs& configs) {
   const auto now = Clock::now();
   std::map<std::string, Result<FolderListing>> listings;
   std::vector<Job> jobs;
-  for (auto& [key, folder] : folders_) {
-    if (!listings.contains(key.first)) listings.emplace(key.first, list_user_files(key.first));
-    for (const auto& due : folder.look(listings.at(key.first), now)) jobs.push_back({due, &folder, &uses.at(key)});
-  }
+  for (const auto& entry : uses)
+    if (const auto& path = entry.first.first; !listings.contains(path)) listings.emplace(path, list_user_files(path));
+  const auto has_password_file = [&](const std::string& user) {
+    return std::ranges::any_of(uses, [&](const auto& entry) {
+      const auto& listing = listings.at(entry.first.first);
+      return entry.second.has_passwords && listing && listing->files.contains(user);
+    });
+  };
+  for (auto& [key, folder] : folders_)
+    for (const auto& due : folder.look(listings.at(key.first), now, has_password_file))
+      jobs.push_back({due, &folder, &uses.at(key)});
   std::ranges::sort(jobs, {}, [](const Job& job) { return job.due.urgency; });
   for (const auto deadline = Clock::now() + loading_time; !jobs.empty() && Clock::now() < deadline; jobs.pop_back()) {
     const auto& job = jobs.back();
-    job.folder->take(*job.due.file, load(*job.due.file, *job.use));
+    job.folder->take(*job.due.file, [&](const UserFile& file) { return load(file, *job.use); });
   }
   std::erase_if(passwords_, [](const auto& entry) { return entry.second.expired(); });
 
@@ -98,7 +106,7 @@ LoadedFile UserReader::load(const UserFile& file, const FileUse& use) {
     const auto& cluster = *use.clusters[index];
     const auto login = BrokerLogin::make(std::move(content->logins[index]), file.user);
     if (!login) return {.findings = {{log::printable(login.error().reason)}}};
-    if (own_identities(cluster).contains((*login)->identity()))
+    if (std::ranges::any_of(own_identities(cluster), std::bind_front(is_same_identity, (*login)->identity())))
       findings.warnings.insert(
           log::printable(fmt::format("{}: user {} logs in at {} as {}, which is mirrorpid's own login, and has all its "
                                      "permissions: give the user a login of its own",
@@ -113,7 +121,7 @@ const std::set<std::string>& UserReader::own_identities(const config::Destinatio
   const auto [entry, is_new] = own_identities_.try_emplace(&cluster);
   auto& identities = entry->second;
   if (!is_new) return identities;
-  identities = ambient_identities(cluster, config::process_environment);
+  identities = ambient_identities(config::process_environment, fmt::format("/tmp/krb5cc_{}", getuid()));
   if (const auto own = BrokerLogin::make(static_cast<const config::Cluster&>(cluster), ""))
     identities.insert((*own)->identity());
   identities.erase("User:ANONYMOUS");

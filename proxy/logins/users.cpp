@@ -46,7 +46,7 @@ Users::Listener listener_of(const config::Identify& identify, const std::map<std
   for (const auto& [name, users] : sorted.disputed)
     findings.problems.insert(
         fmt::format("{}: the files of users {} have the same login name, which admits {}: give each its own, or move "
-                    "the copy out of the folder",
+                    "the copy out of the folder. One user's files have the same name in all folders",
                     to_string(identify.place), fmt::join(users, " and "),
                     sorted.accounts.contains(name) ? "only " + sorted.accounts.at(name).user : "none of them"));
   if (claims.empty() && !identify.passwords.empty())
@@ -56,7 +56,9 @@ Users::Listener listener_of(const config::Identify& identify, const std::map<std
   identity::Rules rules{
       std::move(sorted.accounts), {identify.subjects.begin(), identify.subjects.end()}, identify.everyone};
   auto identified = rules.users();
-  return {std::move(rules), std::move(identified)};
+  Users::Listener listener{std::move(rules), std::move(identified)};
+  for (const auto& claim : claims) listener.passwords.emplace(claim.user, claim.password);
+  return listener;
 }
 
 }  // namespace
@@ -87,8 +89,12 @@ bool Users::is_revoked(const config::Source& source, const config::Cluster& clus
                        const ClientProof& proof) const {
   if (const auto* found = find(cluster); found != nullptr && !found->logins.contains(user)) return true;
   const auto* listener = find(source);
+  for (const auto& entry : listeners)  // a reload has changed the source
+    if (listener == nullptr && entry.second.name == source.name) listener = &entry.second;
   if (listener == nullptr) return false;
-  return user != (proof.password ? listener->rules.user_with(*proof.password) : listener->rules.user_of(proof.subject));
+  if (!proof.password) return user != listener->rules.user_of(proof.subject);
+  const auto [first, last] = listener->passwords.equal_range(user);
+  return std::none_of(first, last, [&](const auto& one) { return *one.second == *proof.password; });
 }
 
 std::string Users::summary() const {
@@ -108,12 +114,22 @@ void Users::add(const config::Config& config, const std::map<std::string, const 
       names.insert(user);
     }
   }
-  auto named = names;
+  auto named = names, locked_out = names;
   for (const auto& source : config.sources) {
     if (!source.identify) continue;
     if (find(source) == nullptr) listeners[source.fingerprint] = listener_of(*source.identify, folders, findings);
-    named.insert(find(source)->users.begin(), find(source)->users.end());
+    auto& listener = listeners.at(source.fingerprint);
+    listener.name = source.name;
+    named.insert(listener.users.begin(), listener.users.end());
+    for (const auto& entry : listener.passwords) locked_out.erase(entry.first);
+    if (source.identify->passwords.empty()) locked_out.clear();  // the configuration chooses among the users
   }
+  for (const auto& user : locked_out)
+    if (const auto login = login_of(config.destination, user))
+      findings.warnings.insert(
+          fmt::format("{}: user {} cannot log in, because no folder under `passwords` has a password in its file. To "
+                      "revoke it, delete all its files",
+                      login->settings().client_file, user));
   for (const auto& user : named) check_files_of(user, config, *this);
 }
 

@@ -25,6 +25,8 @@ struct Users {
   struct Listener {
     identity::Rules rules;
     std::set<std::string> users;  // whom the rules can identify
+    std::multimap<std::string, std::shared_ptr<const identity::Password>> passwords = {};  // by user, also the disputed
+    std::string name = {};                                                                 // of the source
   };
   struct Cluster {
     std::string label;

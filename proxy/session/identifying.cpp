@@ -107,12 +107,10 @@ bool Session::is_revoked() const {
 
 void Session::follow_users() {
   if (!user_ || is_stranger() || is_over() || !is_revoked()) return;
-  thread_.denials.write(log::Level::warn, "connection closed: its user is revoked, or has no file under `logins`",
-                        {{"source", source()},
-                         {"peer", peer()},
-                         {"user", user_->name},
-                         {"identified_by", user_->proof.password ? "a password, which may have been changed"
-                                                                 : "`subjects` or `everyone`"}});
+  thread_.denials.write(
+      log::Level::warn,
+      "connection closed: its user is revoked, has no file under `logins`, or has another password now",
+      {{"source", source()}, {"peer", peer()}, {"user", user_->name}});
   close(Cause::revoked);
 }
 

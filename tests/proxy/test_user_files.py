@@ -1,6 +1,7 @@
 """A user is what its file says, in a running proxy. user_file_test.cpp has the rules for one file."""
 
 import json
+import os
 import shutil
 import socket
 import unittest
@@ -94,6 +95,24 @@ class Edits(IdentifyCase):
             self.assertEqual(self.principal(self.log_in("key-shop")), "key-shop")
             self.proxy.stop()
             self.proxy.start()
+
+    def test_a_template_for_a_new_user_closes_no_session(self):
+        self.start_with_one_folder()
+        client = self.log_in("key-shop")
+        shutil.copy(self.logins / "shop.properties", self.logins / "audit.properties")
+        wait_until(lambda: not self.may_log_in("key-shop"), TIMEOUT, "the name to be disputed")
+        self.assertEqual(self.principal(client), "key-shop")
+
+    def test_a_pipe_in_one_file_delays_no_revocation(self):
+        self.start()
+        client = self.log_in("shop")
+        os.mkfifo(self.logins / "pipe")
+        provider = "config.providers=file\nconfig.providers.file.class=a.FileConfigProvider\n"
+        put(self.logins, "billing", provider + plain_login("key-billing", f"${{file:{self.logins}/pipe:key}}"))
+        wait_for_log(self.proxy, "not a regular file", "stays in use")
+        (self.passwords / "shop.properties").unlink()
+        self.assert_closed(client)
+        wait_for_log(self.proxy, "user shop cannot log in")
 
     def test_a_renamed_file_and_another_identity_are_logged(self):
         self.start_with_one_folder()

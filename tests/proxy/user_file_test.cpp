@@ -88,6 +88,7 @@ TEST_CASE("a user's file that would fall back on the process's identity is refus
            {with("GSSAPI",
                  "sasl.kerberos.keytab=/k\nsasl.kerberos.principal=p\nsasl.kerberos.min.time.before.relogin=0"),
             "keyTab"},
+           {"security.protocol=SASL_SSL\nsasl.username=shop\nsasl.password=", "Kerberos"},
            {"security.protocol=SASL_SSL", "sasl.mechanism"}}) {
     CAPTURE(text);
     CHECK(!judged(text).content);
@@ -96,16 +97,27 @@ TEST_CASE("a user's file that would fall back on the process's identity is refus
 }
 
 TEST_CASE("a user's file can spell out what the process gets from its environment") {
-  config::Cluster own{.client = {{"security.protocol", "SASL_SSL"}, {"sasl.mechanism", "AWS_MSK_IAM"}}};
-  const auto ambient = ambient_identities(own, [](std::string_view name) {
-    return name == "AWS_ROLE_ARN" ? std::optional<std::string>("pod") : std::nullopt;
-  });
-  CHECK(ambient == std::set<std::string>{"the AWS profile default", "the AWS role pod"});
+  const auto ambient = ambient_identities(
+      [](std::string_view name) { return name == "AWS_ROLE_ARN" ? std::optional<std::string>("pod") : std::nullopt; },
+      "FILE:/c");
+  CHECK(ambient ==
+        std::set<std::string>{"the AWS profile default", "the AWS role pod", "the owner of the Kerberos cache /c"});
+  CHECK(is_same_identity("the Kerberos principal m", "the Kerberos principal m@X"));
+}
+
+TEST_CASE("a password that is blanked or commented out in any way is none") {
+  for (const auto& text : std::vector<std::string>{"sasl.password=\"\"", "//sasl.password=x", ";sasl.password=x",
+                                                   "sasl.password= # revoked", jaas("# password=\"x\""),
+                                                   jaas("// password=\"x\""), jaas("password=")}) {
+    CAPTURE(text);
+    const auto result = judged("sasl.username=shop\n" + text, {{}, true});
+    CHECK((result.content && result.content->password.empty() && !result.findings.problems.empty()));
+  }
 }
 
 TEST_CASE("a placeholder is no password, unless a provider gives it") {
-  for (const std::string text :
-       {"${env:SHOP_PASSWORD}", "${vault:a/b:c}", "${SHOP}", "$SHOP_PASSWORD", "{{ .Values.shop }}", "<password>"})
+  for (const std::string text : {"${env:SHOP_PASSWORD}", "${vault:a/b#c}", "$PW", "${SHOP}", "$SHOP_PASSWORD",
+                                 "{{ .Values.shop }}", "<password>"})
     for (const auto& login :
          {"sasl.password=" + text + "\nsasl.username=shop", jaas("username=shop password=\"" + text + "\"")}) {
       CAPTURE(login);
@@ -117,9 +129,10 @@ TEST_CASE("a placeholder is no password, unless a provider gives it") {
 }
 
 TEST_CASE("an application's whole file is taken without a finding, and text that Java reads otherwise gets a warning") {
-  const auto whole = judged(with(
-      "PLAIN", "group.protocol=consumer\nssl.protocol=TLSv1.3\nacks=all\nkey.serializer=a.B\nschema.registry.url=u\n" +
-                   jaas(R"(username="$ConnectionString" password="Endpoint=sb://a/;Key=#${/+=")")));
+  const auto whole = judged(
+      with("PLAIN",
+           "group.protocol=consumer\nssl.protocol=TLSv1.3\ndb.password=x\nkey.serializer=a.B\nschema.registry.url=u\n" +
+               jaas(R"(username="$ConnectionString" password="Endpoint=sb://a/;Key= #${/+=")")));
   CHECK((whole.findings.problems.empty() && whole.findings.warnings.empty()));
   CHECK(says(judged(with("PLAIN", jaas("username=shop password=\"k\xc3\xa4se\""))).findings.warnings, "ISO 8859-1"));
   const auto escaped = judged(with("PLAIN", jaas(R"(username=shop password="\u00c3\u00a4")")));
@@ -165,9 +178,11 @@ TEST_CASE("a user's file that is empty or missing for a moment changes nothing")
   const auto look = [&](std::optional<std::uint64_t> fingerprint) {
     Result<FolderListing> listing = FolderListing();
     if (fingerprint) listing->files["app"] = {"app", "", {}, *fingerprint};
-    for (const auto& due : folder.look(listing, now += UserFolder::settle_time))
-      folder.take(*due.file,
-                  {UserSecrets{{}, std::make_shared<identity::Password>(std::to_string(due.file->fingerprint))}});
+    for (const auto& due :
+         folder.look(listing, now += UserFolder::settle_time, [](const std::string&) { return false; }))
+      folder.take(*due.file, [](const UserFile& file) {
+        return LoadedFile{UserSecrets{{}, std::make_shared<identity::Password>(std::to_string(file.fingerprint))}};
+      });
     return folder.secrets().empty() ? "none" : folder.secrets().at("app")->password->name();
   };
   CHECK(look(1) == "1");

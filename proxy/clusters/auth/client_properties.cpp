@@ -261,11 +261,12 @@ class Translation {
     const bool has_backslash = (username + password).find('\\') != npos;
     const bool is_verbatim = !is_valid || (has_backslash && !has_only_needed_escapes(jaas.written));
     if (has_backslash)
-      doubt(at_line(
+      report_.notes.push_back(at_line(
           jaas.line,
           fmt::format("backslashes in sasl.jaas.config are read {}; sasl.username and sasl.password need no escapes",
                       is_verbatim ? "literally, unlike in Java" : "as Java's escapes")));
     if (!is_verbatim) return false;
+    if (has_backslash) report_.doubts.push_back(report_.notes.back());
     if (!username.empty()) add("sasl.username", username, jaas.line);
     if (!password.empty()) add("sasl.password", password, jaas.line);
     return true;

@@ -96,8 +96,7 @@ Result<> read_sasl(const Settings& settings, Security& security) {
   auto& login = security.login.emplace();
   login.username = settings.get("sasl.username");
   login.password = settings.get("sasl.password");
-  // GSSAPI is Kafka's default, but next to a password the mechanism was more likely forgotten.
-  login.mechanism = settings.get("sasl.mechanism", login.password.empty() ? "GSSAPI" : "");
+  login.mechanism = settings.mechanism();
   if (login.mechanism == "AWS_MSK_IAM") return read_msk_iam(settings, security);
   if (login.mechanism == "OAUTHBEARER") return read_oauth(settings, login);
   if (login.mechanism == "GSSAPI") {

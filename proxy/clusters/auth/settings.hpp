@@ -35,6 +35,8 @@ class Settings {
   std::string get(const std::string& name, const std::string& fallback = {}) const;
   bool flag(const std::string& name, bool fallback) const;
   std::vector<std::string> list(const std::string& name) const;  // separated by commas
+  // GSSAPI is Kafka's default, but next to a password the mechanism was more likely forgotten, so it is empty then.
+  std::string mechanism() const { return get("sasl.mechanism", get("sasl.password").empty() ? "GSSAPI" : ""); }
   const std::string& bootstrap_host() const { return bootstrap_host_; }
 
  private:
