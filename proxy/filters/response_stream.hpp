@@ -43,6 +43,10 @@ class ResponseStream {
   // Before a switch closes the connection: answers JoinGroup and SyncGroup with NOT_COORDINATOR, because sarama gives
   // up its group if they get no response. `held` follows the requests in flight.
   void end_rebalance(Sink& out, const std::optional<PendingResponse>& held);
+  // Whether `held` is a Produce request whose response would be the next: see HeldProduces.
+  bool may_refuse_produce(const std::optional<PendingResponse>& held) const {
+    return is_at_frame_boundary() && setup_.in_flight.empty() && held && held->api_key == codec::api("Produce");
+  }
   // Whether the gate keeps the next response back.
   bool is_withholding() const;
   // Bytes for a response that is being buffered.

@@ -1,18 +1,45 @@
 // A session's part in a switch.
 #include "proxy/filters/switch/gate_rules.hpp"
+#include "proxy/net/stream.hpp"
 #include "proxy/session/session.hpp"
 
 namespace proxy {
 
 // Its client reconnects, and retries what has no response.
 void Session::close(Cause cause) {
+  if (held_produces_ && cause == Cause::switched) return;
   note_cause(cause);
   if (to_broker_ && !is_over() && to_client_.is_empty()) {
     responses_.end_rebalance(to_client_, requests_.held_request());
     to_client_.end_turn();
+    if (cause == Cause::switched && responses_.may_refuse_produce(requests_.held_request()))
+      held_produces_ = std::make_unique<HeldProduces>();
   }
   end();
-  client_.close();
+  if (!held_produces_ || cause != Cause::switched) client_.close();
+}
+
+// A response makes the client send what it has queued. Its retries come after a backoff, and need a new connection.
+asio::awaitable<void> Session::refuse_held_produces() {
+  constexpr std::chrono::milliseconds quiet_time{20};
+  asio::steady_timer pause(client_.socket().get_executor());
+  const auto deadline = Clock::now() + linger_timeout;
+  const auto quiet_at = Clock::now() + quiet_time;
+  Undecided nothing;
+  for (auto bytes = from_client_.bytes(); held_produces_->take(bytes, to_client_);) {
+    to_client_.end_turn();
+    const auto now = Clock::now();
+    const bool is_through = held_produces_->is_at_frame_boundary() && to_client_.is_empty();
+    if (now > deadline || (is_through && now > quiet_at) || MemoryBudget::shared().is_short()) break;
+    pause.expires_after(std::chrono::milliseconds(bytes.empty() ? 2 : 0));
+    co_await pause.async_wait(no_throw);
+    if (!client_.is_open()) co_return;
+    if (!to_client_.is_empty()) to_client_.retry();
+    const auto received = read(client_, nothing);
+    if (!received && received.error() != asio::error::would_block) break;
+    bytes = received ? *received : std::span<std::byte>();
+  }
+  to_client_.end_turn();
 }
 
 bool Session::close_without_lease() {

@@ -95,6 +95,7 @@ asio::awaitable<void> Session::run() {
     requests.check();
     responses.check();
   }
+  if (held_produces_) co_await refuse_held_produces();
   co_await linger();
   client_.close();
 }

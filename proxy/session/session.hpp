@@ -11,6 +11,7 @@
 
 #include "proxy/filters/in_flight.hpp"
 #include "proxy/filters/pipeline.hpp"
+#include "proxy/filters/switch/held_produces.hpp"
 #include "proxy/filters/switch/stall_watch.hpp"
 #include "proxy/net/outbox.hpp"
 #include "proxy/net/proxy_header.hpp"
@@ -137,6 +138,7 @@ class Session final : private TrafficObserver {
   void advance(Phase phase) { phase_ = std::max(phase_, phase); }
   void end();
   void close(Cause cause);
+  asio::awaitable<void> refuse_held_produces();
   // Closes the session if the lease has lapsed for too long, and returns whether it is over.
   bool close_without_lease();
   void tend_gate(Clock::time_point now);
@@ -190,7 +192,8 @@ class Session final : private TrafficObserver {
   Ends ends_;  // as the client sees them: a balancer may be in between
   Admission::Place admitted_;
   config::HostPort broker_address_;
-  std::unique_ptr<SessionUser> user_;  // only with `identify`
+  std::unique_ptr<HeldProduces> held_produces_;  // once a switch has ended the session at a Produce request
+  std::unique_ptr<SessionUser> user_;            // only with `identify`
 
   InFlight in_flight_;
   std::optional<Collisions> collisions_;

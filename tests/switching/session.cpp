@@ -3,6 +3,7 @@
 #include "codec/api_names.hpp"
 #include "codec/frame.hpp"
 #include "codec/switch_apis.hpp"
+#include "proxy/filters/switch/held_produces.hpp"
 #include "tests/memory/wire/front.hpp"
 
 namespace switch_simulation {
@@ -131,6 +132,8 @@ void SimulatedSession::check(proxy::StreamTurn turn, const proxy::Fault& fault) 
 
 void SimulatedSession::dismiss() {
   if (broker_) pipeline_.responses.end_rebalance(*client_, pipeline_.requests.held_request());
+  if (broker_ && pipeline_.responses.may_refuse_produce(pipeline_.requests.held_request()))
+    proxy::HeldProduces().take(client_->input(), *client_);
   close();
 }
 

@@ -106,7 +106,30 @@ func write() {
 	say("stopped")
 }
 
+// 1,000 records a second through the asynchronous producer, with its defaults.
+func writeAsync() {
+	producer, err := sarama.NewAsyncProducer(bootstrap, sarama.NewConfig())
+	check(err)
+	go func() {
+		for number := 0; !isTold("stop"); time.Sleep(10 * time.Millisecond) {
+			for end := number + 10; number < end; number++ {
+				producer.Input() <- &sarama.ProducerMessage{Topic: kind, Value: sarama.StringEncoder(strconv.Itoa(number))}
+			}
+			say("sent", number)
+		}
+		producer.AsyncClose()
+	}()
+	for failure := range producer.Errors() {
+		say("failed", failure.Err)
+	}
+	say("stopped")
+}
+
 func main() {
+	if kind == "async" {
+		writeAsync()
+		return
+	}
 	if kind == "writer" || kind == "idempotent" {
 		write()
 		return
