@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
 
 #include "codec/api_names.hpp"
 #include "codec/cluster_identity.hpp"
@@ -45,8 +46,15 @@ void judge_versions(const ServiceFacts& facts, cutover::Report& report) {
 }
 
 void judge_features(const ServiceFacts& facts, cutover::Report& report) {
-  const auto judge_protocol = [&](kafka::GroupType type, std::int16_t api_key, const char* feature) {
-    if (level_of(facts.target.features, feature) >= 1) return;
+  static constexpr const char* protocols_key = "group.coordinator.rebalance.protocols";
+  const auto judge_protocol = [&](kafka::GroupType type, std::int16_t api_key, const char* feature, const char* name) {
+    const auto lacks_name = [&](const kafka::TopicConfig& broker) {
+      return broker.values.contains(protocols_key) && !boost::icontains(broker.value(protocols_key), name);
+    };
+    const bool has_feature = level_of(facts.target.features, feature) >= 1;
+    if (has_feature && !facts.target.refused_protocols.contains(type) &&
+        std::ranges::none_of(facts.target.brokers, lacks_name))
+      return;
     std::set<std::string> groups;
     for (const auto& one : facts.source ? facts.source->groups : std::vector<ActiveGroup>())
       if (one.group.type == type) groups.insert(one.group.id);
@@ -54,10 +62,11 @@ void judge_features(const ServiceFacts& facts, cutover::Report& report) {
       if (api.first == api_key && !facts.source) groups.insert("of client " + list_of(client_ids));
     if (!groups.empty())
       report.refuse(found::group_protocol, groups, "the destination lacks its protocol",
-                    fmt::format("Set group.protocol=classic, or raise {} there", feature));
+                    has_feature ? fmt::format("Set group.protocol=classic, or add {} to {} there", name, protocols_key)
+                                : fmt::format("Set group.protocol=classic, or raise {} there", feature));
   };
-  judge_protocol(kafka::GroupType::consumer, codec::api("ConsumerGroupHeartbeat"), "group.version");
-  judge_protocol(kafka::GroupType::streams, codec::api("StreamsGroupHeartbeat"), "streams.version");
+  judge_protocol(kafka::GroupType::consumer, codec::api("ConsumerGroupHeartbeat"), "group.version", "consumer");
+  judge_protocol(kafka::GroupType::streams, codec::api("StreamsGroupHeartbeat"), "streams.version", "streams");
 
   const bool is_shown = facts.transaction_version.value_or(INT16_MAX) >= 2;
   if (level_of(facts.target.features, codec::transaction_version_feature) < 2 &&

@@ -15,7 +15,8 @@ namespace proxy::switching {
 struct ClusterOffer {
   kafka::LowestVersions versions = {};
   kafka::FeatureLevels features = {};
-  std::vector<kafka::TopicConfig> brokers = {};  // their configurations; none if they may not be described
+  std::vector<kafka::TopicConfig> brokers = {};       // their configurations; none if they may not be described
+  std::set<kafka::GroupType> refused_protocols = {};  // although their features are enabled
 };
 
 // What only the cluster that the clients leave can tell.

@@ -34,6 +34,17 @@ Async<ClusterOffer> survey_offer(kafka::Client& client, bool needs_all) {
   co_return offer;
 }
 
+// group.coordinator.rebalance.protocols can turn a protocol off, and not every cluster shows that setting. Brokers then
+// also refuse to describe a group of that protocol, which changes nothing.
+Async<> probe_protocol(kafka::Client& client, kafka::Group group, ClusterOffer& offer) {
+  try {
+    co_await client.describe_group(group);
+  } catch (const kafka::Error& error) {
+    if (error.code() == kafka::Code::unsupported_version || error.code() == kafka::Code::unsupported_api)
+      offer.refused_protocols.insert(group.type);
+  }
+}
+
 Async<ServiceSource> survey_source(kafka::Client& client) {
   ServiceSource source;
   source.offer = co_await survey_offer(client, true);
@@ -196,6 +207,11 @@ Async<ServiceFacts> survey_service(ServiceQuestion question, const InstanceRepor
   auto offering = survey_offer(question.target.client, question.source != nullptr);
   if (question.source != nullptr) facts.source = co_await survey_source(question.source->client);
   facts.target = co_await offering;
+  std::map<kafka::GroupType, kafka::Group> samples;
+  for (const auto& one : facts.source ? facts.source->groups : std::vector<ActiveGroup>())
+    if (one.group.type == kafka::GroupType::consumer || one.group.type == kafka::GroupType::streams)
+      samples.emplace(one.group.type, one.group);
+  for (const auto& entry : samples) co_await probe_protocol(question.target.client, entry.second, facts.target);
   facts.access = co_await survey_access(question.source, question.target, question.principals, facts.clients.seen.uses);
   co_return facts;
 }

@@ -1,14 +1,16 @@
 """Groups whose members have the same client id, and start and stop during a switch. Everything has its defaults."""
 
+import collections
 import contextlib
+import itertools
 import os
 import unittest
 
 from tests.end_to_end import admin
-from tests.end_to_end.switch import client, fleets
+from tests.end_to_end.switch import applications, client, fleets
 from tests.end_to_end.switch.applications import committed_records, now
 from tests.end_to_end.switch.case import SwitchCase
-from tests.end_to_end.switch.clusters import DefaultCluster
+from tests.end_to_end.switch.clusters import DefaultCluster, SwitchCluster
 from tests.end_to_end.switch.deployment import findings
 from tests.end_to_end.versions import long_only
 
@@ -78,6 +80,25 @@ class Fleets(SwitchCase):
             acknowledged = list(map(int, writer.details("acknowledged")))
             self.assertEqual(sorted(stored if kind == "idempotent" else set(stored)), acknowledged)
 
+    def test_the_asynchronous_producer_of_sarama_fails_no_send_and_keeps_its_order(self):
+        for node_ids in ([1], [2]):
+            with self.subTest(node_ids=node_ids):
+                active, standby = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=node_ids))
+                active.create_topic("async", 3)
+                deployment = self.deploy(active, standby)
+                writer = self.client(deployment, fleets.go_program(), deployment.bootstrap, "async")
+                for _ in range(SWITCHES // 2):
+                    writer.wait_for_more("sent", 100)
+                    deployment.switch(standby, "--settle", "0s")
+                    deployment.reverse()
+                    active, standby = standby, active
+                writer.stop()
+                logs = [list(map(int, active.values("async", partition))) for partition in range(3)]
+                sent, failed = int(writer.details("sent")[-1]), collections.Counter(writer.details("failed"))
+                swapped = sum(one >= other for log in logs for one, other in itertools.pairwise(log))
+                print(f"{sent} sends, {failed.total()} failed, {swapped} out of order", flush=True)
+                self.assertEqual((failed, swapped, sum(map(len, logs))), ({}, 0, sent))
+
     def test_idempotent_sarama_writes_to_a_partition_that_had_forgotten_it(self):
         self.start(0, extra={"producer.id.expiration.ms": 3000, "producer.id.expiration.check.interval.ms": 500})
         self.a.create_topic("idempotent")
@@ -96,6 +117,13 @@ class Fleets(SwitchCase):
         writer.wait_for_more("acknowledged", 20)
         writer.stop()
         self.assertEqual(self.b.values("idempotent"), [number.encode() for number in writer.details("acknowledged")])
+
+    def test_a_protocol_that_the_standby_has_turned_off_refuses_the_switch(self):
+        classic = {"group.coordinator.rebalance.protocols": "classic"}
+        a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", classic))
+        deployment = self.deploy(a, b)
+        self.start_clients(deployment, a, {"new": (applications.librdkafka(), ("idempotent", "consumer"))})
+        deployment.wait_for_refusal(b, "group_protocol", "group.coordinator.rebalance.protocols")
 
     def churn(self, *kinds):
         self.start(20, *kinds)
