@@ -76,8 +76,8 @@ Async<> Ending::follow_clients() {
                                                         lead_.held_since().value_or(scheduler_.now()));
   };
   auto returning = handover_.await_return(rejoining_.emplace(journals_, state_), pause());
-  const auto failure = co_await failure_of(target_, lease, await_instances(target_, state_));
-  if (!failure.empty()) report_.warn(found::replica_late, {}, "an instance has not followed yet: " + failure);
+  const auto deadline = scheduler_.now() + lease;
+  auto failure = co_await failure_of(target_, lease, await_instances(target_, state_));
   report_.writes_blocked_ms = pause().count();
 
   auto fencing = finishes_within(scheduler_, topic_time_, fence_source());
@@ -86,6 +86,10 @@ Async<> Ending::follow_clients() {
   co_await finishing;
   co_await fencing;
   promotion_.reset();
+  // On a busy machine a confirmation takes longer than the first wait.
+  for (bool has_time = true; !failure.empty() && has_time; has_time = scheduler_.now() < deadline)
+    failure = co_await failure_of(target_, lease, await_instances(target_, state_));
+  if (!failure.empty()) report_.warn(found::replica_late, {}, "an instance has not followed yet: " + failure);
 }
 
 // What fails here is left to the instances, and check_topics() names it.
