@@ -129,7 +129,7 @@ mirrors:
     # seeding: auto                   # of compacted topics; or always, never
     # backfill: auto                  # of histories with many holes; or always, never
     # pipelining: on                  # the faster write path for partitions that holes hold back
-    # hold_offsets: on                # groups' offsets wait for all that was written before their commits
+    # hold_offsets: 20m               # how long offsets wait for all that was written before their commits
     # acls: true                      # sync the ACLs of the selected topics and groups; false without it
     # quotas: true                    # sync client quotas; false without it
 

@@ -110,7 +110,7 @@ void read_mirror_settings(const Section& section, Mirror& mirror) {
   section.read("log_start_delay", mirror.log_start_delay, parse_log_start_delay);
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("backfill", mirror.backfill, parse_backfill);
-  section.read("hold_offsets", mirror.holds_offsets, parse_hold_offsets);
+  section.read("hold_offsets", mirror.offset_hold, parse_hold_offsets);
   section.read("acls", mirror.acls, parse_switch);
   section.read("quotas", mirror.quotas, parse_switch);
 }
@@ -178,9 +178,10 @@ Parsed<bool> parse_pipelining(std::string_view text) {
   return {{}, "is not a value of pipelining: use on or off"};
 }
 
-Parsed<bool> parse_hold_offsets(std::string_view text) {
-  if (auto parsed = parse_switch(text); parsed.value) return parsed;
-  return {{}, "is not a value of hold_offsets: use on or off"};
+Parsed<std::chrono::milliseconds> parse_hold_offsets(std::string_view text) {
+  if (const auto is_on = parse_switch(text).value) return {*is_on ? unbounded_hold : std::chrono::milliseconds(0), {}};
+  if (auto parsed = parse_duration(text, std::chrono::seconds(1), std::chrono::days(30)); parsed.value) return parsed;
+  return {{}, "is not a value of hold_offsets: use on, off, or a duration from 1s to 30d, such as 20m"};
 }
 
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {

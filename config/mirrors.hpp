@@ -35,7 +35,7 @@ Parsed<std::int16_t> parse_replication_factor(std::string_view text);
 Parsed<Seeding> parse_seeding(std::string_view text);
 Parsed<Backfill> parse_backfill(std::string_view text);
 Parsed<bool> parse_pipelining(std::string_view text);
-Parsed<bool> parse_hold_offsets(std::string_view text);
+Parsed<std::chrono::milliseconds> parse_hold_offsets(std::string_view text);
 Parsed<bool> parse_follow_log_start(std::string_view text);
 Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text);
 

@@ -13,6 +13,9 @@ enum class Seeding { automatic, always, never };
 // Whether the first copy of a partition with holes is written to one replica.
 enum class Backfill { automatic, always, never };
 
+// `hold_offsets: on`. It can be added to a time without overflow.
+inline constexpr std::chrono::milliseconds unbounded_hold = std::chrono::years(100);
+
 // A copy with the same records at the same offsets.
 struct Mirror final : Copy {
   std::vector<std::string> groups;            // whose offsets go along, as regular expressions; none: no group's
@@ -21,9 +24,10 @@ struct Mirror final : Copy {
   std::optional<std::chrono::milliseconds> log_start_delay = {};  // up to 30 days; unset: as last given, or 0
   Seeding seeding = Seeding::automatic;
   Backfill backfill = Backfill::automatic;
-  bool holds_offsets = true;  // whether a group's offset waits for all that was written before its commit
-  bool acls = false;          // whether the ACLs of the selected topics and groups are synced
-  bool quotas = false;        // whether client quotas are synced
+  std::chrono::milliseconds offset_hold = std::chrono::minutes(20);  // see CopyBarrier. Zero: `off`
+  bool copies_only_records = false;  // set by a command, which syncs group offsets and log starts itself
+  bool acls = false;                 // whether the ACLs of the selected topics and groups are synced
+  bool quotas = false;               // whether client quotas are synced
 
   const char* kind() const override { return "mirror"; }
 };

@@ -246,7 +246,7 @@ groups:
           summary: "{{ $labels.topic }}-{{ $labels.partition }} has held back group offsets for {{ $value | humanizeDuration }}."
           description: >-
             After a failover, groups would read that much again. `mirrorpid status` says why the partition is not
-            copied: usually an open transaction or a backlog. If it cannot be copied, exclude its topic.
+            copied: usually an open transaction or a backlog. After hold_offsets, the offsets overtake it.
       - alert: MirrorpidBackfillStuck
         expr: max by (job, mirror) (mirrorpid_mirror_backfills_stuck) > 0
         for: 1m

@@ -8,7 +8,7 @@
 
 #include "config/types/merge.hpp"
 #include "proxy/copy/model/finding_json.hpp"
-#include "proxy/mirror/instance/instance_view.hpp"
+#include "proxy/mirror/assessment/instance_view.hpp"
 
 namespace proxy {
 namespace {

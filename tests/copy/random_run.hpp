@@ -1,6 +1,5 @@
 #pragma once
 #include "tests/copy/excuses.hpp"
-#include "tests/copy/known_failures.hpp"
 
 namespace standby {
 
@@ -9,7 +8,6 @@ struct RunResult {
   std::vector<std::string> log;
   std::map<std::string, int> counts;  // of what happened
   std::map<std::string, Excuses::Usage> excuses;
-  std::set<const known::Failure*> known_failures;
 };
 
 // Moves applications between three clusters several times, under the faults that the seed stands for.

@@ -48,17 +48,13 @@ extern "C" void name_crashed_seed(int number) {
 
 class SeedTotals {
  public:
-  void add(std::uint64_t seed, const RunResult& result) {
+  void add(const RunResult& result) {
     for (const auto& [name, number] : result.counts) counts_[name] += number;
     for (const auto& [title, usage] : result.excuses) {
       auto& total = excuses_[title];
       total = {total.granted + usage.granted, total.used + usage.used, total.offsets + usage.offsets};
     }
-    for (const auto* failure : result.known_failures)
-      ++known_.try_emplace(failure->text, Met{seed}).first->second.seeds;
   }
-
-  bool has_met(const known::Failure& failure) const { return known_.contains(failure.text); }
 
   void print() const {
     fmt::print("\n   times  what the runs have covered\n");
@@ -66,18 +62,11 @@ class SeedTotals {
     fmt::print("\n granted    used offsets  excuse\n");
     for (const auto& [title, one] : excuses_)
       fmt::print("{:8}{:8}{:8}  {}\n", one.granted, one.used, one.offsets, title);
-    if (!known_.empty()) fmt::print("\n   seeds           first  known failure\n");
-    for (const auto& [text, met] : known_) fmt::print("{:8}{:16}  {}\n", met.seeds, met.first, text);
   }
 
  private:
-  struct Met {
-    std::uint64_t first, seeds = 0;
-  };
-
   std::map<std::string, int> counts_;
   std::map<std::string, Excuses::Usage> excuses_;
-  std::map<std::string, Met> known_;
 };
 
 }  // namespace
@@ -104,20 +93,14 @@ int run_seeds(int count, char** arguments, const Simulation& simulation) {
         fmt::format_to_n(crash_line.data(), crash_line.size(), "seed {}: a signal has ended it\n", seed).size;
     const auto result = simulation.run(seed);
     if (words.size() == 1) fmt::print("{}\n", fmt::join(result.log, "\n"));
-    totals.add(seed, result);
+    totals.add(result);
     if (result.violation.empty()) continue;
     ++failures;
     fmt::print("seed {}: {}\n", seed, result.violation);
   }
   totals.print();
-  bool is_list_current = true;
-  for (const auto* failure : simulation.known_failures) {
-    if (!words.empty() || failures > 0 || totals.has_met(*failure)) continue;
-    fmt::print("no longer occurs, so remove it from tests/copy/known_failures.hpp: {}\n", failure->text);
-    is_list_current = false;
-  }
   fmt::print("\nseeds {} to {} in {} s: {} failed\n", plan->first, seed - 1, elapsed(), failures);
-  return failures == 0 && is_list_current ? 0 : 1;
+  return failures == 0 ? 0 : 1;
 }
 
 }  // namespace standby

@@ -8,7 +8,6 @@ namespace standby {
 struct Simulation {
   RunResult (*run)(std::uint64_t seed);
   std::uint64_t default_seeds;
-  std::span<const known::Failure* const> known_failures;
 };
 
 // The main() of a simulation.

@@ -210,12 +210,6 @@ void World::happen(const std::string& event) {
   note("-- " + event);
 }
 
-void World::tolerate(const known::Failure& failure, bool holds, const std::string& otherwise) {
-  if (holds) return;
-  known_failures_.insert(&failure);
-  note(fmt::format("known failure: {}: {}", failure.text, otherwise));
-}
-
 RunResult World::play(const std::function<void()>& story) {
   std::string violation;
   try {
@@ -225,7 +219,7 @@ RunResult World::play(const std::function<void()>& story) {
   }
   const auto internal = std::ranges::find_if(log_, [](const auto& line) { return has_words(line, "internal error"); });
   if (internal != log_.end()) violation = *internal;
-  return {violation, log_, counts, excuses.usage(), known_failures_};
+  return {violation, log_, counts, excuses.usage()};
 }
 
 void World::with_localhost(Cluster& cluster, const std::function<void()>& meanwhile) {

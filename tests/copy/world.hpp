@@ -142,8 +142,6 @@ class World {
   bool one_in(std::size_t count) { return draw(count) == 0; }
   // Counts and logs it.
   void happen(const std::string& event);
-  // Like require(), for a check that the program is known to fail.
-  void tolerate(const known::Failure& failure, bool holds, const std::string& otherwise);
   // An exception from `story` is the violation, and so is an internal error in the log.
   RunResult play(const std::function<void()>& story);
   // For as long as `meanwhile` runs, all brokers advertise localhost.
@@ -167,7 +165,6 @@ class World {
   std::list<Cluster> clusters_;
   std::map<const Cluster*, RecordCache> records_;
   std::vector<std::string> log_;
-  std::set<const known::Failure*> known_failures_;
 };
 
 // The two clients of a process.

@@ -105,7 +105,7 @@ TEST_CASE("a failover during a backfill gives the replicas back") {
   pair.start_backfill();
   if (GENERATE(false, true)) pair.mirror.reset();
   pair.a.stop();
-  pair.expect(0, Verb::failover, pair.forth);
+  pair.expect(1, Verb::failover, pair.forth);
   CHECK(pair.state(pair.b, "orders") == State::promoted);
   pair.run_for(20s);
   pair.check_restored();
@@ -121,7 +121,7 @@ TEST_CASE("with a follower down, a backfill ends as an ordinary under-replicated
   SECTION("a failover, which says that the end was not confirmed") {
     pair.mirror.reset();
     pair.a.stop();
-    CHECK_THAT(pair.expect(0, Verb::failover, pair.forth), mentions("may be at wrong offsets"));
+    CHECK_THAT(pair.expect(1, Verb::failover, pair.forth), mentions("may be at wrong offsets"));
   }
   CHECK(pair.b.accepts_writes("User:admin", orders));
   CHECK(pair.b.topic_config("orders").value("min.insync.replicas") == "2");

@@ -1,6 +1,7 @@
 #include "tests/mirror/drill.hpp"
 
 #include <fmt/format.h>
+#include <deque>
 
 namespace standby {
 
@@ -34,8 +35,34 @@ void Drill::write(Cluster& cluster, const TopicPartition& partition, std::size_t
 
 void Drill::process() {
   write(source, input);
+  outputs_[source.log_end(input) - 1] = "d" + std::to_string(records.records().size());
   write(source, output);
   source.commit(group, input, source.log_end(input));
+}
+
+bool Drill::skips_input() const {
+  std::set<std::optional<std::string>> copied;
+  for (const auto& record : standby.read(output)) copied.insert(record.key);
+  return std::any_of(outputs_.begin(), outputs_.lower_bound(standby.committed(group, input)),
+                     [&](const auto& one) { return !copied.contains(one.second); });
+}
+
+// A mirror commits the end that the copy had when its round began.
+Async<> Drill::watch_offsets() {
+  std::set<std::pair<std::string, std::int64_t>> allowed;
+  std::deque<std::int64_t> recent_ends;
+  for (;;) {
+    co_await world.clock.sleep(20ms);
+    recent_ends.push_back(standby.has_topic(input.topic) ? standby.log_end(input) : 0);
+    if (recent_ends.size() > 500) recent_ends.pop_front();
+    for (const auto* name : {group, "drill-new"}) {
+      allowed.emplace(name, source.committed(name, input));
+      const auto offset = standby.committed(name, input);
+      if (offset >= 0 && allowed.emplace(name, offset).second &&
+          (offset < std::ranges::min(recent_ends) || offset > recent_ends.back()))
+        invented_ = fmt::format("group {} has never had the offset {}", name, offset);
+    }
+  }
 }
 
 void Drill::start_mirror() {
@@ -82,6 +109,7 @@ bool Drill::follow_remedy(const proxy::Finding& problem) {
       {"`mirrorpid mirror`", [this] { start_mirror(); }},
       {"A running mirror corrects", [this] { start_mirror(); }},
       {"Wait for the mirror", [] {}},
+      {"Let the mirror copy it", [this] { start_mirror(); }},
       {"They wait until every topic", [] {}},
       {"Start its brokers", [this] { standby.start(); }},
       {"Check its address and the network", [this] { source.start(); }},

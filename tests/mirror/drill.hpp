@@ -22,6 +22,10 @@ class Drill {
 
   // `status` must have a problem with this code. So must the metrics of a running mirror, if the copy differs.
   void require_alarm(const std::string& code);
+  // Whether the group's offset at the standby is behind an input whose output is not there.
+  bool skips_input() const;
+  // Each offset that has appeared at the standby was its group's, or the end of the copy.
+  void require_true_offsets() const { require(invented_.empty(), invented_); }
   // Follows the remedies until the standby is Ready, and then fails over.
   void recover();
 
@@ -38,6 +42,11 @@ class Drill {
   bool follow_remedy(const proxy::Finding& problem);
   void exclude(const std::string& topic);
   void delete_copy(const std::string& topic);
+  Async<> watch_offsets();
+
+  std::map<std::int64_t, std::string> outputs_;  // their keys, by the offset of their input
+  std::string invented_;
+  Async<> watching_ = watch_offsets();
 };
 
 // Causes the mishap with this number, and recovers from it (drill_mishaps.cpp).

@@ -204,8 +204,7 @@ void start_late(Drill& drill) {
   drill.start_mirror();
   drill.world.run_for(45s);
   require(drill.audit().status().reasons.contains("group_before_start"), "status overlooks a group before the start");
-  drill.world.tolerate(known::metric_ignores_late_start, drill.metric("mirror_failover_ready") == 0,
-                       "the metric differs from status");
+  require(drill.metric("mirror_failover_ready") == 0, "the metric differs from status");
   drill.recover();
 }
 
@@ -216,7 +215,7 @@ void recreate_scratch_topic(Drill& drill) {
   drill.create_topic("drill-scratch");
   drill.process();
   drill.require_alarm("diverged");
-  drill.world.tolerate(known::endless_hold, is_group_synced(drill), "a stopped partition holds the group");
+  require(is_group_synced(drill), "a stopped partition holds the group");
   drill.recover();
 }
 
@@ -226,7 +225,7 @@ void start_group_during_hold(Drill& drill) {
   drill.source.commit("drill-new", drill.input, offset);
   drill.require_alarm("offsets_held");
   const auto synced = drill.standby.committed("drill-new", drill.input);
-  drill.world.tolerate(known::invented_offset, synced < 0 || synced == offset, "the new group is at the log start");
+  require(synced < 0 || synced == offset, "the new group is at the log start");
   require(!is_group_synced(drill), "an offset has overtaken its output");
   drill.recover();
 }
@@ -239,7 +238,51 @@ void time_out_and_lose_source(Drill& drill) {
   drill.source.stop();
   const auto outcome = drill.world.run(Verb::failover, drill.path);
   require(outcome.exit_code == 0, "a failover after an unfinished promotion fails: " + outcome.text());
-  drill.world.tolerate(known::promotion_ends_hold, !is_group_synced(drill), "the failover has skipped input");
+  require(!is_group_synced(drill), "the failover has skipped input");
+}
+
+// Whatever keeps the output from the standby, and whichever command was tried: an input is skipped only with a warning.
+void lose_source_during_hold(Drill& drill) {
+  auto& world = drill.world;
+  if (world.one_in(2)) drill.path.config.offset_hold = std::chrono::seconds(1 + world.draw(40));
+  drill.create_topic("drill-scratch");
+  const auto second = world.one_in(2) ? start_mirror(world, drill.path) : nullptr;
+  drill.await_copy();
+  for (int step = 0; step < 4; ++step) {
+    switch (world.draw(6)) {
+      case 0: drill.write(drill.standby, world.one_in(2) ? drill.output : TopicPartition{"drill-scratch", 0}); break;
+      case 1:
+        drill.source.produce_in_transaction("User:admin", Drill::group, drill.output,
+                                            {{world.clock.timestamp(), "open", "v"}});
+        break;
+      case 2:
+        if (drill.source.has_open_transaction(Drill::group)) drill.source.end_transaction(Drill::group, false);
+        break;
+      case 3: drill.mirror = world.one_in(2) ? start_mirror(world, drill.path) : nullptr; break;
+      default: {
+        auto path = drill.path;
+        if (world.one_in(2)) path.config.topics = {drill.input.topic};
+        auto promotion = start_command(world, Verb::prepare, path);
+        world.run_for(world.clock.between(0s, 40s));
+        promotion.reset();
+        require(world.run(Verb::cancel, path).exit_code == 0, "a promotion cannot be cancelled");
+        world.run_for(3s);
+      }
+    }
+    drill.process();
+    world.run_for(world.clock.between(0s, 30s));
+    if (world.one_in(2) && drill.audit().status().is_ready())
+      require(!drill.skips_input(), "Ready, but a failover would skip input");
+  }
+  drill.source.stop();
+  const auto outcome = world.run(Verb::failover, drill.path);
+  if (!drill.skips_input()) return;
+  ++world.counts["failovers that name an overtaken topic"];
+  const auto names_output = [&](const proxy::Finding& one) {
+    return std::string_view(one.type->code) == "overtaken" && one.subjects.contains(drill.output.topic);
+  };
+  require(outcome.exit_code != 0 && std::ranges::any_of(outcome.report.findings.all(), names_output),
+          "a failover skips input in silence: " + outcome.text());
 }
 
 void recreate_former_source(Drill& drill) {
@@ -258,8 +301,7 @@ void recreate_former_source(Drill& drill) {
   const auto mirror = start_mirror(world, back);
   world.run_for(30s);
   const auto difference = CopyAudit(world, back, drill.topics).difference();
-  world.tolerate(known::ready_without_copy, !world.status(back).is_ready() || difference.empty(),
-                 "Ready, but " + difference);
+  require(!world.status(back).is_ready() || difference.empty(), "Ready, but " + difference);
 }
 
 void aim_at_emptied_topic(Drill& drill) {
@@ -269,8 +311,7 @@ void aim_at_emptied_topic(Drill& drill) {
     cluster->delete_records(drill.output, cluster->log_end(drill.output));
   drill.process();
   const auto exit_code = drill.world.copy_once(drill.path);
-  drill.world.tolerate(known::emptied_original, exit_code != 0 && drill.standby.read(drill.output).empty(),
-                       "it has got foreign records");
+  require(exit_code != 0 && drill.standby.read(drill.output).empty(), "it has got foreign records");
 }
 
 void mirror_many_topics(Drill& drill) {
@@ -287,6 +328,7 @@ void mirror_many_topics(Drill& drill) {
 void run_drill(World& world, Cluster& source, Cluster& standby, std::uint64_t number) {
   using Mishap = std::pair<const char*, void (*)(Drill&)>;
   constexpr Mishap rare{"1,000 topics and groups", mirror_many_topics};
+  constexpr Mishap frequent{"the source is lost after holds and cancelled commands", lose_source_during_hold};
   constexpr Mishap mishaps[] = {
       {"a typo", mistype_pattern},
       {"brokers advertise localhost", advertise_localhost},
@@ -314,10 +356,13 @@ void run_drill(World& world, Cluster& source, Cluster& standby, std::uint64_t nu
       {"the former source is recreated", recreate_former_source},
       {"a mirror is aimed at an emptied live topic", aim_at_emptied_topic},
   };
-  const auto& [name, cause] = number % 600 == 0 ? rare : mishaps[number % std::size(mishaps)];
+  const auto& [name, cause] = number % 600 == 0 ? rare
+                              : number % 7 == 0 ? frequent
+                                                : mishaps[number % std::size(mishaps)];
   world.happen(std::string("mishap: ") + name);
   Drill drill(world, source, standby);
   cause(drill);
+  drill.require_true_offsets();
 }
 
 }  // namespace standby

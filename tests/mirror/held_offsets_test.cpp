@@ -24,6 +24,26 @@ struct Piped : Pair {
   }
 };
 
+// The group `billing` reads `orders`, and writes to `output`.
+struct Billing : Pair {
+  Billing() : Pair({.transaction_timeout = 1h}) {
+    create_orders();
+    a.create_topic("output", 2, 1);
+  }
+  void hold(std::int64_t offset = 10) {
+    Pipeline::hang(*this, a, "output");
+    a.commit("billing", orders, offset);
+  }
+  std::int64_t synced() const { return b.committed("billing", orders); }
+  bool is_ready_by_metric() const {
+    Metrics metrics;
+    mirror->add_metrics(metrics);
+    return metrics.sum("mirror_failover_ready") == 1;
+  }
+
+  const TopicPartition output{"output", 1};
+};
+
 }  // namespace
 
 TEST_CASE_METHOD(Piped, "a steady pipeline's offsets follow within a round, and a failover skips no input") {
@@ -54,7 +74,7 @@ TEST_CASE_METHOD(Piped, "a hung transaction holds the offsets back, and is named
 }
 
 TEST_CASE_METHOD(Piped, "with hold_offsets off, the same failover skips input") {
-  forth.config.holds_offsets = false;
+  forth.config.offset_hold = {};
   start_all();
   Pipeline::hang(*this, a, "pipe-out");
   run_for(16s);
@@ -95,39 +115,116 @@ TEST_CASE("a topic that is recreated while it holds offsets lets them go once it
   CHECK(pair.run_until([&] { return pair.b.committed("billing", orders) == 10; }, 2min));
 }
 
-TEST_CASE("a group whose first offset is held back resumes at the start of the copy") {
-  Pair pair;
-  pair.create_orders();
-  pair.a.create_topic("output", 1, 1);
-  Pipeline::hang(pair, pair.a, "output");
-  REQUIRE(pair.a.high_watermark({"output", 0}) == 1);
-  pair.a.commit("billing", orders, 10);
-  pair.mirror = start_mirror(pair, pair.forth);
-  pair.run_for(20s);
-  CHECK(pair.b.committed("billing", orders) == 0);
-  Pipeline::resume(pair.a);
-  CHECK(pair.run_until([&] { return pair.b.committed("billing", orders) == 10; }, 10s));
+TEST_CASE_METHOD(Billing, "a group whose first offset is held back gets none, is named, and fails --once") {
+  hold();
+  CHECK(copy_once(forth) == 1);
+  CHECK(has_logged("no offset at the destination: billing"));
+  if (GENERATE(false, true)) start();
+  CHECK(synced() == -1);
+  CHECK_THAT(status(forth).text, mentions("billing: the group has no offset"));
+  SECTION("a failover") {
+    a.stop();
+    CHECK_THAT(expect(1, Verb::failover, forth), mentions("billing: the group has no offset"));
+    CHECK(b.accepts_writes(app, orders));
+  }
+  SECTION("the end of the hold") {
+    Pipeline::resume(a);
+    run_for(10s);
+    CHECK(copy_once(forth) == 0);
+    CHECK(synced() == 10);
+  }
 }
 
-TEST_CASE("a partition that cannot be copied holds the offsets back until it is excluded, but no reset") {
-  Pair pair;
-  pair.create_orders();
-  pair.a.create_topic("output", 1, 1);
-  pair.a.commit("billing", orders, 5);
+TEST_CASE_METHOD(Billing, "a partition that cannot advance holds nobody, and is recorded before offsets overtake it") {
+  forth.config.offset_hold = config::unbounded_hold;
+  start();
+  const auto second = GENERATE(false, true) ? start_mirror(*this, forth) : nullptr;
+  const bool is_source_lost = GENERATE(false, true);
+  run_for(5s);
+  SECTION("diverged") {
+    fill(b, output, 10);
+  }
+  SECTION("recreated") {
+    a.delete_topic("output");
+    a.create_topic("output", 2, 1);
+  }
+  SECTION("refused") {
+    b.add_partitions("output", 3);
+    run_for(40s);
+  }
+  fill(a, output, 20);
+  a.commit("billing", orders, 10);
+  REQUIRE(run_until([&] { return synced() == 10; }, 30s));
+  if (is_source_lost) {
+    a.stop();
+    CHECK_THAT(expect(1, Verb::failover, forth), mentions("output: group offsets have overtaken"));
+    return;
+  }
+  CHECK(status(forth).reasons.contains("overtaken"));
+  b.delete_topic("output");
+  run_for(1min);
+  expect_status({});
+  CHECK(is_ready_by_metric());
+}
+
+TEST_CASE("a partition that is offline in either cluster holds nobody") {
+  Pair pair({.brokers = 3, .default_replication_factor = 3}, {.brokers = 3, .default_replication_factor = 3});
+  const TopicPartition lonely{"lonely", 0};
+  pair.create_orders({}, 1, 3);
+  for (auto* cluster : {&pair.a, &pair.b}) cluster->create_topic(lonely.topic, 1, 1);
   pair.start();
-  pair.fill(pair.b, {"output", 0}, 20);
-  pair.fill(pair.a, {"output", 0}, 10);
+  auto& cluster = GENERATE(false, true) ? pair.a : pair.b;
+  pair.fill(pair.a, lonely, 10);
+  cluster.stop_broker(cluster.leader(lonely));
   pair.a.commit("billing", orders, 10);
-  pair.run_for(1min);
-  CHECK(pair.b.committed("billing", orders) == 5);
-  CHECK(pair.has_logged("group offsets are held back until output-0 is copied"));
-  CHECK(pair.status(pair.forth).reasons.contains("offsets_held"));
-  pair.a.commit("billing", orders, 2);
-  CHECK(pair.run_until([&] { return pair.b.committed("billing", orders) == 2; }, 10s));
-  pair.a.commit("billing", orders, 10);
-  pair.forth.config.exclude = {"output"};
-  pair.mirror = start_mirror(pair, pair.forth);
-  CHECK(pair.run_until([&] { return pair.b.committed("billing", orders) == 10; }, 2min));
+  CHECK(pair.run_until([&] { return pair.b.committed("billing", orders) == 10; }, 30s));
+  CHECK(pair.mirror->status().overtaken_topics == Codes{"lonely"});
+}
+
+TEST_CASE_METHOD(Billing, "any other partition holds for 20 minutes, and again once it has caught up") {
+  const bool is_bounded = GENERATE(true, false);
+  if (!is_bounded) forth.config.offset_hold = config::unbounded_hold;
+  start();
+  hold();
+  run_for(19min);
+  CHECK(synced() == -1);
+  run_for(70s);
+  REQUIRE(synced() == (is_bounded ? 10 : -1));
+  if (!is_bounded) return;
+  fill(a, orders, 20);
+  a.commit("billing", orders, 20);
+  CHECK(run_until([&] { return synced() == 20; }, 10s));
+  CHECK_FALSE(is_ready_by_metric());
+  mirror.reset();
+  CHECK(status(forth).reasons.contains("overtaken"));
+  Pipeline::resume(a);
+  start();
+  run_for(30s);
+  expect_status({});
+  hold(30);
+  run_for(5min);
+  CHECK(synced() == 20);
+}
+
+TEST_CASE_METHOD(Billing, "a promotion that times out leaves the offsets held") {
+  a.commit("billing", orders, 5);
+  start();
+  hold();
+  expect(1, Verb::promote, forth);
+  a.stop();
+  CHECK_THAT(expect(0, Verb::failover, forth), !mentions("hold_offsets"));
+  CHECK(synced() == 5);
+}
+
+TEST_CASE_METHOD(Billing, "an idle group's offset outlasts a restart in a hold, and the standby's retention") {
+  a.commit("billing", orders, 10);
+  start();
+  hold();
+  mirror = start_mirror(*this, forth);
+  if (GENERATE(false, true)) run_for(1min);
+  b.delete_group("billing");
+  run_for(1min);
+  CHECK(synced() == 10);
 }
 
 TEST_CASE("an offset waits for an output topic that the mirror has not noticed yet") {
@@ -152,6 +249,7 @@ TEST_CASE("a promotion syncs the offsets exactly, although another topic holds t
   path.config.topics = {"orders"};
   pair.expect(0, Verb::promote, path);
   CHECK(pair.b.committed("billing", orders) == 10);
+  CHECK(pair.status(pair.forth).reasons.contains("overtaken"));
 }
 
 TEST_CASE("what a group processes again after a reset waits for its new output") {
@@ -168,27 +266,20 @@ TEST_CASE("what a group processes again after a reset waits for its new output")
   }
 }
 
-TEST_CASE("a diverged copy of another instance holds the offsets back, and does not stop a purged topic's copy") {
-  Pair pair;
+TEST_CASE("a purged topic is copied during a hold, and its deletions wait only for what can advance") {
+  Pair pair({.transaction_timeout = 1h});
   pair.create_orders({{"retention.ms", "-1"}});
-  pair.a.create_topic("output", 2, 1);
-  pair.a.commit("billing", orders, 5);
+  pair.a.create_topic("output", 1, 1);
   pair.start();
-  const auto second = start_mirror(pair, pair.forth);
-  pair.run_for(10s);
-  pair.fill(pair.b, {"output", 1}, 100);
-  pair.fill(pair.a, {"output", 1}, 10);
-  pair.a.commit("billing", orders, 10);
-  pair.run_for(30s);
-  CHECK(pair.b.committed("billing", orders) == 5);
-
-  pair.mirror.reset();
+  Pipeline::hang(pair, pair.a, "output");
   pair.a.append_aborted(orders, 30'000);
   pair.a.delete_records(orders, 30'000);
   pair.fill(pair.a, orders, 10);
   CHECK(pair.has_copy(pair.a, pair.b));
+  pair.run_for(1min);
   CHECK(pair.b.log_start(orders) == 0);
-  CHECK_THAT(pair.status(pair.forth).text, mentions("its deletions wait"));
+  pair.fill(pair.b, {"output", 0}, 100);
+  CHECK(pair.run_until([&] { return pair.b.log_start(orders) == 30'000; }, 1min));
 }
 
 }  // namespace standby

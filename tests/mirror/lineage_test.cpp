@@ -186,7 +186,8 @@ TEST_CASE("a pattern never writes to the topic that its source descends from") {
   pair.run_for(1min);
   back.from->delete_records(orders, 5);
   pair.run_for(1min);
-  CHECK(pair.has_logged("left out"));
+  CHECK(
+      pair.has_logged(pair.state(*back.from, "orders") == State::promoted ? "has not been made its copy" : "left out"));
   CHECK_FALSE(pair.record(pair.a, "orders"));
   CHECK(pair.a.topic_config("orders").values == settings);
   CHECK((pair.a.log_start(orders) == 0 && pair.a.log_end(orders) == end));

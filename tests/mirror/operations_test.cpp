@@ -70,7 +70,7 @@ TEST_CASE("a record without a key from before its topic became compacted has a r
   pair.a.alter_config("orders", {{{"cleanup.policy", "compact"}}});
   pair.mirror = start_mirror(pair, pair.forth);
   pair.run_for(1min);
-  CHECK_THAT(pair.expect_status({"blocked"}), mentions("lower max.compaction.lag.ms"));
+  CHECK_THAT(pair.expect_status({"blocked", "incomplete_copy"}), mentions("lower max.compaction.lag.ms"));
   if (GENERATE(true, false)) {
     pair.a.alter_config("orders", {{{"max.compaction.lag.ms", "1000"}}});
     pair.fill(pair.a, orders, 1);

@@ -195,11 +195,8 @@ void OperatorWalk::check() {
     }
     const auto original = originals_.find(cluster->options().name);
     if (original == originals_.end()) continue;
-    if (original->second == look_at(*cluster) && !proxy::is_a_copy(world_.record(*cluster, side_topic))) continue;
-    const auto text = "a mirror has changed the original at " + cluster->id();
-    require(original->second.start == original->second.end, text);
-    world_.tolerate(known::emptied_original, false, text);
-    originals_.erase(original);
+    require(original->second == look_at(*cluster) && !proxy::is_a_copy(world_.record(*cluster, side_topic)),
+            "a mirror has changed the original at " + cluster->id());
   }
   written_.check();
 }

@@ -132,7 +132,7 @@ TEST_CASE("a partition stops at its first hole if markers are missing or refused
   REQUIRE(pair.run_until([&] { return pair.has_logged("stopped orders-0"); }, 2min));
   CHECK(pair.b.log_end(orders) == 10);
   CHECK(count_requests(pair, "WriteTxnMarkers") == 0);
-  CHECK_THAT(pair.expect_status({"blocked"}), mentions("offset 10") && mentions("WriteTxnMarkers"));
+  CHECK_THAT(pair.expect_status({"blocked", "incomplete_copy"}), mentions("offset 10") && mentions("WriteTxnMarkers"));
   CHECK_THAT(pair.expect(3, Verb::promote, pair.forth), mentions("offset 10"));
 }
 
@@ -141,7 +141,8 @@ TEST_CASE("after --once has stopped at a hole, status and promote give that reas
   create_orders_with_hole(pair);
   CHECK(pair.copy_once(pair.forth) != 0);
   pair.run_for(1min);
-  CHECK_THAT(pair.expect_status({"blocked", "not_running"}), mentions("the last mirror had stopped it: offset 10"));
+  CHECK_THAT(pair.expect_status({"blocked", "incomplete_copy", "not_running"}),
+             mentions("the last mirror had stopped it: offset 10"));
   CHECK_THAT(pair.expect(1, Verb::promote, pair.forth), mentions("orders-0 cannot be copied: offset 10"));
   CHECK(pair.a.accepts_writes("User:admin", orders));
 }

@@ -362,7 +362,14 @@ class RandomRun {
     source->stop();
     oracle_->unfenced = source;
     if (!is_ready || down == 0) run_badly({{Verb::failover, source, standby}});
-    require_exit(run(Verb::failover, *source, *standby), 0, "failover after ready");
+    const auto outcome = run(Verb::failover, *source, *standby);
+    // The pipeline has started after Ready, so its group's first offsets may be held back.
+    const bool is_group_named = has_words(outcome.error, "pipe: the group has no offset");
+    const auto lacks_offset = [&](const char* topic) {
+      return source->committed(Pipeline::group, {topic, 0}) >= 0 && standby->committed(Pipeline::group, {topic, 0}) < 0;
+    };
+    require_exit(outcome, is_group_named && std::ranges::any_of(Pipeline::topics, lacks_offset) ? 1 : 0,
+                 "failover after ready");
     ++counts_["failovers"];
     require(!pipeline_ || Pipeline::skipped_inputs(*standby) == 0, "the failover has skipped input");
     if (pipeline_) resume_pipeline(*standby);

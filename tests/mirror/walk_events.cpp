@@ -73,9 +73,8 @@ void OperatorWalk::lower_retention_for_a_while() {
   world_.run_for(world_.clock.between(1s, 40s));
   live_->alter_config(side_topic, {{{"retention.ms", "604800000"}}});
   world_.run_for(5s);
-  const bool has_become_copy = proxy::is_a_copy(world_.record(*live_, side_topic));
-  if (has_become_copy && live_->log_start(side()) >= end && originals_.erase(live_->options().name) > 0)
-    world_.tolerate(known::emptied_original, false, "the live topic has become a copy");
+  require(!originals_.contains(live_->options().name) || !proxy::is_a_copy(world_.record(*live_, side_topic)),
+          "the live topic has become a copy");
   accept_change(*live_);
 }
 

@@ -50,6 +50,11 @@ void await_scratch(Deployment& world) {
 
 // The copy of the scratch topic is wrong. Returns the exit code of `switch status` before the remedy.
 int recopy_scratch(Deployment& world) {
+  const standby::TopicPartition other{topic_name, 0};
+  const auto offset = active_of(world).last_stable(other);
+  active_of(world).commit("bystander", other, offset);
+  require(world.run_until([&] { return standby_of(world).committed("bystander", other) == offset; }, 90s),
+          "a wrong copy holds the offsets of another topic's group");
   const auto exit_code = world.command(SwitchVerb::status).exit_code;
   const auto text = copies_of(world).status().text;
   copies_of(world).verify();
@@ -65,7 +70,7 @@ int recopy_scratch(Deployment& world) {
 
 void delete_from_copy(Deployment& world) {
   standby_of(world).delete_records({scratch, 0}, 1);
-  world.tolerate(standby::known::incomplete_standby, recopy_scratch(world) == 3, "the standby lacks a record");
+  require(recopy_scratch(world) == 3, "the standby lacks a record");
 }
 
 void write_to_copy(Deployment& world) {
@@ -110,8 +115,7 @@ void stop_standby(Deployment& world) {
 void cut_off_instance(Deployment& world) {
   world.instances[1]->cut_off({&active_of(world)});
   world.run_for(10s);
-  world.tolerate(standby::known::cut_off_instance, world.command(SwitchVerb::status).exit_code == 3,
-                 "an instance is left out");
+  require(world.command(SwitchVerb::status).exit_code == 3, "an instance is left out");
   require(metrics_of(world).sum("switch_problem") == 1, "the metrics hide that an instance is cut off");
   world.instances[1]->cut_off({});
   require(world.recover(), "the clients do not recover");

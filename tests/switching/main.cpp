@@ -3,5 +3,5 @@
 
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
 int main(int count, char** arguments) {
-  return standby::run_seeds(count, arguments, {switch_simulation::run_random, 30, standby::known::of_switch});
+  return standby::run_seeds(count, arguments, {switch_simulation::run_random, 30});
 }

@@ -48,9 +48,9 @@ Options mirror_options() {
           {"--follow-log-start", "on|off",
            "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
           {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
-          {"--hold-offsets", "on|off",
-           "Sync a group's offset only after all that was written before its commit, so that a failover skips no input "
-           "(default: on)"},
+          {"--hold-offsets", "DURATION|on|off",
+           "How long a group's offset waits for all that was written before its commit, so that a failover skips no "
+           "input; on: without a limit (default: 20m)"},
           {"--seeding", "auto|always|never",
            "Fill the offset gaps of new compacted topics with padding that the log cleaner removes, instead of "
            "transaction markers (default: auto)"},
@@ -74,7 +74,7 @@ int run_mirror(const Arguments& arguments) {
   read_copy_options(arguments, command, command.mirror);
   arguments.read("--follow-log-start", command.mirror.follow_log_start, config::parse_follow_log_start);
   arguments.read("--log-start-delay", command.mirror.log_start_delay, config::parse_log_start_delay);
-  arguments.read("--hold-offsets", command.mirror.holds_offsets, config::parse_hold_offsets);
+  arguments.read("--hold-offsets", command.mirror.offset_hold, config::parse_hold_offsets);
   arguments.read("--seeding", command.mirror.seeding, config::parse_seeding);
   arguments.read("--backfill", command.mirror.backfill, config::parse_backfill);
   command.has_trial = arguments.has("--trial");

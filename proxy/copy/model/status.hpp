@@ -92,6 +92,7 @@ struct TopicStatus {
   std::string name;  // at the source
   State state = State::starting;
   bool has_record = true;
+  bool is_incomplete = false;  // a partition of this instance lacks records from before its copy began
 };
 
 // A topic of a merge that needs attention.
@@ -113,6 +114,8 @@ struct GroupStatus {
   std::int64_t lag = 0;            // the sum of the differences between the clusters' offsets
   std::int64_t differs_since = 0;  // when a commit was seen that has not reached the destination; 0: none
   std::string problem = {};
+  bool is_missing = false;       // its first offset for a partition is held back
+  bool is_before_start = false;  // of a copy that began late
 };
 
 // A partition whose copy the groups' offsets are waiting for.
@@ -147,6 +150,7 @@ struct MirrorStatus {
   std::vector<TopicProblem> topic_problems;  // the worst first
   std::vector<GroupStatus> groups;
   std::vector<OffsetHold> offset_holds;
+  std::set<std::string> overtaken_topics;
   std::set<std::string> stuck_backfills;  // by the names of the copies
   std::set<std::string> older_instances;  // members of the group that run an older release
   std::optional<MappingStatus> mapping;

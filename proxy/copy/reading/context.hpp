@@ -73,7 +73,8 @@ struct TopicSettings {
   SeedPhase seed_phase = SeedPhase::none;
   std::vector<std::int64_t> seed_ends = {};  // by partition, the last hole of the source; 0: none
   Cutover reversed_at = {};  // the destination was the source up to there, so applications wrote that part
-  std::set<std::int32_t> backfilled = {};  // the partitions that have one replica for a backfill
+  std::set<std::int32_t> backfilled = {};          // the partitions that have one replica for a backfill
+  std::vector<std::int64_t> upstream_starts = {};  // see TopicRecord
 
   std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
   // Where the copy is to begin while its source begins at `source_start`.

@@ -108,6 +108,8 @@ void read_optional_keys(const boost::json::object& json, TopicRecord& record) {
     if (key == "seed_ends") record.seed_ends = read_offsets(value);
     if (key == "replicas") record.replicas = read_replicas(value);
     if (key == "upstream") record.upstream = read_upstream(value);
+    if (key == "upstream_starts") record.upstream_starts = read_offsets(value);
+    if (key == "first_ends") record.first_ends = read_offsets(value);
     if (key == "source_steps") record.source_steps = steps_from_json(value);
     if (key == "ancestors") record.ancestors = read_upstream(value);
     if (key == "end_unconfirmed") record.is_end_unconfirmed = value.as_bool();
@@ -199,6 +201,8 @@ std::string serialize(const TopicRecord& record) {
   };
   if (mirror.holds_offsets) json["mirror"].as_object()["hold_offsets"] = true;
   if (mirror.starts_latest) json["mirror"].as_object()["starts_latest"] = true;
+  if (!record.upstream_starts.empty()) json["upstream_starts"] = to_array(record.upstream_starts);
+  if (!record.first_ends.empty()) json["first_ends"] = to_array(record.first_ends);
   if (!record.source_steps.empty()) json["source_steps"] = steps_to_json(record.source_steps);
   if (!record.ancestors.empty()) json["ancestors"] = to_json(record.ancestors);
   if (record.is_end_unconfirmed) json["end_unconfirmed"] = true;

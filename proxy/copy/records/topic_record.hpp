@@ -113,6 +113,9 @@ struct TopicRecord {
   std::vector<std::int64_t> history_ends = {};   // only this topic: the source began later
 
   CopySteps source_steps = {};  // by which records reach the source
+  std::vector<std::int64_t> upstream_starts =
+      {};                                     // the latest `start_offsets` of the copies before this one in a chain
+  std::vector<std::int64_t> first_ends = {};  // the source's last stable offsets when the copy began
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

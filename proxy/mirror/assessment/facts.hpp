@@ -3,6 +3,7 @@
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/assessment/divergence.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
+#include "proxy/mirror/lifecycle/gaps.hpp"
 #include "proxy/mirror/lifecycle/groups.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
 #include "proxy/mirror/model/remedies.hpp"
@@ -45,6 +46,7 @@ struct PartitionFacts {
   std::string divergence = {};                   // why the destination's log is not a copy
   std::optional<std::int64_t> lost_offset = {};  // of a record that only the source still has
   bool overlaps = true;                          // false: the two logs were found to have no offset in common
+  bool is_emptied = false;                       // the destination's log has had records, and has none left
   bool has_history = false;      // the former source keeps records from before the promoted topic's late start
   bool lacks_beginning = false;  // reverse: the former source, of the promoted topic's records
   std::optional<DivergedRange> diverged = {};  // reverse: what only the former source has
@@ -139,6 +141,7 @@ struct Facts {
   std::optional<HeldAccess> held_access = {};
   std::string ledger_refusal = {};
   std::vector<CheckError> errors = {};
+  Gaps gaps = {};
 
   std::string remedy(Remedy remedy) const { return text_of(remedy, request.config.origin); }
   bool holds_offsets() const {

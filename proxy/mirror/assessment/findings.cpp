@@ -9,7 +9,8 @@ enum class Effect {
   none,
   warn,
   skip,  // a warning that the topic is left out
-  fail,  // the same, and the command fails after it has dealt with the other topics
+  lack,  // a warning, and the failover fails after it has promoted the topic
+  fail,  // the topic is left out, and the command fails after it has dealt with the other topics
   stop,
 };
 using enum Effect;
@@ -48,8 +49,12 @@ constexpr std::array table{
     Row{Kind::hidden_source,         {"unchecked"},          {warn,      stop,   stop,    none,     none}},
     Row{Kind::deleted_source,        {"source_deleted"},     {none,      warn,   skip,    none,     none}},
     Row{Kind::missing,               {"missing"},            {none,      stop,   stop,    fail,     none}},
+    Row{Kind::uncopied,              {"missing"},            {none,      stop,   none,    lack,     none}},
+    Row{Kind::unreversed,            {"reversed"},           {stop,      stop,   stop,    fail,     none}},
     Row{Kind::former_source,         {"destination_fenced"}, {stop,      stop,   stop,    skip,     none}},
     Row{Kind::stale,                 {"promoted"},           {stop,      stop,   stop,    stop,     none}},
+    Row{Kind::no_standby,            {"diverged", "topic {}: "},
+                                                             {none,      stop,   none,    none,     none}},
     Row{Kind::unrecorded,            {"unrecorded"},         {none,      stop,   none,    skip,     none}},
     Row{Kind::foreign_copy,          {"unrecorded"},         {none,      stop,   stop,    none,     none}},
     Row{Kind::foreign_promotion,     {"unfinished_command"}, {stop,      none,   none,    none,     none}},
@@ -62,7 +67,9 @@ constexpr std::array table{
     Row{Kind::committed,             {"unfinished_command"}, {stop,      stop,   none,    none,     none}},
     Row{Kind::unrestored,            {"unrestored"},         {none,      warn,   warn,    warn,     warn}},
     Row{Kind::incomplete_promotion,  {"promoted"},           {none,      none,   stop,    none,     none}},
-    Row{Kind::first_copy,            {"seeding"},            {none,      stop,   stop,    warn,     none}},
+    Row{Kind::first_copy,            {"seeding"},            {none,      stop,   stop,    lack,     none}},
+    Row{Kind::replicating,           {"seeding"},            {none,      stop,   stop,    warn,     none}},
+    Row{Kind::incomplete,            {"incomplete_copy"},    {none,      stop,   none,    lack,     none}},
     Row{Kind::unconfirmed_end,       {"unconfirmed_end"},    {none,      warn,   none,    warn,     none}},
     Row{Kind::promoting,             {"unfinished_command"}, {warn,      stop,   none,    none,     none}},
     Row{Kind::unavailable,           {"unavailable"},        {stop,      stop,   stop,    warn,     stop}},
@@ -95,8 +102,10 @@ constexpr std::array table{
     Row{Kind::no_groups,             {"no_groups"},          {none,      warn,   none,    none,     none}},
     Row{Kind::group_ahead,           {"group_ahead"},        {none,      stop,   none,    none,     none}},
     Row{Kind::group_behind,          {"group_behind"},       {none,      stop,   none,    none,     none}},
+    Row{Kind::group_missing,         {"group_behind"},       {none,      stop,   none,    lack,     none}},
     Row{Kind::group_before_start,    {"group_before_start"}, {none,      stop,   stop,    none,     none}},
     Row{Kind::offsets_held,          {"offsets_held"},       {none,      stop,   none,    none,     none}},
+    Row{Kind::overtaken,             {"overtaken"},          {none,      stop,   none,    lack,     none}},
     Row{Kind::reread,                {"reread"},             {none,      warn,   none,    warn,     none}},
     Row{Kind::may_skip,              {"may_skip"},           {none,      warn,   none,    warn,     none}},
     Row{Kind::groups_unchecked,      {"unchecked"},          {none,      stop,   warn,    none,     none}},
@@ -125,13 +134,18 @@ static_assert(std::ranges::is_sorted(table, {}, &Row::kind) &&
 
 // Ready means that `failover` would work now.
 static_assert(std::ranges::all_of(table, [](const Row& row) {
-  return effect_in(row, Purpose::failover) < fail || effect_in(row, Purpose::status) == stop;
+  return effect_in(row, Purpose::failover) < lack || effect_in(row, Purpose::status) == stop;
 }));
 
 }  // namespace
 
 const FindingType& type_of(Kind kind) {
   return table.at(static_cast<std::size_t>(kind)).type;
+}
+
+bool fails_failover(const Finding& finding) {
+  return std::ranges::any_of(
+      table, [&](const Row& row) { return finding.is(row.type) && effect_in(row, Purpose::failover) == lack; });
 }
 
 void Collector::add(Kind kind, const std::string& subject, const std::string& message, const std::string& remedy) {

@@ -32,8 +32,11 @@ enum class Kind {
   hidden_source,
   deleted_source,
   missing,
+  uncopied,
+  unreversed,
   former_source,
   stale,
+  no_standby,
   unrecorded,
   foreign_copy,
   foreign_promotion,
@@ -47,6 +50,8 @@ enum class Kind {
   unrestored,
   incomplete_promotion,
   first_copy,
+  replicating,
+  incomplete,
   unconfirmed_end,
   promoting,
   // The state of a copy
@@ -82,8 +87,10 @@ enum class Kind {
   no_groups,
   group_ahead,
   group_behind,
+  group_missing,
   group_before_start,
   offsets_held,
+  overtaken,
   reread,
   may_skip,
   groups_unchecked,
@@ -104,6 +111,8 @@ enum class Kind {
 };
 
 const FindingType& type_of(Kind kind);
+// Whether a failover with this finding goes on, and then fails because the topics lack more than their latest records.
+bool fails_failover(const Finding& finding);
 
 // Collects the findings that have an effect on one command, with the severity that they have for it. Those that differ
 // only in their subject are merged.

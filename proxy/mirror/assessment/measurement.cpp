@@ -56,6 +56,7 @@ Async<> LogMeter::inspect(MirrorClusters& clusters, TopicFacts& topic, std::int3
   const auto copy_end = co_await destination_.offset(copy, OffsetSpec::high_watermark);
   const auto source_start = co_await pending;
   partition_of(topic, index).overlaps = copy_end > std::max(source_start, copy_start);
+  partition_of(topic, index).is_emptied = copy_end > 0 && copy_start >= copy_end;
   partition_of(topic, index).held = settings->held_offsets(index, source_start, copy_start, copy_end);
   partition_of(topic, index).has_history =
       copy_start < source_start && source_start <= offset_of(settings->history_ends, index);

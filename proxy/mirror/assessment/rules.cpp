@@ -82,6 +82,28 @@ void assess_destination(const Facts& facts, Collector& findings) {
                  "Grant it.");
 }
 
+constexpr const char* no_offset =
+    "the group has no offset for a partition at the destination, so auto.offset.reset decides where it begins there";
+
+// What the mirror has recorded. A source that responds shows the other two by itself.
+void assess_gaps(const Facts& facts, Collector& findings) {
+  for (const auto& [name, gap] : facts.gaps)
+    if (gap == Gap::overtaken)
+      findings.add(Kind::overtaken, name,
+                   "group offsets have overtaken its records, so at the destination a group can skip input whose "
+                   "output is missing there",
+                   facts.uses_source()
+                       ? "Let the mirror copy it, or exclude it."
+                       : "After a failover, reset the groups that write to it to the time of its last record.");
+    else if (!facts.uses_source())
+      findings.add(Kind::uncopied, name, "the mirror had refused it, so only the source has its records");
+  for (const auto& topic : facts.topics)
+    for (const auto& partition : topic.partitions)
+      for (const auto& group : partition.report.missing_groups)
+        if (!facts.uses_source() && is_a_copy(topic.destination.record))
+          findings.add(Kind::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
+}
+
 void assess_groups(const Facts& facts, Collector& findings) {
   constexpr auto held_or_skipped =
       "They wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups that "
@@ -105,7 +127,8 @@ void assess_groups(const Facts& facts, Collector& findings) {
       findings.add(Kind::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
                    "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
     else
-      findings.add(Kind::group_behind, one.group, "the group's latest offsets are not at the destination",
+      findings.add(one.destination < 0 ? Kind::group_missing : Kind::group_behind, one.group,
+                   one.destination < 0 ? no_offset : "the group's latest offsets are not at the destination",
                    facts.has_held_groups() ? held_or_skipped : facts.remedy(Remedy::sync_groups));
   }
   std::int64_t reread = 0;
@@ -121,7 +144,7 @@ void assess_groups(const Facts& facts, Collector& findings) {
     findings.add(
         Kind::may_skip, "",
         "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
-        "Run this release with hold_offsets on.");
+        "Run the mirror of this release without `hold_offsets: off`.");
   else if (!facts.uses_source() && facts.holds_offsets())
     findings.add(
         Kind::reread, "",
@@ -267,6 +290,7 @@ Findings assess(const Facts& facts) {
   assess_history(facts, findings);
   if (facts.request.purpose == Purpose::reverse) assess_reversals(facts, findings);
   assess_destination(facts, findings);
+  assess_gaps(facts, findings);
   assess_groups(facts, findings);
   assess_access(facts, findings);
   for (const auto& error : facts.errors) {

@@ -98,6 +98,19 @@ void select_scope(Facts& facts, const Listings& listings) {
   Scope(facts, listings).select();
 }
 
+void select_gaps(Facts& facts, GapEntries entries) {
+  std::set<std::string> sources;
+  for (const auto& topic : facts.topics)
+    if (const auto& record = topic.destination.record; is_a_copy(record)) sources.insert(record->source_cluster_id);
+  if (sources.empty() || facts.uses_source()) sources.insert(facts.source.id);
+  std::erase_if(entries, [&](const auto& one) { return !sources.contains(one.second.source_cluster_id); });
+  facts.gaps = selected_gaps(entries, facts.request.config);
+  for (const auto& topic : facts.topics) {
+    const auto& record = topic.destination.record;
+    if (record && !is_a_copy(record)) facts.gaps.erase(topic.topic.name);
+  }
+}
+
 kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name) {
   const auto found = metadata.topics.find(name);
   return found == metadata.topics.end() ? kafka::TopicMetadata() : found->second;

@@ -13,6 +13,8 @@ struct Listings {
 // Sets the selection and the topics of `facts`, with what the listings say about each.
 void select_scope(Facts& facts, const Listings& listings);
 
+// Sets the gaps of `facts`, after its topics.
+void select_gaps(Facts& facts, GapEntries entries);
 // Without partitions if the topic is not listed.
 kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name);
 

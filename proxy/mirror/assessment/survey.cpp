@@ -56,10 +56,12 @@ class Survey {
     co_await describe_own_topics();
     if (!is_offline(records_topic_name)) {
       const auto records = co_await load_records(destination_, config_.name);
-      std::map<TopicPartition, LastKnown> reports;
+      ReportValues values;
       if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse && !is_offline("__mirrorpid_progress"))
-        reports = co_await load_last_known(destination_);
+        values = co_await load_reports(destination_);
+      const auto reports = parse_reports(values, destination_.metadata());
       select_scope(facts_, {source_.metadata(), destination_.metadata(), source_records_, records, reports});
+      select_gaps(facts_, parse_gaps(values));
     }
     std::list<Async<>> checks;
     for (auto& topic : facts_.topics) checks.push_back(attempt(topic.topic.name, describe(topic)));
@@ -89,7 +91,7 @@ class Survey {
     for (auto& one : measuring) co_await one;
   }
 
-  // The reason why a partition is behind may have changed while the survey waited for it.
+  // The reason why a partition is behind may have changed while the survey waited, and offsets may have overtaken it.
   Async<> renew_reports() {
     std::map<TopicPartition, PartitionFacts*> behind;
     for (auto& topic : facts_.topics)
@@ -97,8 +99,11 @@ class Survey {
         if (topic.may_be_running && partition.progress == PartitionFacts::Progress::behind) behind[copy] = &partition;
         ++copy.partition;
       }
-    if (behind.empty() || is_offline("__mirrorpid_progress")) co_return;
-    const auto reports = co_await load_last_known(destination_);
+    if ((behind.empty() && facts_.gaps.empty() && !facts_.holds_offsets()) || is_offline("__mirrorpid_progress"))
+      co_return;
+    const auto values = co_await load_reports(destination_);
+    const auto reports = parse_reports(values, destination_.metadata());
+    select_gaps(facts_, parse_gaps(values));
     for (const auto& [copy, partition] : behind)
       if (const auto found = reports.find(copy); found != reports.end()) partition->report = found->second;
   }
@@ -232,7 +237,8 @@ class Survey {
     for (auto* topic : cohort.topics) {
       checks.push_back(check_topic(clusters, *topic));
       if (standing_of(facts_, *topic) != Standing::promoted) copies.insert(topic->topic.name);
-      if (const auto& record = topic->destination.record) starts[topic->topic.name] = record->start_offsets;
+      if (const auto& record = topic->destination.record)
+        starts[topic->topic.name] = {record->start_offsets, record->upstream_starts};
       may_be_running = may_be_running || topic->may_be_running;
     }
     if (facts_.uses_source() && (purpose_ == Purpose::status || purpose_ == Purpose::promote))

@@ -37,6 +37,11 @@ class TopicRules {
 
   void run() {
     assess_standing();
+    // The code that `switch status` has for these.
+    if (facts_.request.config.is_of_switch() &&
+        (standing_ == Standing::former_source || standing_ == Standing::reversing ||
+         standing_ == Standing::promoted_back))
+      add(Kind::no_standby, "the standby's is not a copy");
     const bool is_copy = record_ && record_->is_copied() && standing_ != Standing::former_source;
     if (is_copy) assess_state();
     if (is_copy || is_copyable(standing_) || standing_ == Standing::former_source ||
@@ -54,8 +59,10 @@ class TopicRules {
   }
   void add(Kind kind, const std::string& message, Remedy remedy) { add(kind, message, facts_.remedy(remedy)); }
 
-  // Topics are often promoted a few at a time, which says nothing against the rest.
-  Kind unless_others_are_copies(Kind all, Kind some) const { return has_copies_ ? some : all; }
+  // Topics are often promoted a few at a time, which says nothing against the rest. A switch moves all at once.
+  Kind unless_others_are_copies(Kind all, Kind some) const {
+    return has_copies_ && !facts_.request.config.is_of_switch() ? some : all;
+  }
 
   // The preflight prints a whole command for each topic, and the others one sentence for all.
   std::string reverse_remedy(const ClusterFacts& from, const ClusterFacts& to, Remedy otherwise) const {
@@ -84,10 +91,9 @@ class TopicRules {
                    "the destination has the original, and the source its copy",
                    has_copies_ ? "Exclude it." : facts_.remedy(Remedy::swap_clusters));
       case Standing::returning:
+        if (is_live_after_move(topic_.source.record)) return add(Kind::unreversed, unreversed_reason, make_copy());
         return add(unless_others_are_copies(Kind::original, Kind::left_out), returning_reason,
-                   is_a_copy(topic_.source.record)     ? "Exclude it, or name it to restore it."
-                   : topic_.source.record->is_released ? "Exclude it."
-                                                       : make_copy());
+                   is_a_copy(topic_.source.record) ? "Exclude it, or name it to restore it." : "Exclude it.");
       case Standing::hidden:
         return add(Kind::hidden_copy, "its copy may not be described", "Grant Describe, or exclude it.");
       case Standing::missing:
@@ -100,6 +106,7 @@ class TopicRules {
             "at the destination it is the fenced source of an earlier promotion, and lacks all that was written since",
             make_copy());
       case Standing::unrecorded:
+        if (is_emptied_original()) return add(Kind::diverged, emptied_reason, Remedy::resolve_divergence);
         if (facts_.request.purpose == Purpose::failover && !has_settings_of_copy(topic_.destination.config))
           return add(Kind::unrecorded, "it is not a copy, and stays as it is");
         return add(Kind::unrecorded,
@@ -121,6 +128,21 @@ class TopicRules {
                    Remedy::release_orphan);
       case Standing::copy: return;
     }
+  }
+
+  // See refuse_written_topic().
+  bool is_emptied_original() const {
+    const auto existing = topic_.partitions | std::views::take(topic_.topic.destination_partitions);
+    return !has_been_copy(topic_.stored, topic_.topic, topic_.destination.config) &&
+           std::ranges::any_of(existing, &PartitionFacts::is_emptied) &&
+           std::ranges::none_of(existing, &PartitionFacts::overlaps);
+  }
+
+  bool lacks_first_records() const {
+    return std::ranges::any_of(topic_.partitions, [this, index = 0](const PartitionFacts& one) mutable {
+      return lacks_first_copy(*record_, index++, one.destination_end.value_or(INT64_MAX),
+                              one.source_end.value_or(INT64_MAX));
+    });
   }
 
   void assess_promoted() {
@@ -176,9 +198,13 @@ class TopicRules {
     if (record_->phase() == Phase::first_copy && facts_.request.purpose != Purpose::failover)
       add(Kind::first_copy, unfinished, Remedy::finish_first_copy);
     else if (record_->phase() == Phase::first_copy)
-      add(Kind::first_copy, unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
-                                                              "acks=all means one replica"
-                                                            : ""));
+      add(record_->state == State::replicating ? Kind::replicating : Kind::first_copy,
+          unfinished + (record_->replicas ? ". The failover adds them, and until they are in sync, "
+                                            "acks=all means one replica"
+                                          : ""));
+    else if (lacks_first_records())
+      add(Kind::incomplete, "its first copy is not finished, so it lacks more than the latest records",
+          facts_.uses_source() ? "" : "Only the source has them.");
     if (record_->is_end_unconfirmed || (is_backfill(record_->state) && !facts_.uses_source()))
       add(Kind::unconfirmed_end,
           "no mirror has compared the copy with its source since a backfill, so its last records may be at wrong "
@@ -301,14 +327,11 @@ class TopicRules {
   }
 
   void assess_hold(const std::string& name, const PartitionFacts& partition) {
-    if (!facts_.has_held_groups()) return;
+    if (!facts_.has_held_groups() || facts_.gaps.contains(name_)) return;
     const auto* remedy = partition.progress == Progress::in_transaction
                              ? "Find its open transaction with kafka-transactions.sh, and let that commit or abort it."
                              : "Remove the cause, or exclude its topic.";
-    if (!partition.divergence.empty())
-      findings_.add(Kind::offsets_held, name, "it holds back the groups' offsets for as long as it is not a copy",
-                    remedy);
-    else if (partition.holding_ms)
+    if (partition.holding_ms)
       findings_.add(Kind::offsets_held, name,
                     fmt::format("its oldest record that is not copied has held back the groups' offsets for {} s",
                                 *partition.holding_ms / 1000),

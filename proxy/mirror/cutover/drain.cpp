@@ -138,9 +138,16 @@ CopiedPartitions Drain::positions_at(const Offsets& ends) const {
 
 Async<> Drain::sync_log_starts() {
   const auto copied = co_await positions();
-  LogStartSync task(clusters_);
+  LogStartSync task(clusters_, barrier_);
   co_await task.sync_now(copied);
+  has_waiting_deletions_ = task.is_waiting();
   require_none(task.problem());
+}
+
+void Drain::end_holds(Applications applications) {
+  if (applications == Applications::held) awaited_.leave_out_moving();
+  if (clusters_.holds_offsets()) barrier_.set_limit(1s);
+  groups_.wait_for_barrier(10s);
 }
 
 Async<> Drain::sync_groups() {
@@ -179,9 +186,11 @@ Async<> Drain::sync_final_groups(Applications applications) {
   co_await require_no_pending_offsets();
   auto surveying = find_active_groups(clusters_.source, names(), clusters_.group);
   co_await sync_groups();
+  if (groups_.is_held()) throw RetriableError("group offsets still wait for the records from before their commits");
+  if (has_waiting_deletions_) co_await sync_log_starts();
   const auto topics = names();
   StartOffsets starts;
-  for (const auto& [name, settings] : settings_) starts[name] = settings->retention.start_offsets;
+  for (const auto& [name, settings] : settings_) starts[name] = late_start_of(*settings);
   const auto compared =
       co_await compare_groups(clusters_.config, clusters_.source, clusters_.destination, topics, 0s, starts);
   const auto active = co_await surveying;

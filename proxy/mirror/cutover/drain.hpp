@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/cutover/command_topics.hpp"
 #include "proxy/mirror/cutover/instances.hpp"
 #include "proxy/mirror/sync/group_sync.hpp"
 
@@ -11,7 +12,7 @@ class Drain {
   using Offsets = std::vector<std::int64_t>;
 
   Drain(MirrorClusters& clusters, StandIn& stand_in, Topics& topics, Report& report)
-      : clusters_(clusters), stand_in_(stand_in), topics_(topics), report_(report), groups_(clusters) {}
+      : clusters_(clusters), stand_in_(stand_in), topics_(topics), report_(report) {}
 
   // Must be called for each topic first.
   void add(const assessment::TopicFacts& topic);
@@ -31,6 +32,9 @@ class Drain {
   Async<> require_level(const Offsets& ends);
   // Copies the groups' offsets before the fence, which finds obstacles early and leaves the final sync little to do.
   Async<> presync_groups();
+  // The applications are about to move, and need their exact offsets. So from now on those overtake the mirror's other
+  // topics after a moment. Until then a command holds them without a limit, because it may yet be cancelled.
+  void end_holds(Applications applications);
   // Copies them and reads them back. Groups that are held resume at the destination, so theirs must be the same.
   Async<> sync_final_groups(Applications applications);
   // The same for groups that are held, after presync_groups(). It reads back only if an offset is not as it has left
@@ -52,8 +56,12 @@ class Drain {
   StandIn& stand_in_;
   Topics& topics_;
   Report& report_;
-  GroupSync groups_;
-  std::map<std::string, std::shared_ptr<const TopicSettings>> settings_;
+  CommandTopics::Settings settings_;
+  CommandTopics awaited_{clusters_, settings_};
+  CopyBarrier barrier_{clusters_, awaited_,
+                       clusters_.holds_offsets() ? config::unbounded_hold : std::chrono::milliseconds()};
+  GroupSync groups_{clusters_, barrier_};
+  bool has_waiting_deletions_ = false;
   std::map<TopicPartition, std::int64_t> inspected_ends_;
 };
 

@@ -87,6 +87,11 @@ class Failover final : public Operation {
     if (!left_out_.empty())
       throw FatalError((live_ == Live::source ? "not all topics are released: " : "not all topics have failed over: ") +
                        left_out_.front().text());
+    // A switch reports these itself, once its clients have moved.
+    const auto& findings = report_.findings.all();
+    if (const auto lack = std::ranges::find_if(findings, assessment::fails_failover);
+        lack != findings.end() && live_ == Live::copy && !context_.config.is_of_switch())
+      throw FatalError("the topics have failed over, but more than the latest records is missing: " + lack->text());
   }
 
  private:

@@ -58,6 +58,7 @@ void StandIn::start(const Topics& topics, bool is_once) {
   for (const auto& topic : topics)  // a mirror that starts replaces the recorded options
     if (const auto record = clusters_.records.find(topic.destination_name)) options.add(record->mirror);
   config.groups = options.groups;
+  config.copies_only_records = !is_once;
   config.start = {};  // `reverse` copies everything that it has deleted
   // A command line does not say what the mirror's was. A topic that is filled anew risks only time.
   config.pipelining = config.pipelining && (config.is_from_file() || is_once);

@@ -31,8 +31,8 @@ TopicRecord promoting(const TopicFacts& topic, PromotionOptions options, const T
   note_source_config(record, source);
   record.held_retention = held_retention(source, topic.source.record);
   for (const auto& [key, value] : delayed) record.source_configs[key] = value;
-  record.mirror.add(
-      {mirror.group, mirror.groups, mirror.acls, mirror.quotas, record.mirror.name, record.mirror.source});
+  record.mirror.add({mirror.group, mirror.groups, mirror.acls, mirror.quotas, record.mirror.name, record.mirror.source,
+                     record.mirror.groups.empty() ? mirror.holds_offsets : record.mirror.holds_offsets});
   return record;
 }
 

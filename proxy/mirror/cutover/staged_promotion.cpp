@@ -97,6 +97,7 @@ Async<> StagedPromotion::await_copies() {
 
 // A running application that has deleted records, as Streams does, must not find them again.
 Async<> StagedPromotion::sync_rest() {
+  drain_->end_holds(Applications::held);
   auto access = sync_access();
   auto trimming = drain_->sync_log_starts();
   auto inspecting = drain_->inspect_copies();

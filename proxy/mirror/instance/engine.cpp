@@ -4,6 +4,7 @@
 
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/instance/mirror_progress.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
 
 namespace proxy {
 namespace {
@@ -48,9 +49,9 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
       topics_(clusters_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
       assignment_(clusters_, topics_),
       stuck_backfills_(stuck_backfills),
-      barrier_(clusters_, topics_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
-      groups_(clusters_, clusters_.holds_offsets() ? &barrier_ : nullptr),
-      log_starts_(clusters_, clusters_.holds_offsets() ? &barrier_ : nullptr),
+      barrier_(clusters_, topics_, clusters_.holds_offsets() ? config.offset_hold : 0ms),
+      groups_(clusters_, barrier_),
+      log_starts_(clusters_, barrier_),
       access_(clusters_),
       reporter_(clusters_, topics_, assignment_, groups_),
       record_task_(clusters_.records.watch()),
@@ -58,11 +59,12 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
         assignment_.update();
         subscribe(std::move(ready));
       })),
-      group_task_(groups_.run([this] { return assignment_.copied(); })),
-      log_start_task_(log_starts_.run([this] { return assignment_.copied(); })),
-      access_task_(access_.run()) {
+      group_task_(groups_.run([this] { return synced_partitions(); })),
+      log_start_task_(log_starts_.run([this] { return synced_partitions(); })),
+      access_task_(access_.run()),
+      gap_task_(watch_gaps()) {
   clusters_.is_service = !setting.is_once;
-  if (clusters_.holds_offsets()) clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
+  clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
 }
 
 void Engine::assign(const std::vector<TopicPartition>& partitions) {
@@ -82,14 +84,42 @@ bool Engine::is_retired() const {
   return promoted > 0 && promoted + topics_.count(MirroredTopic::State::left_out) == topics_.topics().size();
 }
 
-// Offsets that are held back are no failure: the copy has all that it may have.
+CopiedPartitions Engine::synced_partitions() const {
+  return clusters_.config.copies_only_records ? CopiedPartitions() : assignment_.copied();
+}
+
+Async<> Engine::review_gaps() {
+  std::set<std::string> refused;
+  for (const auto& entry : topics_.topics())
+    if (topics_.find(entry.first).state == AwaitedTopics::Topic::State::refused) refused.insert(entry.first);
+  try {
+    co_await barrier_.review(refused);
+  } catch (const std::runtime_error& error) {
+    log::debug(std::string("cannot review what the standby lacks: ") + error.what());
+  }
+}
+
+Async<> Engine::watch_gaps() {
+  for (co_await clusters_.scheduler.sleep(1s);; co_await clusters_.scheduler.sleep(4s)) co_await review_gaps();
+}
+
+// Offsets that are held back are no failure, because their groups would only repeat input. A group without any would
+// begin wherever its auto.offset.reset says.
 Async<bool> Engine::sync_groups_finally(const CopiedPartitions& copied, std::chrono::seconds patience,
                                         std::chrono::seconds timeout) {
   groups_.wait_for_barrier(patience);
   const bool is_synced = co_await sync_finally(clusters_, groups_, copied, "group offsets", timeout);
   if (is_synced && groups_.is_held())
     clusters_.warn("the latest group offsets are not synced, because records from before their commits are not copied");
-  co_return is_synced;
+  std::set<std::string> missing;
+  for (const auto& group : groups_.statuses())
+    if (group.is_missing) missing.insert(group.name);
+  if (!missing.empty())
+    log::error(
+        fmt::format("these groups have no offset at the destination: {}. `mirrorpid status` says what holds them back",
+                    list_of(missing)),
+        {{"mirror", clusters_.config.name}});
+  co_return is_synced&& missing.empty();
 }
 
 // A run that ends by itself may be too short for BackfillWatch, so it asks its group whether anybody has the topic.
@@ -129,6 +159,13 @@ Async<MirrorOutcome> Engine::copy_once() {
   const bool has_groups = co_await sync_groups_finally(result.copied, 10s, 120s);
   const bool has_log_starts = co_await pending;
   co_await access;
+  gap_task_ = {};
+  co_await finishes_within(clusters_.scheduler, 10s, review_gaps());
+  const auto gaps = barrier_.gaps();
+  const auto overtaken = std::ranges::find(gaps, Gap::overtaken, &Gaps::value_type::second);
+  if (overtaken != gaps.end())
+    log::error("group offsets have overtaken the records of topic " + overtaken->first,
+               {{"mirror", clusters_.config.name}});
   if (!access_.problem().text.empty())
     throw FatalError("not all ACLs and quotas are synced: " + access_.problem().text);
   if (topics_.selection() && !topics_.selection()->unmatched.empty())
@@ -136,12 +173,13 @@ Async<MirrorOutcome> Engine::copy_once() {
   if (const auto promoted = topics_.count(MirroredTopic::State::promoted); promoted > 0)
     throw FatalError(fmt::format(
         "topics that were promoted or released at the destination ({}) are not copied: exclude them", promoted));
-  if (!has_groups || !has_log_starts) co_return MirrorOutcome::failed;
+  if (!has_groups || !has_log_starts || overtaken != gaps.end()) co_return MirrorOutcome::failed;
   const auto outcome = result.outcome();
   co_return outcome == MirrorOutcome::copied&& groups_.is_held() ? MirrorOutcome::copied_committed : outcome;
 }
 
 Async<> Engine::close() {
+  gap_task_ = {};
   group_task_ = {};
   log_start_task_ = {};
   access_task_ = {};
@@ -165,7 +203,7 @@ Async<> Engine::close() {
     co_await clusters_.scheduler.sleep(50ms);
   // Once the replicators are closed, the offsets of a source that is being written to cannot pass the barrier.
   if (clusters_.is_service && clusters_.holds_offsets() && is_member() && !is_retired())
-    co_await finishes_within(clusters_.scheduler, 3s, groups_.sync_now(assignment_.copied()));
+    co_await finishes_within(clusters_.scheduler, 3s, groups_.sync_now(synced_partitions()));
   co_await assignment_.close(partitions);
   co_await reporter_.close();
   const auto padded = std::ranges::count_if(partitions, [this](const TopicPartition& partition) {
@@ -179,12 +217,14 @@ Async<> Engine::close() {
 }
 
 Async<bool> Engine::finish(MirrorOutcome outcome) {
-  if (outcome != MirrorOutcome::running || clusters_.config.groups.empty() || is_retired()) co_return true;
+  if (outcome != MirrorOutcome::running || clusters_.config.groups.empty() || clusters_.config.copies_only_records ||
+      is_retired())
+    co_return true;
   if (!is_member()) {
     log::error(no_final_group_sync, {{"mirror", clusters_.config.name}});
     co_return false;
   }
-  const auto copied = assignment_.copied();
+  const auto copied = synced_partitions();
   const auto unknown = std::ranges::count_if(assignment_.partitions(), [&](const TopicPartition& partition) {
     return !copied.contains(partition) && clusters_.records.may_change(clusters_.at_destination(partition).topic);
   });
@@ -210,6 +250,8 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   if (status.is_retired) return status;  // the source may be gone for good, which is no longer a problem
   status.groups = groups_.statuses();
   status.offset_holds = barrier_.holds();
+  for (const auto& [name, gap] : barrier_.gaps())
+    if (gap == Gap::overtaken) status.overtaken_topics.insert(name);
   status.stuck_backfills = stuck_backfills_;
   status.older_instances = reporter_.older_members();
   for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})
@@ -233,6 +275,11 @@ void Engine::describe_topics(MirrorStatus& status) const {
         record_about(clusters_.records.all(), topic.topic().destination_name, topic.topic().destination_id);
     const auto state = state_of(topic, record);
     status.topics.push_back({name, state, record || state != State::mirroring});
+    for (auto one = status.partitions.lower_bound({name, 0});
+         record && record->is_copied() && one != status.partitions.end() && one->first.topic == name; ++one)
+      if (one->second.lag() > 0 &&
+          lacks_first_copy(*record, one->first.partition, one->second.position, one->second.source_end))
+        status.topics.back().is_incomplete = true;
     if (state == State::starting) ++status.starting_topics;
     // Without the source, no rebalance revokes the partitions of a promoted topic.
     if (record && record->is_promoted())

@@ -33,6 +33,9 @@ class Engine final : public Instance {
   bool is_retired() const;
   Async<bool> sync_groups_finally(const CopiedPartitions& copied, std::chrono::seconds patience,
                                   std::chrono::seconds timeout);
+  Async<> review_gaps();
+  Async<> watch_gaps();
+  CopiedPartitions synced_partitions() const;
   Async<> end_abandoned_backfills();
   void describe_topics(MirrorStatus& status) const;
   std::string idle_reason(const std::string& membership_error) const;
@@ -46,7 +49,7 @@ class Engine final : public Instance {
   LogStartSync log_starts_;
   AccessSync access_;
   Reporter reporter_;
-  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_;
+  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_;
 };
 
 }  // namespace proxy

@@ -38,6 +38,7 @@ void Reporter::observe_partitions(bool renews) {
   const auto previous = std::exchange(observed_at_, clusters_.scheduler.timestamp());
   const auto rereads =
       groups_.is_held() ? groups_.rereads(assignment_.copied()) : std::map<TopicPartition, std::int64_t>();
+  const auto missing = groups_.missing_groups();
   auto next = partition_reports_.begin();
   assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
     if (next == partition_reports_.end() || next->first != partition) {
@@ -58,6 +59,9 @@ void Reporter::observe_partitions(bool renews) {
     known.holes = status.holes;
     const auto reread = rereads.empty() ? rereads.end() : rereads.find(clusters_.at_destination(partition));
     known.reread = reread == rereads.end() ? 0 : reread->second;
+    const auto groups = missing.empty() ? missing.end() : missing.find(clusters_.at_destination(partition));
+    known.missing_groups = groups == missing.end() ? std::set<std::string>() : groups->second;
+    known.is_stuck = status.is_stuck;
     known.is_stopped = status.state == PartitionStatus::State::stopped;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
     const bool has_moved = known.source_end != report.known.source_end || status.copy != report.copy;
@@ -65,7 +69,9 @@ void Reporter::observe_partitions(bool renews) {
     const bool is_idle = status.lag() == 0;
     if (is_idle) known.timestamp = std::max(known.timestamp, status.reached_timestamp);
     const bool has_news = known.problem != report.known.problem || known.holes != report.known.holes ||
-                          known.is_stopped != report.known.is_stopped || known.reread != report.known.reread;
+                          known.is_stopped != report.known.is_stopped || known.reread != report.known.reread ||
+                          known.is_stuck != report.known.is_stuck ||
+                          known.missing_groups != report.known.missing_groups;
     if (has_moved || has_news || ((renews || !is_idle) && known != report.known))
       report = {status.copy, std::move(known)};
   });

@@ -27,7 +27,7 @@ class MirrorClusters {
   PartitionLink link(const TopicPartition& partition, std::shared_ptr<const TopicSettings> settings);
   Async<Subscribers> subscribers_of(std::string destination_topic);
   TopicRecord::MirrorOptions options() const;
-  bool holds_offsets() const { return config.holds_offsets && !config.groups.empty(); }
+  bool holds_offsets() const { return config.offset_hold.count() > 0 && !config.groups.empty(); }
   void await_before_emptying(std::function<Async<>()> wait) { context_.before_emptying = std::move(wait); }
   // The record of a source topic that is or was a copy itself, if it may be read. `refreshed` also finds a topic of
   // records that was created since the last listing.

@@ -129,6 +129,7 @@ TopicSettings topic_settings(const SelectedTopic& topic, const std::optional<Top
   settings.follows_log_start = record->follows_log_start();
   settings.log_start_delay = record->log_start_delay;
   settings.initial_offsets = record->initial_offsets;
+  settings.upstream_starts = record->upstream_starts;
   settings.history_ends = record->history_ends;
   settings.seed_phase = seed_phase(record->state);
   settings.seed_ends = record->seed_ends;

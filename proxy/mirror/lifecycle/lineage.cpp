@@ -31,6 +31,9 @@ void note_lineage(TopicRecord& record, const TopicRecord::Upstream& copy,
                   const std::optional<TopicRecord>& source_record) {
   record.is_chained = is_a_copy(source_record);
   record.upstream = lineage_of(source_record);
+  record.upstream_starts = source_record && record.is_chained
+                               ? later_offsets(source_record->start_offsets, source_record->upstream_starts)
+                               : std::vector<std::int64_t>();
   record.ancestors = ancestors_of(source_record);
   std::erase(record.ancestors, copy);
 }
@@ -39,6 +42,11 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
                 const std::optional<TopicRecord>& source_record) {
   const auto is_name = [&](const std::string& pattern) { return config::as_topic_name(pattern) == topic.name; };
   if (!source_record) return false;
+  // Applications have deleted the topic that they had moved to, and the source is its copy.
+  if (const auto& live = target.stored; live && live->is_promoted() && !live->is_released && is_a_copy(source_record) &&
+                                        source_record->source_cluster_id == target.cluster_id &&
+                                        source_record->source_topic == topic.destination_name)
+    return true;
   if (std::ranges::any_of(mirror.topics, is_name))
     return (target.has_taken_over || source_record->generation > 0) && source_record->is_copied() &&
            topic.destination_partitions > 0 && source_record->source_topic_id == topic.destination_id;
@@ -54,9 +62,18 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
       (stored->destination_topic_id == topic.destination_id ||
        (is_a_copy(stored) && stored->source_topic_id == topic.id) || stored->phase() == TopicRecord::Phase::reversing))
     return false;
-  const bool is_new_copy =
-      has_settings_of_copy(target.config) && source_record->source_topic_id != topic.destination_id;
+  // A topic that has only the former source's name is like any other: see refuse_written_topic().
+  const bool is_former_source = is_live_after_move(source_record) &&
+                                source_record->source_cluster_id == target.cluster_id &&
+                                source_record->source_topic_id != mapping::TopicId();
+  const bool is_new_copy = (is_former_source || has_settings_of_copy(target.config)) &&
+                           source_record->source_topic_id != topic.destination_id;
   return !is_new_copy && std::ranges::count(ancestors_of(source_record), copy) > 0;
+}
+
+bool has_been_copy(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,
+                   const kafka::TopicConfig& config) {
+  return (stored && stored->destination_topic_id == topic.destination_id) || has_settings_of_copy(config);
 }
 
 bool has_taken_over(const StoredRecords& records, const std::string& source_cluster_id) {

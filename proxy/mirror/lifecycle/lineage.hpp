@@ -30,6 +30,9 @@ struct MirrorTarget {
 bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const SelectedTopic& topic,
                 const std::optional<TopicRecord>& source_record);
 
+// Whether the destination topic shows that a mirror has had it. `stored` is the record under its name.
+bool has_been_copy(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,
+                   const kafka::TopicConfig& config);
 bool has_taken_over(const StoredRecords& records, const std::string& source_cluster_id);
 
 // Whether `source` and the source of `copy` are in one chain, so that they have the same offsets.
@@ -39,6 +42,24 @@ bool is_in_chain(const TopicRecord& copy, const TopicRecord::Upstream& source,
 // By partition, the offset before which a topic with this record has never had any records.
 std::vector<std::int64_t> beginnings_of(const TopicRecord& record);
 
+// Whether a copy that ends at `end` lacks records that its source had when it began. The source may have lost some
+// since.
+inline bool lacks_first_copy(const TopicRecord& record, std::int32_t partition, std::int64_t end,
+                             std::int64_t source_end) {
+  return end < std::min(source_end, std::max(offset_of(record.first_ends, partition),
+                                             offset_of(record.initial_offsets, partition)));
+}
+
+// Such a topic needs a standby, so a mirror that cannot copy it back must not leave it out in silence.
+inline bool is_live_after_move(const std::optional<TopicRecord>& record) {
+  return record && record->is_promoted() && !record->is_released;
+}
+
+inline constexpr const char* unreversed_reason =
+    "it was promoted from a topic at the destination, which has not been made its copy";
+inline constexpr const char* emptied_reason =
+    "the topic at the destination has been written to, and never was a copy. Its records have expired, but "
+    "applications may still use it";
 inline constexpr const char* returning_reason = "it is a copy of a topic at the destination, and would return there";
 
 }  // namespace proxy

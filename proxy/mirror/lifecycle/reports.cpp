@@ -21,6 +21,8 @@ void separate_released_remedy(LastKnown& known) {
   known.problem.resize(at);
 }
 
+}  // namespace
+
 std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& values, const std::string& key,
                                       mapping::TopicId copy) {
   const auto found = values.find(key);
@@ -37,6 +39,9 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
       if (name == "problem") known.problem = value.as_string();
       if (name == "remedy") known.remedy = value.as_string();
       if (name == "stopped") known.is_stopped = value.as_bool();
+      if (name == "stuck") known.is_stuck = value.as_bool();
+      if (name == "missing_groups")
+        for (const auto& group : value.as_array()) known.missing_groups.emplace(group.as_string());
       if (name == "holes")
         known.holes = {value.at("source").to_number<double>(), value.at("destination").to_number<double>(),
                        value.at("falls_behind").as_bool(), value.at("pipelining").as_bool()};
@@ -50,8 +55,6 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
     return std::nullopt;
   }
 }
-
-}  // namespace
 
 std::string report_key(const TopicPartition& partition) {
   return fmt::format("{}:{}", partition.topic, partition.partition);
@@ -69,6 +72,9 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   if (!known.remedy.empty()) json["remedy"] = known.remedy;
   if (known.reread > 0) json["reread"] = known.reread;
   if (known.is_stopped) json["stopped"] = true;
+  if (known.is_stuck) json["stuck"] = true;
+  if (!known.missing_groups.empty())
+    json["missing_groups"] = boost::json::array(known.missing_groups.begin(), known.missing_groups.end());
   if (const auto& holes = known.holes)
     json["holes"] = {{"source", rounded_rate(holes->source)},
                      {"destination", rounded_rate(holes->destination)},
@@ -99,12 +105,12 @@ std::map<TopicPartition, LastKnown> parse_reports(const std::map<std::string, st
   return all;
 }
 
-Async<std::map<TopicPartition, LastKnown>> load_last_known(kafka::Client& destination) {
+Async<ReportValues> load_reports(kafka::Client& destination) {
   co_await destination.refresh_metadata();
   auto topic = report_topic(destination, "mirror");
   InternalTopic::Table table;
   co_await topic.update(table);
-  co_return parse_reports(table.values, destination.metadata());
+  co_return std::move(table.values);
 }
 
 std::vector<std::string> older_instances(const std::vector<kafka::GroupMember>& members,

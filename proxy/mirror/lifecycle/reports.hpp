@@ -15,12 +15,15 @@ struct LastKnown {
   bool is_stopped = false;  // the instance does not try again
   std::string remedy = {};  // for the problem, as long as the source is alive
   std::int64_t reread = 0;  // offsets that groups have committed at the source, and would read again from the copy
+  bool is_stuck = false;    // as in PartitionStatus
+  std::set<std::string> missing_groups = {};  // a few of those that have an offset only at the source
 
   bool operator==(const LastKnown&) const = default;
 };
 
-// The newest reports about the destination's current topics, by destination name. Empty if they may not be read.
-Async<std::map<TopicPartition, LastKnown>> load_last_known(kafka::Client& destination);
+// The values of __mirrorpid_progress. Empty if they may not be read.
+using ReportValues = std::map<std::string, std::string>;
+Async<ReportValues> load_reports(kafka::Client& destination);
 
 // The members that run an older release and may copy the topic, each as "CLIENT-ID at HOST".
 std::vector<std::string> older_instances(const std::vector<kafka::GroupMember>& members,
@@ -32,6 +35,7 @@ std::string report_key(const TopicPartition& partition);
 std::string partition_report(mapping::TopicId copy, const LastKnown& known);
 // Its key is the topic's name. It is separate because an older instance may own every partition.
 std::string topic_report(mapping::TopicId copy, std::int64_t timestamp, const std::vector<std::string>& older);
+std::optional<LastKnown> parse_report(const ReportValues& values, const std::string& key, mapping::TopicId copy);
 // Skips the reports that are malformed, of a later version, or about a deleted topic.
 std::map<TopicPartition, LastKnown> parse_reports(const std::map<std::string, std::string>& values,
                                                   const kafka::Metadata& destination);

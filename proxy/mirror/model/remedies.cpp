@@ -79,7 +79,9 @@ constexpr std::array remedies{
     RemedyTexts{
         Remedy::prepare_failback,
         "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.",
-        "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it."},
+        "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it. The standby may "
+        "have the last copy of some records. Only if nobody needs them, delete the topic at the standby and run "
+        "`mirrorpid switch cancel`."},
     RemedyTexts{Remedy::discard_promotion, "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.",
                 "Exclude it, or discard the promotion with `mirrorpid switch cancel`."},
     RemedyTexts{

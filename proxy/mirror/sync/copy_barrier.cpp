@@ -13,6 +13,8 @@ using namespace std::chrono_literals;
 using kafka::OffsetSpec;
 
 constexpr std::chrono::milliseconds noticeable_hold = 3s, lasting_hold = 30s;
+constexpr auto halt_patience = 8s;  // a leader election or a rebalance takes less
+constexpr auto review_patience = 3s;
 constexpr std::size_t holders_max = 10;
 
 // One attempt, so that a broker that is down delays no other partition.
@@ -25,6 +27,13 @@ Async<std::optional<std::int64_t>> try_offset(kafka::Client& client, TopicPartit
   }
 }
 
+bool is_offline_at(const kafka::Client& client, const TopicPartition& partition) {
+  const auto& metadata = client.metadata();
+  const auto topic = metadata.topics.find(partition.topic);
+  return topic != metadata.topics.end() && partition.partition < topic->second.partitions() &&
+         !metadata.brokers.contains(topic->second.leaders[static_cast<std::size_t>(partition.partition)].node);
+}
+
 template <typename Items, typename Look>
 Async<> look_at_all(Items& items, Look look) {
   std::vector<Async<>> looking;
@@ -35,19 +44,20 @@ Async<> look_at_all(Items& items, Look look) {
 
 }  // namespace
 
-CopyBarrier::CopyBarrier(MirrorClusters& clusters, const TopicSync& topics, FindOwned find_owned)
+CopyBarrier::CopyBarrier(MirrorClusters& clusters, AwaitedTopics& topics, Scheduler::Duration limit)
     : clusters_(clusters),
       topics_(topics),
-      find_owned_(std::move(find_owned)),
-      passing_(clusters.scheduler, [this] { return run(Purged::awaited); }),
-      emptying_(clusters.scheduler, [this] { return run(Purged::ignored); }) {}
+      limit_(limit),
+      store_(clusters),
+      passing_(clusters.scheduler, [this] { return run(Wait::offsets); }),
+      emptying_(clusters.scheduler, [this] { return run(Wait::emptying); }) {}
 
 Async<> CopyBarrier::pass() {
-  co_await passing_();
+  if (limit_ > 0s) co_await passing_();
 }
 
 Async<> CopyBarrier::pass_before_emptying() {
-  for (;; co_await clusters_.scheduler.sleep(1s)) {
+  for (; limit_ > 0s; co_await clusters_.scheduler.sleep(1s)) {
     try {
       co_await emptying_();
       co_return;
@@ -64,32 +74,66 @@ std::vector<OffsetHold> CopyBarrier::holds() const {
   return holds;
 }
 
-Async<kafka::Nothing> CopyBarrier::run(Purged purged) {
+Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
   const Finally forget([&] {
-    if (purged == Purged::awaited) holders_.clear();
+    if (wait == Wait::offsets) holders_.clear();
   });
-  if (purged == Purged::awaited) {
+  if (wait == Wait::offsets) {
     began_at_ = clusters_.scheduler.timestamp();
     has_warned_ = false;
   }
-  for (bool has_passed = false; !has_passed;) has_passed = co_await await_watermarks(purged);
+  const auto before = wait == Wait::offsets ? store_.entries() : GapEntries();
+  std::optional<Gaps> missing;
+  for (const auto began_at = clusters_.scheduler.now(); !missing;) {
+    const auto topics = co_await topics_.list();
+    missing = co_await await_watermarks(topics, wait, began_at);
+  }
+  if (missing->empty()) co_return kafka::Nothing();
+  std::set<std::string> added;
+  for (const auto known = gaps(); const auto& [name, gap] : *missing)
+    if (!known.contains(name) || known.at(name) != gap) added.insert(name);
+  co_await store_.replace(before, *missing);
+  if (!added.empty())
+    clusters_.warn(
+        fmt::format("group offsets no longer wait for {}, so a failover could skip input. `mirrorpid status` says why "
+                    "that is not copied",
+                    list_of(added)));
   co_return kafka::Nothing();
 }
 
-// The topics are listed anew, because an application may have created its output topic a moment ago.
-Async<bool> CopyBarrier::await_watermarks(Purged purged) {
-  auto& scheduler = clusters_.scheduler;
-  co_await clusters_.source.refresh_metadata();
-  std::vector<Awaited> awaited;
-  for (const auto& topic :
-       select_topics(clusters_.config, clusters_.source.metadata(), clusters_.destination.metadata()).topics)
-    for (std::int32_t index = 0; index < topic.partitions; ++index) awaited.push_back({{topic.name, index}, topic.id});
+Async<> CopyBarrier::review(std::set<std::string> refused) {
+  constexpr std::chrono::milliseconds renewal = 5min;  // the topic of the reports has a retention
+  co_await store_.refresh();
+  const auto before = store_.entries();
+  const auto known = gaps();
+  std::erase_if(overtaken_, [&](const auto& one) { return !known.contains(one.first.topic); });
+  std::optional missing{Gaps()};
+  if (!known.empty() || !refused.empty()) {
+    auto topics = co_await topics_.list();
+    std::erase_if(topics, [&](const auto& one) { return !known.contains(one.name) && !refused.contains(one.name); });
+    missing = co_await await_watermarks(topics, Wait::review, clusters_.scheduler.now());
+  }
+  if (!missing) co_return;
+  for (auto& [name, gap] : *missing) gap = known.contains(name) ? known.at(name) : Gap::uncopied;
+  const auto is_old = [&](const auto& one) {
+    return one.second.timestamp + renewal.count() < clusters_.scheduler.timestamp();
+  };
+  if (*missing != known || known.empty() || std::ranges::any_of(before, is_old))
+    co_await store_.replace(before, *missing);
+}
 
-  bool is_valid = true;
+Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTopic> topics, Wait wait,
+                                                         Scheduler::Time began_at) {
+  auto& scheduler = clusters_.scheduler;
+  std::vector<Awaited> awaited;
+  for (const auto& topic : topics)
+    for (std::int32_t index = 0; index < topic.partitions; ++index)
+      awaited.push_back({.partition = {topic.name, index}, .source_id = topic.id, .movable_at = scheduler.now()});
+  Gaps missing, purged;
   for (auto pause = 50ms;; pause = std::min(2 * pause, 800ms)) {
-    std::erase_if(awaited, [this](const Awaited& one) { return !is_mirrored(one.partition.topic); });
-    // Otherwise this wait would never end, even once the new topic has been copied.
-    if (std::ranges::any_of(awaited, [this](const Awaited& one) { return is_recreated(one); })) co_return false;
+    std::erase_if(awaited, [this](const Awaited& one) {
+      return topics_.find(one.partition.topic).state == AwaitedTopics::Topic::State::not_mirrored;
+    });
     // The copies are read before the source, because a copy's end also advances over records that the source has
     // purged. In this order, such records were purged before the watermarks are read, so their output lies below the
     // watermarks. look_at_source() detects a later purge.
@@ -97,36 +141,54 @@ Async<bool> CopyBarrier::await_watermarks(Purged purged) {
     co_await looking;
     looking = look_at_all(awaited, [this](Awaited& one) { return look_at_source(one); });
     co_await looking;
-    is_valid = is_valid && std::ranges::none_of(awaited, &Awaited::was_purged);
-    std::erase_if(awaited, [purged](const Awaited& one) {
-      return one.has_arrived || (one.was_purged && purged == Purged::ignored);
+    const bool is_late = scheduler.now() >= began_at + (wait == Wait::review ? review_patience : limit_);
+    std::erase_if(awaited, [&](const Awaited& one) {
+      if (one.was_purged && wait == Wait::emptying) return true;
+      if (one.has_arrived && one.was_purged) purged[one.partition.topic] = Gap::overtaken;
+      if (one.has_arrived) overtaken_.erase(one.partition);
+      if (one.has_arrived) return true;
+      if (!is_late && (wait == Wait::review || !is_overdue(one))) return false;
+      if (wait != Wait::review) overtaken_[one.partition] = one.watermark.value_or(0);
+      missing[one.partition.topic] = Gap::overtaken;
+      return true;
     });
-    if (awaited.empty()) co_return is_valid || purged == Purged::ignored;
-    if (purged == Purged::awaited) report_holds(awaited);
+    if (awaited.empty() && !is_late && !purged.empty()) co_return std::nullopt;
+    if (awaited.empty()) break;
+    if (wait == Wait::offsets) report_holds(awaited);
     co_await scheduler.sleep(pause);
   }
+  missing.merge(purged);
+  co_return missing;
 }
 
-bool CopyBarrier::is_mirrored(const std::string& topic) const {
-  const auto found = topics_.topics().find(topic);
-  if (found == topics_.topics().end()) return clusters_.source.metadata().topics.contains(topic);
-  const auto state = found->second.state();
-  return state != MirroredTopic::State::promoted && state != MirroredTopic::State::left_out;
-}
-
-bool CopyBarrier::is_recreated(const Awaited& one) const {
-  const auto& listed = clusters_.source.metadata().topics;
-  const auto found = listed.find(one.partition.topic);
-  return found != listed.end() && found->second.id != mapping::TopicId() && found->second.id != one.source_id;
+// A busy partition is never level with its source. It has caught up once it lags by less than the time between two
+// waits.
+bool CopyBarrier::is_overdue(const Awaited& one) {
+  const auto missed = overtaken_.find(one.partition);
+  if (missed == overtaken_.end()) return clusters_.scheduler.now() >= one.movable_at + halt_patience;
+  if (one.is_halted || (one.copied < missed->second && limit_ < config::unbounded_hold)) return true;
+  overtaken_.erase(missed);
+  return false;
 }
 
 // A topic that is refused, or whose source was recreated, has nothing of the source, whatever its log end is.
-Async<std::optional<std::int64_t>> CopyBarrier::copy_end(const Awaited& one) {
-  const auto settings = topics_.settings(one.partition.topic);
-  if (!settings || (settings->source_id != one.source_id && settings->source_id != mapping::TopicId())) co_return 0;
-  if (const auto* owned = find_owned_(one.partition); owned != nullptr && owned->copy == settings->destination_id)
-    co_return std::max<std::int64_t>(owned->position, 0);
+Async<std::optional<std::int64_t>> CopyBarrier::copy_end(Awaited& one) {
+  const auto topic = topics_.find(one.partition.topic);
+  const auto& settings = topic.settings;
+  const bool is_recreated =
+      settings && settings->source_id != one.source_id && settings->source_id != mapping::TopicId();
+  one.is_halted = is_recreated || topic.state == AwaitedTopics::Topic::State::refused;
+  if (!settings || is_recreated) co_return 0;
   const auto copy = clusters_.at_destination(one.partition);
+  one.is_halted = is_offline_at(clusters_.destination, copy) || !settings->write_block.empty();
+  const auto* owned = topics_.owned(one.partition);
+  if (owned != nullptr)
+    one.is_halted = one.is_halted || owned->is_stuck || owned->state == PartitionStatus::State::stopped;
+  if (owned != nullptr && (owned->copy == settings->destination_id || owned->has_diverged()))
+    co_return std::max<std::int64_t>(owned->position, 0);
+  const auto report = store_.report_of(copy, settings->destination_id).value_or(LastKnown());
+  one.is_halted = one.is_halted || report.is_stopped || report.is_stuck;
+  if (report.is_stopped && report.source_end < 0) co_return 0;
   co_return co_await try_offset(clusters_.destination, copy, OffsetSpec::high_watermark);
 }
 
@@ -140,13 +202,15 @@ Async<> CopyBarrier::look_at_copy(Awaited& one) {
 // longer than its source has diverged and does not count as arrived. That is checked here, because only the instance
 // that owns the partition knows of a divergence.
 Async<> CopyBarrier::look_at_source(Awaited& one) {
-  const auto settings = topics_.settings(one.partition.topic);
+  const auto settings = topics_.find(one.partition.topic).settings;
   const bool may_be_purged = settings && settings->is_purged_by_applications();
   Async<std::optional<std::int64_t>> listing;
   if (may_be_purged) listing = try_offset(clusters_.source, one.partition, OffsetSpec::log_start);
   const auto end = co_await try_offset(clusters_.source, one.partition, OffsetSpec::high_watermark);
   if (end) one.watermark = std::min(*end, one.watermark.value_or(*end));
   one.has_arrived = end && one.copied >= one.watermark && one.copied <= end;
+  one.is_halted = one.is_halted || (end ? one.copied > end : is_offline_at(clusters_.source, one.partition));
+  if (!one.is_halted) one.movable_at = clusters_.scheduler.now();
   if (!may_be_purged) co_return;
   const auto start = co_await listing;
   if (one.copied_before < one.watermark && (!start || *start > one.copied_before)) one.was_purged = true;

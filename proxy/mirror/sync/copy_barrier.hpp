@@ -1,7 +1,23 @@
 #pragma once
-#include "proxy/mirror/sync/topic_sync.hpp"
+#include "proxy/mirror/lifecycle/gaps.hpp"
 
 namespace proxy {
+
+// The topics that a barrier waits for, as an instance or a command knows them.
+class AwaitedTopics {
+ public:
+  struct Topic {
+    enum class State { copied, refused, not_mirrored };
+    State state = State::copied;
+    std::shared_ptr<const TopicSettings> settings = {};  // null: it has no copy yet
+  };
+
+  virtual ~AwaitedTopics() = default;
+  virtual Async<std::vector<SelectedTopic>> list() = 0;
+  virtual Topic find(const std::string& name) const = 0;
+  // Null: another process copies the partition.
+  virtual const PartitionStatus* owned(const TopicPartition& partition) const = 0;
+};
 
 // Waits until everything that the mirror's topics have at the source has arrived at the destination.
 //
@@ -9,21 +25,30 @@ namespace proxy {
 // the destination first, a failover would skip the input and lack its output. The same holds for the deletion of
 // processed input, as in the repartition topics of Kafka Streams. The log end offsets at the destination say what has
 // arrived, so it does not matter which instance copies a partition.
+//
+// A partition that cannot advance, or has exceeded the limit, is overtaken: its topic is recorded as a gap before the
+// wait ends, and it holds nothing until it has caught up.
 class CopyBarrier {
  public:
-  CopyBarrier(MirrorClusters& clusters, const TopicSync& topics, FindOwned find_owned);
+  // With a limit of zero, nothing waits and nothing is recorded as overtaken.
+  CopyBarrier(MirrorClusters& clusters, AwaitedTopics& topics, Scheduler::Duration limit);
 
   // For what was written before the call. Concurrent calls share their requests.
   Async<> pass();
   // The same for a copy that is to be emptied, because the source has purged records that it still lacks. Such copies
   // do not wait for each other. It does not throw.
   Async<> pass_before_emptying();
+  // It also applies to the waits in progress.
+  void set_limit(Scheduler::Duration limit) { limit_ = limit; }
 
+  // Reads the stored gaps, removes those that have closed, and adds the refused topics that have records.
+  Async<> review(std::set<std::string> refused);
+  Gaps gaps() const { return selected_gaps(store_.entries(), clusters_.config); }
   // The partitions for which pass() has been waiting, the first few.
   std::vector<OffsetHold> holds() const;
 
  private:
-  enum class Purged { awaited, ignored };
+  enum class Wait { offsets, emptying, review };
 
   struct Awaited {
     TopicPartition partition;  // at the source
@@ -31,24 +56,28 @@ class CopyBarrier {
     std::optional<std::int64_t> copied = {}, watermark = {};
     std::int64_t copied_before = 0;  // at the previous look
     bool has_arrived = false;
-    bool was_purged = false;  // before it was copied, perhaps
+    bool was_purged = false;          // before it was copied, perhaps
+    bool is_halted = false;           // at this look: stopped, refused or offline
+    Scheduler::Time movable_at = {};  // when it was last seen not to be
   };
 
-  Async<kafka::Nothing> run(Purged purged);
-  // False: records were purged meanwhile, whose output may lie behind the watermarks, or a topic was recreated.
-  Async<bool> await_watermarks(Purged purged);
-  bool is_mirrored(const std::string& topic) const;
-  bool is_recreated(const Awaited& one) const;
-  Async<std::optional<std::int64_t>> copy_end(const Awaited& one);
+  Async<kafka::Nothing> run(Wait wait);
+  // Returns the topics that have not arrived. Nothing: records were purged meanwhile, whose output may lie behind the
+  // watermarks.
+  Async<std::optional<Gaps>> await_watermarks(std::vector<SelectedTopic> topics, Wait wait, Scheduler::Time began_at);
+  bool is_overdue(const Awaited& one);
+  Async<std::optional<std::int64_t>> copy_end(Awaited& one);
   Async<> look_at_copy(Awaited& one);
   Async<> look_at_source(Awaited& one);
   void report_holds(const std::vector<Awaited>& awaited);
 
   MirrorClusters& clusters_;
-  const TopicSync& topics_;
-  FindOwned find_owned_;
-  std::int64_t began_at_ = 0;  // of the current pass()
-  bool has_warned_ = false;    // likewise
+  AwaitedTopics& topics_;
+  Scheduler::Duration limit_;
+  GapStore store_;
+  std::map<TopicPartition, std::int64_t> overtaken_;  // with the watermark that each has last missed
+  std::int64_t began_at_ = 0;                         // of the current pass()
+  bool has_warned_ = false;                           // likewise
   std::vector<TopicPartition> holders_;
   Coalesced<kafka::Nothing> passing_, emptying_;
 };

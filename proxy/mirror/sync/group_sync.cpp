@@ -4,6 +4,7 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/mirror/model/mirror_selection.hpp"
+#include "proxy/mirror/verify/group_comparison.hpp"
 
 namespace proxy {
 namespace {
@@ -21,7 +22,7 @@ std::string group_journal_key(const std::string& group, const TopicPartition& pa
   return fmt::format("{}:{}:{}", partition.topic, partition.partition, group);
 }
 
-GroupSync::GroupSync(MirrorClusters& clusters, CopyBarrier* barrier)
+GroupSync::GroupSync(MirrorClusters& clusters, CopyBarrier& barrier)
     : clusters_(clusters),
       barrier_(barrier),
       journal_(journal_topic(clusters.destination, clusters.config.name)),
@@ -104,7 +105,7 @@ void GroupSync::Memory::follow_resets(const kafka::GroupOffsets& source) {
 }
 
 void GroupSync::Memory::update_status() {
-  status = {group.id};
+  status = {.name = group.id, .is_missing = !missing.empty(), .is_before_start = is_before_start};
   for (const auto& entry : lags) entry.second.add_to(status);
   if (status.differs_since != 0) status.problem = left.empty() ? warning : "it has committed at the destination";
 }
@@ -131,6 +132,15 @@ std::map<TopicPartition, std::int64_t> GroupSync::rereads(const CopiedPartitions
   return sums;
 }
 
+std::map<TopicPartition, std::set<std::string>> GroupSync::missing_groups() const {
+  constexpr std::size_t names_max = 20;
+  std::map<TopicPartition, std::set<std::string>> all;
+  for (const auto& [name, memory] : memories_)
+    for (const auto& partition : memory->missing)
+      if (all[partition].size() < names_max) all[partition].insert(log::printable(name));
+  return all;
+}
+
 Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory) {
   const Finally publish([&memory] { memory->update_status(); });
   try {
@@ -150,10 +160,10 @@ Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Mem
 Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory) {
   const auto source = co_await clusters_.source.group_offsets(group);
   const auto now = clusters_.scheduler.timestamp();
-  if (barrier_ != nullptr) co_await await_release(source, copied, memory);
+  co_await await_release(source, copied, memory);
   const auto released = memory.released;
   States states;
-  std::set<TopicPartition> unreleased;
+  memory.is_before_start = false;
   bool has_moved = false;
   for (const auto& entry : *source) {
     const auto copy = copied.find(entry.first);
@@ -161,13 +171,9 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     auto partition = clusters_.at_destination(entry.first);
     if (!clusters_.records.may_change(partition.topic)) continue;
     OffsetState state{entry.second, copy->second.position};
-    if (const auto passed = released->find(entry.first); passed != released->end()) {
-      state.released = passed->second;
-    } else if (barrier_ != nullptr) {
-      // Without any offset, a failover could reset the group to the end.
-      state.released = kafka::CommittedOffset{copy->second.settings->initial_offset(partition.partition)};
-      unreleased.insert(partition);
-    }
+    if (const auto passed = released->find(entry.first); passed != released->end()) state.released = passed->second;
+    const auto start = late_start_of(*copy->second.settings).offset(partition.partition, copy->second.source_start);
+    memory.is_before_start = memory.is_before_start || entry.second.offset < start;
     const auto synced = memory.synced.find(partition);
     if (synced != memory.synced.end()) state.synced = synced->second.offset;
     has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.allowed().metadata;
@@ -176,6 +182,7 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
   }
   std::erase_if(memory.synced, [&](const auto& entry) { return !states.contains(entry.first); });
   std::erase_if(memory.lags, [&](const auto& entry) { return !states.contains(entry.first); });
+  std::erase_if(memory.missing, [&](const auto& partition) { return !states.contains(partition); });
   if (states.empty() || (!has_moved && clusters_.scheduler.now() < memory.next_check)) co_return;
 
   const auto destination = co_await clusters_.destination.group_offsets(group);
@@ -183,30 +190,48 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     if (const auto state = states.find(entry.first); state != states.end()) state->second.destination = entry.second;
   for (const auto& [partition, state] : states)
     memory.lags[partition].saw_destination(state.destination ? state.destination->offset : -1, now);
-  // What an earlier owner has synced stays until something later is released, unless the group was reset.
-  for (const auto& partition : unreleased) {
-    auto& state = states.at(partition);
-    if (state.destination && state.destination->offset <= state.source.offset)
-      states.erase(partition);
-    else if (state.destination)
-      state.released.reset();
-  }
+  co_await keep_unreleased(group.id, states, memory);
   co_await consult_journal(group.id, states, memory);
-  ensure_safe(states, copied, *released);
+  ensure_safe(states, *released);
   co_await apply(group, states, memory);
   memory.next_check = clusters_.scheduler.now() + check_interval;
 }
 
+// Until the barrier releases an offset, what was last synced stays and is renewed, unless the group was reset. A group
+// that has none gets none, because any other offset would make it skip input, or read what it has chosen not to.
+Async<> GroupSync::keep_unreleased(const std::string& group, States& states, Memory& memory) {
+  std::shared_ptr<InternalTopic::Table> table;
+  std::set<TopicPartition> missing;
+  for (auto& entry : states) {
+    auto& state = entry.second;
+    if (state.released) continue;
+    if (!state.destination && !state.synced && !memory.missing.contains(entry.first)) {
+      // An idle group's offset may have expired at the destination while no mirror ran.
+      if (!table) table = co_await journal_table_();
+      const auto found = table->values.find(group_journal_key(group, entry.first));
+      if (found != table->values.end() && found->second == std::to_string(state.source.offset)) {
+        state.synced = state.source.offset;
+        memory.synced[entry.first] = state.source;
+      }
+    }
+    if (state.destination)
+      state.released = state.destination;
+    else if (state.synced)
+      state.released = memory.synced.at(entry.first);
+    else
+      missing.insert(entry.first);
+  }
+  for (const auto& partition : missing) states.erase(partition);
+  memory.missing = std::move(missing);
+}
+
 // It reads the barrier's result itself, so that a mistake in preparing `states` shows.
-void GroupSync::ensure_safe(const States& states, const CopiedPartitions& copied,
-                            const kafka::GroupOffsets& released) const {
+void GroupSync::ensure_safe(const States& states, const kafka::GroupOffsets& released) const {
   for (const auto& [copy, state] : states) {
-    const TopicPartition partition{copy.topic.substr(clusters_.config.topic_prefix.size()), copy.partition};
-    const auto passed = released.find(partition);
-    const auto limit = passed != released.end() ? passed->second.offset
-                                                : copied.at(partition).settings->initial_offset(partition.partition);
+    const auto passed = released.find({copy.topic.substr(clusters_.config.topic_prefix.size()), copy.partition});
     if (decide(state) == OffsetAction::commit)
-      ensure_skips_nothing(state, state.target(), barrier_ != nullptr ? limit : INT64_MAX);
+      ensure_skips_nothing(state, state.target(),
+                           passed != released.end() ? passed->second.offset : state.synced.value_or(-1));
   }
 }
 
@@ -224,7 +249,7 @@ Async<> GroupSync::await_release(std::shared_ptr<const kafka::GroupOffsets> sour
   const auto deadline = clusters_.scheduler.now() + barrier_patience_;
   while (is_waiting() && clusters_.scheduler.now() < deadline) {
     if (memory.passing.is_done()) memory.passing = release(source, memory);
-    co_await clusters_.scheduler.wait(memory.has_passed, deadline);
+    if (is_waiting()) co_await clusters_.scheduler.wait(memory.has_passed, deadline);
   }
   memory.is_held = is_waiting();
 }
@@ -232,11 +257,12 @@ Async<> GroupSync::await_release(std::shared_ptr<const kafka::GroupOffsets> sour
 Async<> GroupSync::release(std::shared_ptr<const kafka::GroupOffsets> source, Memory& memory) {
   memory.waiting = source;
   try {
-    co_await barrier_->pass();
+    co_await barrier_.pass();
     memory.released = std::move(source);
     memory.has_passed.notify();
   } catch (const std::runtime_error& error) {
-    log::debug(std::string("cannot list the source's topics: ") + error.what());  // the topic task reports that
+    log::debug(std::string("the barrier has failed: ") +
+               error.what());  // the topic task and the reporter log the cause
   }
 }
 

@@ -14,11 +14,10 @@ std::string group_journal_key(const std::string& group, const TopicPartition& pa
 // The group task: copies the committed offsets of the selected groups, each group independently; see decide().
 //
 // To tell its own commits from the group's after a restart or a rebalance, it keeps a journal at the destination. The
-// journal is read only when a destination offset is ahead of the source's.
+// journal is read only when a destination offset is ahead of the source's, or is missing during a hold.
 class GroupSync {
  public:
-  // Without a barrier, an offset waits only for the copy of its own partition.
-  explicit GroupSync(MirrorClusters& clusters, CopyBarrier* barrier = nullptr);
+  GroupSync(MirrorClusters& clusters, CopyBarrier& barrier);
 
   // Runs until it is cancelled.
   Async<> run(std::function<CopiedPartitions()> copied);
@@ -36,6 +35,8 @@ class GroupSync {
   std::vector<GroupStatus> statuses() const;
   // By destination name, the sum of OffsetLag::reread() over the groups.
   std::map<TopicPartition, std::int64_t> rereads(const CopiedPartitions& copied) const;
+  // By destination name, a few of the groups whose first offset is held back.
+  std::map<TopicPartition, std::set<std::string>> missing_groups() const;
 
  private:
   using Snapshot = std::shared_ptr<const CopiedPartitions>;
@@ -55,6 +56,8 @@ class GroupSync {
     Signal has_passed;
     Async<> passing;
     bool is_held = false;
+    std::set<TopicPartition> missing;  // where it has no offset at the destination, and none is released
+    bool is_before_start = false;
 
     void follow_resets(const kafka::GroupOffsets& source);
     void update_status();
@@ -69,13 +72,14 @@ class GroupSync {
                         Memory& memory);
   Async<> release(std::shared_ptr<const kafka::GroupOffsets> source, Memory& memory);
   Async<> consult_journal(const std::string& group, States& states, Memory& memory);
-  void ensure_safe(const States& states, const CopiedPartitions& copied, const kafka::GroupOffsets& released) const;
+  Async<> keep_unreleased(const std::string& group, States& states, Memory& memory);
+  void ensure_safe(const States& states, const kafka::GroupOffsets& released) const;
   Async<> apply(const kafka::Group& group, const States& states, Memory& memory);
   Async<std::shared_ptr<InternalTopic::Table>> read_journal();
   void warn_once(Memory& memory, const std::string& message) const;
 
   MirrorClusters& clusters_;
-  CopyBarrier* barrier_;
+  CopyBarrier& barrier_;
   Scheduler::Duration barrier_patience_ = std::chrono::seconds(2);
   InternalTopic journal_;
   Coalesced<std::shared_ptr<InternalTopic::Table>> journal_table_;

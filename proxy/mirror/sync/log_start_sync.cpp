@@ -44,6 +44,7 @@ Async<> LogStartSync::run(std::function<CopiedPartitions()> copied) {
 Async<> LogStartSync::sync_now(const CopiedPartitions& copied) {
   tasks_.cancel_running();
   barrier_patience_ = 10s;
+  is_waiting_ = false;
   co_await start_round(copied);
   co_await tasks_.wait_for_all();
 }
@@ -123,8 +124,9 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
       memories_[partition].accepted = starts;
     }
   }
-  if (barrier_ != nullptr && settings.is_purged_by_applications()) {
-    const bool has_passed = co_await finishes_within(clusters_.scheduler, barrier_patience_, barrier_->pass());
+  if (settings.is_purged_by_applications()) {
+    const bool has_passed = co_await finishes_within(clusters_.scheduler, barrier_patience_, barrier_.pass());
+    is_waiting_ = is_waiting_ || !has_passed;
     if (!has_passed) co_return;
   }
   const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);

@@ -11,8 +11,7 @@ namespace proxy {
 // (follow_log_start), and reports a copy that has lost records which it should retain.
 class LogStartSync {
  public:
-  // Without a barrier, deletions wait for nothing.
-  explicit LogStartSync(MirrorClusters& clusters, CopyBarrier* barrier = nullptr)
+  LogStartSync(MirrorClusters& clusters, CopyBarrier& barrier)
       : clusters_(clusters),
         barrier_(barrier),
         budget_(clusters.scheduler),
@@ -24,6 +23,8 @@ class LogStartSync {
   // Syncs the log start offsets as they are now, and waits for the result. run() must have been cancelled.
   Async<> sync_now(const CopiedPartitions& copied);
 
+  // Whether sync_now() has left a deletion waiting at the barrier.
+  bool is_waiting() const { return is_waiting_; }
   Problem problem() const { return tasks_.problem(); }
 
   // The offsets that were deleted from copies although the source's retention does not explain that.
@@ -47,12 +48,13 @@ class LogStartSync {
                                   std::int64_t to);
 
   MirrorClusters& clusters_;
-  CopyBarrier* barrier_;
+  CopyBarrier& barrier_;
   Scheduler::Duration barrier_patience_ = std::chrono::hours(1);
   verification::ReadBudget budget_;
   DelayedDeletions delayed_;
   std::map<TopicPartition, Memory> memories_;
   std::uint64_t deleted_within_retention_ = 0;
+  bool is_waiting_ = false;
   log::Limit log_;
   ItemTasks tasks_;
 };

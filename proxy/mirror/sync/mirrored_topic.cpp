@@ -131,6 +131,8 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     co_await require_right_to_copy(clusters_, topic_, keeper_.seen(), source_record_,
                                    topic_settings(topic_, std::nullopt, source, destination));
   const bool is_new = !keeper_.current() || keeper_.current()->destination_topic_id != topic_.destination_id;
+  if (!stored && is_new && !is_missing && !has_been_copy(keeper_.seen(), topic_, destination))
+    co_await refuse_written_topic(clusters_, topic_, topic_settings(topic_, std::nullopt, source, destination));
   if (stored)
     keeper_.settle(*stored);
   else if (is_new)
@@ -191,6 +193,8 @@ Async<std::optional<MirroredTopic::State>> MirroredTopic::check_lineage(const ka
   const auto verdict = co_await loop_check_.run(target, source_record_, source);
   if (verdict == LoopCheck::Verdict::passes) co_return std::nullopt;
   settings_.reset();
+  if (verdict == LoopCheck::Verdict::returns && is_live_after_move(source_record_))
+    throw FatalError(fmt::format("{}. {}", unreversed_reason, text_of(Remedy::make_copy, clusters_.config.origin)));
   co_return verdict == LoopCheck::Verdict::returns ? State::left_out : State::pending;
 }
 

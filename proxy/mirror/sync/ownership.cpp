@@ -23,6 +23,22 @@ Async<bool> shares_offsets(MirrorClusters& clusters, TopicPartition partition,
   co_return end > std::max(source_start, copy_start);
 }
 
+enum class LogContents { unwritten, emptied, foreign, copied };
+
+Async<LogContents> contents_of(MirrorClusters& clusters, TopicPartition partition,
+                               std::shared_ptr<const TopicSettings> settings) {
+  const auto copy = clusters.at_destination(partition);
+  const auto start = co_await clusters.destination.offset(copy, kafka::OffsetSpec::log_start);
+  const auto end = co_await clusters.destination.offset(copy, kafka::OffsetSpec::high_watermark);
+  if (start >= end) co_return end == 0 ? LogContents::unwritten : LogContents::emptied;
+  try {
+    co_await shares_offsets(clusters, partition, settings);
+  } catch (const DivergedError&) {
+    co_return LogContents::foreign;
+  }
+  co_return LogContents::copied;
+}
+
 }  // namespace
 
 void refuse_moved_topic(const MirrorClusters& clusters, const SelectedTopic& topic, const kafka::TopicConfig& source) {
@@ -56,6 +72,23 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
   if (has_records || is_in_chain(*stored, {source_id, topic.name}, source_record)) co_return;
   throw FatalError(fmt::format("it is the copy of cluster {}, and has no record that the source has. {}",
                                stored->source_cluster_id, text_of(Remedy::leave_to_owner, clusters.config.origin)));
+}
+
+Async<> refuse_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings) {
+  using enum LogContents;
+  const auto shared = std::make_shared<const TopicSettings>(std::move(settings));
+  std::vector<Async<LogContents>> pending;
+  for (TopicPartition partition{topic.name, 0}; partition.partition < topic.destination_partitions;
+       ++partition.partition)
+    pending.push_back(contents_of(clusters, partition, shared));
+  const auto all = co_await gather(std::move(pending));
+  const std::set found(all.begin(), all.end());
+  // If all are foreign, each replicator stops by itself and says where the logs differ.
+  if (found.contains(copied) || (found.size() <= 1 && !found.contains(emptied))) co_return;
+  throw FatalError(fmt::format(
+      "{}. {}",
+      found.contains(foreign) ? "the topic at the destination has other records, and is not a copy" : emptied_reason,
+      text_of(Remedy::resolve_divergence, clusters.config.origin)));
 }
 
 }  // namespace proxy

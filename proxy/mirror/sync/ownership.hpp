@@ -13,4 +13,8 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
 // there, as after the records were deleted. The mirror would undo the applications' settings, ACLs and commits.
 void refuse_moved_topic(const MirrorClusters& clusters, const SelectedTopic& topic, const kafka::TopicConfig& source);
 
+// For a topic that shows no sign of a mirror. Throws FatalError if it has been written to, and has an empty partition
+// but none with the source's records: an empty one would pass for the copy of anything.
+Async<> refuse_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings);
+
 }  // namespace proxy

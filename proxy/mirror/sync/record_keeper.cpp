@@ -67,10 +67,12 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   if (!seen_record_ || seen_record_->phase() != TopicRecord::Phase::reversing)
     for (const auto& line : describe_replaced_retention(source, destination))
       clusters_.warn(fmt::format("topic {}: {}. {}", topic_.name, line, keep_longer_remedy));
-  std::vector<Async<std::int64_t>> starts, ends;
+  std::vector<Async<std::int64_t>> starts, ends, source_ends;
   for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
     // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
     starts.push_back(unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::log_start), 0));
+    source_ends.push_back(
+        unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::last_stable), 0));
     if (copy.partition < topic_.destination_partitions)
       ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
   }
@@ -86,6 +88,8 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   record.source_steps = clusters_.source_steps(topic_);
   const auto source_starts = co_await gather(std::move(starts));
   record.initial_offsets = source_starts;
+  const auto first_ends = co_await gather(std::move(source_ends));
+  record.first_ends = later_offsets({}, first_ends);
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
     if (copied[i] == 0) continue;

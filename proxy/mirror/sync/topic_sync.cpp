@@ -98,4 +98,22 @@ std::size_t TopicSync::refused_count() const {
          (selection_ ? selection_->reserved.size() : 0);
 }
 
+// The topics are listed anew, because an application may have created its output topic a moment ago.
+Async<std::vector<SelectedTopic>> TopicSync::list() {
+  co_await clusters_.source.refresh_metadata();
+  co_return select_topics(clusters_.config, clusters_.source.metadata(), clusters_.destination.metadata()).topics;
+}
+
+AwaitedTopics::Topic TopicSync::find(const std::string& name) const {
+  using enum Topic::State;
+  const auto found = topics_.find(name);
+  if (found == topics_.end()) return {clusters_.source.metadata().topics.contains(name) ? copied : not_mirrored};
+  const auto state = found->second.state();
+  if (state == MirroredTopic::State::promoted || state == MirroredTopic::State::left_out) return {not_mirrored};
+  auto known = found->second.settings();
+  const bool has_failed = state == MirroredTopic::State::refused || state == MirroredTopic::State::frozen ||
+                          tasks_.has_failed("topic " + name);
+  return {!known && has_failed ? refused : copied, std::move(known)};
+}
+
 }  // namespace proxy

@@ -1,11 +1,12 @@
 #pragma once
+#include "proxy/mirror/sync/copy_barrier.hpp"
 #include "proxy/mirror/sync/item_tasks.hpp"
 #include "proxy/mirror/sync/mirrored_topic.hpp"
 
 namespace proxy {
 
 // The topic task: finds the source topics that match, and reconciles each one independently.
-class TopicSync {
+class TopicSync final : public AwaitedTopics {
  public:
   TopicSync(MirrorClusters& clusters, FindOwned find_owned);
 
@@ -19,6 +20,10 @@ class TopicSync {
   std::size_t count(MirroredTopic::State state) const;
   std::size_t refused_count() const;
   Problem problem() const { return tasks_.problem(); }
+
+  Async<std::vector<SelectedTopic>> list() override;
+  Topic find(const std::string& name) const override;
+  const PartitionStatus* owned(const TopicPartition& partition) const override { return find_owned_(partition); }
 
  private:
   Async<> start_round();

@@ -92,11 +92,12 @@ class GroupComparer {
     for (auto& one : offsets) {
       const auto starts = starts_.find(one.partition.topic);
       if (starts == starts_.end()) continue;
-      one.destination = proxy::offset_of(starts->second, one.partition.partition);
+      one.destination = starts->second.offset(one.partition.partition, 0);
       if (one.source < 0 || one.source >= one.destination) continue;
       const auto log_start = co_await source_.offset(one.partition, kafka::OffsetSpec::log_start);
       one.is_before_start = true;
-      if (log_start < one.destination) result_.before_start.push_back(one);
+      one.destination = starts->second.offset(one.partition.partition, log_start);
+      if (one.source < one.destination) result_.before_start.push_back(one);
     }
   }
 

@@ -2,6 +2,7 @@
 #include "config/types/mirror.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/status.hpp"
+#include "proxy/copy/reading/context.hpp"
 
 // Compares the committed offsets of a mirror's groups in the two clusters. Nothing here writes.
 namespace proxy {
@@ -21,8 +22,21 @@ struct GroupComparison {
   std::vector<GroupDifference> before_start;
 };
 
-// By source topic, the `start_offsets` of its copy.
-using StartOffsets = std::map<std::string, std::vector<std::int64_t>>;
+// Where a copy, or one before it in a chain, began without the earlier records.
+struct LateStart {
+  std::vector<std::int64_t> own, upstream;  // by partition
+
+  // A group before this offset would skip records that the first cluster has.
+  std::int64_t offset(std::int32_t partition, std::int64_t source_start) const {
+    const auto start = offset_of(own, partition);
+    return std::max(source_start < start ? start : 0, offset_of(upstream, partition));
+  }
+};
+using StartOffsets = std::map<std::string, LateStart>;  // by source topic
+
+inline LateStart late_start_of(const TopicSettings& settings) {
+  return {settings.retention.start_offsets, settings.upstream_starts};
+}
 
 // Groups may keep committing, so an offset differs only if, within `patience`, the destination does not reach what the
 // source had at first. Throws std::runtime_error if the source's list of groups is incomplete.

@@ -57,7 +57,8 @@ Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& sourc
   for (const auto& [name, topic] : topics) {
     names.insert(name);
     if (!topic.is_promoted()) patience = std::chrono::seconds(7);  // two rounds of a running mirror
-    if (topic.record && !topic.is_promoted()) starts[name] = topic.record->start_offsets;
+    if (topic.record && !topic.is_promoted())
+      starts[name] = {topic.record->start_offsets, topic.record->upstream_starts};
     if (topic.record) mirror_groups.insert(topic.record->mirror.group);
   }
   if (config.group.empty() && !mirror_groups.empty()) config.group = *mirror_groups.begin();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
@@ -107,6 +108,10 @@ class ForcedSwitch final : public cutover::Operation {
     if (!unselected.empty())
       report_.refuse(found::unselected, unselected, "is a copy that this file does not select, so it is not promoted",
                      "Select it and repeat the command. " + deletion_advice(config::Origin::switching));
+    for (auto& finding : report_.findings.take(Severity::warning)) {
+      if (assessment::fails_failover(finding)) finding.severity = Severity::problem;
+      if (!is_about_first_copy(finding)) report_.findings.add(std::move(finding));
+    }
     if (!note_.stale.empty())
       report_.refuse(found::diverged, note_.stale, "lacks all records since the clients last left " + target_.address(),
                      "They exist only at " + lost_.address());
@@ -174,8 +179,6 @@ class ForcedSwitch final : public cutover::Operation {
     note_ = co_await inspect_copies(target_, state_, report_);
     if (!note_.stale.empty())
       report_.warn(found::data_loss, {}, "topic " + list_of(note_.stale) + " has not been copied again");
-    if (!note_.incomplete.empty())
-      report_.warn(found::data_loss, {}, "the first copy of topic " + list_of(note_.incomplete) + " is not finished");
     // The state has what the instances have found up to a few seconds ago.
     if (lost_.is_read()) {
       auto previewing = failure_of(lost_, std::chrono::seconds(5), preview_service());

@@ -54,24 +54,9 @@ Async<> judge_copies(Journal& active, Journal& standby, cutover::Report& report)
   const assessment::Request request{.config = active.site().mirror, .purpose = assessment::Purpose::status};
   const assessment::Probe probe = [&](const config::HostPort&) { return active.site().client.refresh_metadata(); };
   const auto facts = co_await assessment::survey(request, active.site().client, standby.site().client, probe);
-  const std::set<std::string> not_copied{"diverged", "fenced", "promoted", "reversing", "recopying"};
-  std::set<std::string> diverged, promoted;
-  for (const auto& topic : facts.topics)
-    if (topic.source.exists() && not_copied.contains(state_name(facts, topic)))
-      (standing_of(facts, topic) == assessment::Standing::promoted ? promoted : diverged).insert(topic.topic.name);
-  if (!promoted.empty())
-    report.refuse(found::promoted, promoted, "is promoted at the standby, and not copied", promoted_remedy());
-  if (!diverged.empty())
-    report.refuse(found::diverged, diverged, "the standby's is not a copy", "`mirrorpid status` has the remedy");
-  // A forced switch is possible in spite of these.
   const auto findings = assess(facts);
-  for (auto finding : findings.all()) {
-    if (!finding.is(type_of(assessment::Kind::late_start)) &&
-        !finding.is(type_of(assessment::Kind::group_before_start)))
-      continue;
-    finding.severity = Severity::warning;
-    report.findings.add(std::move(finding));
-  }
+  for (const auto& finding : findings.all())
+    if (!finding.is(type_of(assessment::Kind::deleted_source))) report.findings.add(finding);  // see judge_standby()
 }
 
 // A failover would have these consequences.
@@ -95,8 +80,29 @@ Async<> judge_former(Journals& journals, State state, cutover::Report& report) {
   if (left_behind) report.findings.add(*left_behind);
 }
 
-bool is_note(const Finding& finding) {
-  return finding.severity == Severity::warning && !finding.is(type_of(assessment::Kind::group_before_start));
+// An instance that cannot reach `journal` is heard only in the other one. They are watched twice, because an instance
+// that starts or stops is missing from one for a moment too.
+Async<std::vector<Member>> find_members(Journals& journals, Journal& journal, cutover::Report& report) {
+  auto* other = journals.other_than(journal);
+  std::vector<Member> members, elsewhere;
+  const auto watch_other = [&]() -> Async<> { elsewhere = co_await watch_members(*other); };
+  for (int round = 0; round == 0 || (round == 1 && !elsewhere.empty()); ++round) {
+    elsewhere.clear();
+    Async<std::string> watching;
+    if (other != nullptr && other->is_read() && journals.is_own(*other))
+      watching = failure_of(*other, lease, watch_other());
+    members = co_await watch_members(journal);
+    if (!watching.is_done()) co_await watching;
+    std::erase_if(elsewhere, [&](const Member& one) {
+      return !one.is_instance || std::ranges::count(members, one.id, &Member::id) > 0;
+    });
+  }
+  for (const auto& instance : elsewhere) {
+    report.refuse(found::no_route, {instance.name}, "its heartbeats do not reach " + journal.address(),
+                  "Check its network and its log");
+    members.push_back(instance);
+  }
+  co_return members;
 }
 
 }  // namespace
@@ -106,10 +112,10 @@ Async<Overview> look_at_switch(Command& command) {
   const auto before = co_await command.load();
   auto* journal = journals.find(coordinating_cluster(before));
   if (journal == nullptr || !journal->is_read()) journal = &journals.at(journals.is_own(journals.at(0)) ? 0 : 1);
-  const auto members = co_await watch_members(*journal);
+  cutover::Report report;
+  const auto members = co_await find_members(journals, *journal, report);
 
   Overview view{*journals.state()};
-  cutover::Report report;
   auto* active = journals.find(view.state.active);
   if (active == nullptr) active = journals.other_than(*journal);
   if (active != nullptr) view.active = active->address();
@@ -142,7 +148,7 @@ Async<Overview> look_at_switch(Command& command) {
     report.refuse(found::unanswered, {}, std::string("the topics cannot be checked: ") + error.what());
   }
   for (const auto& finding : report.findings.all()) {
-    if (is_note(finding))
+    if (finding.severity == Severity::warning)
       view.notes.push_back(finding);
     else
       view.problems.add(finding);

@@ -4,7 +4,9 @@
 
 namespace proxy::switching {
 
-// What the standby's topics lack beyond the latest records. `report` has their ends, from the plan of the failover.
+// The subjects of such a finding are the note's `incomplete` topics.
+bool is_about_first_copy(const Finding& finding);
+// What a repeated failover could no longer see in the topics. `report` has the findings of the plan.
 Async<FailoverNote> inspect_copies(Journal& standby, State state, const cutover::Report& report);
 
 }  // namespace proxy::switching

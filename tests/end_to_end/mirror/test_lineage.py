@@ -49,7 +49,7 @@ class Lineage(unittest.TestCase):
             if is_promoted:
                 self.expect(0, "failover", self.a, self.b, "ring-.*", "--yes")
             _, output = copying.run("mirror", self.b, self.a, "ring-.*", "--once", "--follow-log-start", "on")
-            self.assertIn("left out", output)
+            self.assertIn("has not been made its copy" if is_promoted else "left out", output)
             self.assertEqual(self.a.start_offset("ring-orders", 0), 0)
             self.assertEqual(admin.configs(self.a, "ring-orders"), settings)
 

@@ -2,5 +2,5 @@
 
 // NOLINTNEXTLINE(bugprone-exception-escape): that ends the test as it should
 int main(int count, char** arguments) {
-  return standby::run_seeds(count, arguments, {standby::run_random_merge, 200, {}});
+  return standby::run_seeds(count, arguments, {standby::run_random_merge, 200});
 }

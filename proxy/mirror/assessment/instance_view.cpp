@@ -1,8 +1,10 @@
-#include "proxy/mirror/instance/instance_view.hpp"
+#include "proxy/mirror/assessment/instance_view.hpp"
 
 #include <fmt/ranges.h>
 
 #include <boost/json/array.hpp>
+
+#include "proxy/mirror/assessment/findings.hpp"
 
 namespace proxy {
 namespace {
@@ -50,20 +52,24 @@ GroupTotals::GroupTotals(const MirrorStatus& status, system_clock::time_point no
 }
 
 std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_clock::time_point now) {
+  using assessment::Kind;
   if (status.is_retired) return {"all topics are promoted"};
-  std::vector<std::string> obstacles;
-  if (!status.trouble().empty()) obstacles.push_back(status.trouble());
-  const auto add = [&](auto count, const char* noun, std::string_view what) {
-    if (count > 0) obstacles.push_back(fmt::format("{} {}{} {}", count, noun, count == 1 ? " is" : "s are", what));
+  assessment::Collector findings(assessment::Purpose::status);
+  if (!status.trouble().empty()) findings.add(Kind::failed_check, "", status.trouble());
+  const auto add = [&](Kind kind, auto count, const char* noun, std::string_view what) {
+    if (count > 0) findings.add(kind, "", fmt::format("{} {}{} {}", count, noun, count == 1 ? " is" : "s are", what));
   };
   const auto topics = [&](TopicStatus::State state) {
     return std::ranges::count(status.topics, state, &TopicStatus::state);
   };
-  add(topics(TopicStatus::State::starting), "topic", "starting");
-  add(topics(TopicStatus::State::seeding), "topic", "seeding");
-  add(topics(TopicStatus::State::promoting), "topic", "being promoted");
-  add(std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
+  add(Kind::missing, topics(TopicStatus::State::starting), "topic", "starting");
+  add(Kind::first_copy, topics(TopicStatus::State::seeding), "topic", "seeding");
+  add(Kind::incomplete, std::ranges::count_if(status.topics, &TopicStatus::is_incomplete), "topic",
+      "in the first copy");
+  add(Kind::promoting, topics(TopicStatus::State::promoting), "topic", "being promoted");
+  add(Kind::unrecorded, std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
       "not recorded in __mirrorpid_topics");
+
   std::size_t blocked = 0, unknown = 0, behind = 0;
   for (const auto& [name, partition] : status.partitions) {
     if (!partition.reason.empty())
@@ -74,16 +80,24 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
       ++behind;
   }
   const auto late = fmt::format("more than {:.0f} s behind", behind_max);
-  add(blocked, "partition", "blocked or stopped");
-  add(unknown, "partition", "of unknown lag");
-  add(behind, "partition", late);
+  add(Kind::blocked, blocked, "partition", "blocked or stopped");
+  add(Kind::retriable_error, unknown, "partition", "of unknown lag");
+  add(Kind::lagging, behind, "partition", late);
   const auto held_since = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch() - Seconds(behind_max));
   if (!status.offset_holds.empty() && status.offset_holds.front().since < held_since.count())
-    obstacles.push_back("group offsets are held back by " + to_string(status.offset_holds.front().partition));
-  add(GroupTotals(status, now).behind, "group", late);
+    findings.add(Kind::offsets_held, "",
+                 "group offsets are held back by " + to_string(status.offset_holds.front().partition));
+  if (!status.overtaken_topics.empty())
+    findings.add(Kind::overtaken, "", "group offsets have overtaken " + list_of(status.overtaken_topics));
+  add(Kind::group_behind, GroupTotals(status, now).behind, "group", late);
+  add(Kind::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
+      "without an offset at the destination");
+  add(Kind::group_before_start, std::ranges::count_if(status.groups, &GroupStatus::is_before_start), "group",
+      "before the late start of a copy");
   if (!status.older_instances.empty())
-    obstacles.push_back(fmt::format("an older release is running: {}", fmt::join(status.older_instances, ", ")));
-  return obstacles;
+    findings.add(Kind::older_instance, "",
+                 fmt::format("an older release is running: {}", fmt::join(status.older_instances, ", ")));
+  return texts_of(findings.findings().with(Severity::problem));
 }
 
 void add_readiness(boost::json::object& mirror, const MirrorStatus& status, system_clock::time_point now) {

@@ -1,0 +1,103 @@
+#include "proxy/mirror/lifecycle/gaps.hpp"
+
+#include <fmt/format.h>
+#include <boost/json.hpp>
+
+namespace proxy {
+namespace {
+
+// No topic's name has a slash, so earlier releases never read these keys.
+constexpr const char* gap_prefix = "/gaps/";
+constexpr std::int64_t gap_version = 1;
+constexpr std::size_t gaps_per_entry = 1000;
+
+std::string gap_text(const GapEntry& entry) {
+  if (entry.gaps.empty()) return "";
+  boost::json::object topics;
+  for (const auto& [name, gap] : entry.gaps) topics[name] = gap == Gap::uncopied ? "uncopied" : "overtaken";
+  return boost::json::serialize(boost::json::object{{"version", gap_version},
+                                                    {"source_cluster_id", entry.source_cluster_id},
+                                                    {"prefix", entry.prefix},
+                                                    {"group", entry.group},
+                                                    {"timestamp", entry.timestamp},
+                                                    {"topics", topics}});
+}
+
+std::optional<GapEntry> parse_gap_entry(const std::string& text) {
+  try {
+    const auto json = boost::json::parse(text);
+    if (json.at("version") != gap_version) return std::nullopt;
+    const auto field = [&](const char* key) { return std::string(json.at(key).as_string()); };
+    GapEntry entry{field("source_cluster_id"), field("prefix"), field("group"), json.at("timestamp").as_int64()};
+    for (const auto& [name, gap] : json.at("topics").as_object())
+      entry.gaps[std::string(name)] = gap == "uncopied" ? Gap::uncopied : Gap::overtaken;
+    return entry;
+  } catch (const std::exception&) {
+    return std::nullopt;
+  }
+}
+
+}  // namespace
+
+GapEntries parse_gaps(const ReportValues& values) {
+  GapEntries entries;
+  for (auto at = values.lower_bound(gap_prefix); at != values.end() && at->first.starts_with(gap_prefix); ++at)
+    if (auto entry = parse_gap_entry(at->second)) entries.emplace(at->first, std::move(*entry));
+  return entries;
+}
+
+Gaps selected_gaps(const GapEntries& entries, const config::Mirror& config) {
+  Gaps all;
+  for (const auto& [key, entry] : entries)
+    for (const auto& [name, gap] : entry.gaps)
+      if (entry.prefix == config.topic_prefix && matches(config.topics, name) && !matches(config.exclude, name))
+        all[name] = std::max(all[name], gap);
+  return all;
+}
+
+GapStore::GapStore(MirrorClusters& clusters)
+    : clusters_(clusters), topic_(report_topic(clusters.destination, clusters.config.name)) {}
+
+GapEntries GapStore::entries() const {
+  auto all = parse_gaps(table_.values);
+  std::erase_if(all, [this](const auto& one) {
+    return one.second.source_cluster_id != clusters_.source.metadata().cluster_id ||
+           one.second.prefix != clusters_.config.topic_prefix;
+  });
+  return all;
+}
+
+Async<> GapStore::replace(GapEntries before, Gaps gaps) {
+  const auto& config = clusters_.config;
+  auto& scheduler = clusters_.scheduler;
+  std::vector<std::pair<std::string, std::string>> writes;  // the additions first
+  while (!gaps.empty()) {
+    GapEntry entry{clusters_.source.metadata().cluster_id, config.topic_prefix, clusters_.group, scheduler.timestamp()};
+    while (!gaps.empty() && entry.gaps.size() < gaps_per_entry) entry.gaps.insert(gaps.extract(gaps.begin()));
+    writes.emplace_back(fmt::format("{}{:08x}{:08x}", gap_prefix, scheduler.random(), scheduler.random()),
+                        gap_text(entry));
+  }
+  for (auto& one : before) {
+    // A topic that this mirror excludes may be another mirror's.
+    const auto is_own = [&](const auto& gap) {
+      return matches(config.topics, gap.first) &&
+             (!matches(config.exclude, gap.first) || (clusters_.is_service && one.second.group == clusters_.group));
+    };
+    if (std::erase_if(one.second.gaps, is_own) > 0) writes.emplace_back(one.first, gap_text(one.second));
+  }
+  if (writes.empty()) co_return;
+  Async<bool> pending;  // one flush takes all of them
+  for (const auto& [key, value] : writes) pending = topic_.put(key, value);
+  const bool is_stored = co_await pending;
+  // Without topic records the standby is never Ready anyway.
+  if (!is_stored && clusters_.records.refusal().empty())
+    throw BlockedError(
+        fmt::format("what the standby lacks cannot be recorded in {}: {}", topic_.name(), topic_.refusal()));
+  for (auto& [key, value] : writes)
+    if (value.empty())
+      table_.values.erase(key);
+    else
+      table_.values[key] = std::move(value);
+}
+
+}  // namespace proxy

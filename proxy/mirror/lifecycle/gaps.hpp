@@ -1,0 +1,46 @@
+#pragma once
+#include "proxy/mirror/lifecycle/clusters.hpp"
+#include "proxy/mirror/lifecycle/reports.hpp"
+
+// What a standby lacks beyond its lag. It is stored beside the progress reports, so that a failover can name it.
+namespace proxy {
+
+enum class Gap {
+  uncopied,   // the topic has records, and the mirror refuses it
+  overtaken,  // group offsets or deletions have reached the destination before the topic's records
+};
+using Gaps = std::map<std::string, Gap>;  // by source topic
+
+struct GapEntry {
+  std::string source_cluster_id, prefix, group;
+  std::int64_t timestamp = 0;
+  Gaps gaps = {};
+};
+using GapEntries = std::map<std::string, GapEntry>;  // by key
+
+GapEntries parse_gaps(const ReportValues& values);
+// The worst one of each topic that the mirror selects.
+Gaps selected_gaps(const GapEntries& entries, const config::Mirror& config);
+
+// One mirror's view of the stored gaps. Each write has a new key, and replaces only entries that were read before the
+// topics were measured. So no instance removes a gap that another one has opened meanwhile.
+class GapStore {
+ public:
+  explicit GapStore(MirrorClusters& clusters);
+
+  Async<> refresh() { co_await topic_.update(table_); }
+  // As last read or written.
+  GapEntries entries() const;
+  std::optional<LastKnown> report_of(const TopicPartition& copy, mapping::TopicId id) const {
+    return parse_report(table_.values, report_key(copy), id);
+  }
+  // Stores `gaps` instead of what `before` says about this mirror's topics. Throws if they are not stored.
+  Async<> replace(GapEntries before, Gaps gaps);
+
+ private:
+  MirrorClusters& clusters_;
+  InternalTopic topic_;
+  InternalTopic::Table table_;
+};
+
+}  // namespace proxy

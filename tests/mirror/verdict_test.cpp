@@ -1,0 +1,84 @@
+// Ready, the metric and the exit codes agree, and only a copy is written to.
+#include "tests/copy/pair.hpp"
+
+namespace standby {
+
+TEST_CASE_METHOD(Pair, "after a promotion, a pattern copies into a recreated former source, or nothing passes") {
+  create_orders();
+  REQUIRE(copy_once(forth) == 0);
+  expect(0, Verb::failover, forth);
+  b.create_topic("other", 1, 1);
+  const bool is_recreated = GENERATE(true, false);
+  if (is_recreated) a.delete_topic("orders");
+  if (is_recreated) a.create_topic("orders", 1, 1);
+  fill(b, orders, 90);
+  CHECK(copy_once(back) == (is_recreated ? 0 : 1));
+  CHECK(a.read(orders).size() == (is_recreated ? 100 : 10));
+  CHECK(status(back).is_ready() == is_recreated);
+  b.stop();
+  expect(is_recreated ? 0 : 1, Verb::failover, back);
+}
+
+TEST_CASE_METHOD(Pair, "a first copy that is not finished is not Ready, and fails a failover") {
+  create_orders();
+  fill(a, orders, 3000, {}, 5000);
+  network.latency_min = network.latency_max = 100ms;
+  mirror = start_mirror(*this, forth);
+  REQUIRE(run_until([&] { return b.has_topic("orders") && b.log_end(orders) > 0; }));
+  Metrics metrics;
+  mirror->add_metrics(metrics);
+  CHECK(metrics.sum("mirror_failover_ready") == 0);
+  mirror.reset();
+  CHECK(status(forth).reasons.contains("incomplete_copy"));
+  a.stop();
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("first copy is not finished"));
+  CHECK(state(b, "orders") == State::promoted);
+}
+
+TEST_CASE_METHOD(Pair, "a group before a late start keeps each standby of a chain from being Ready") {
+  create_orders();
+  fill(a, orders, 90);
+  a.commit("slow", orders, 10);
+  forth.config.start.kind = config::Start::Kind::latest;
+  auto &c = add(named("c")), &d = add(named("d"));
+  std::vector<std::unique_ptr<MirrorProcess>> mirrors;
+  for (const auto& path : {forth, route(b, c), route(c, d)}) {
+    mirrors.push_back(start_mirror(*this, path));
+    run_for(1min);
+    CHECK(status(path).reasons == Codes{"group_before_start"});
+    Metrics metrics;
+    mirrors.back()->add_metrics(metrics);
+    CHECK(metrics.sum("mirror_failover_ready") == 0);
+  }
+  a.commit("slow", orders, 100);
+  run_for(30s);
+  CHECK(status(route(c, d)).is_ready());
+}
+
+TEST_CASE_METHOD(Pair, "a forgotten mirror does not bring back a live topic that was deleted") {
+  create_orders();
+  forth.config.topics = {"orders"};
+  start();
+  expect(0, Verb::failover, forth);
+  fill(a, orders, 5);
+  expect(0, Verb::recopy, back);
+  b.delete_topic("orders");
+  run_for(3min);
+  CHECK_FALSE(b.has_topic("orders"));
+}
+
+TEST_CASE_METHOD(Pair, "a topic that has been written to does not become a copy, also not in its empty partitions") {
+  create_orders({{"retention.ms", "3600000"}}, 2);
+  a.delete_records(orders, 8);
+  fill(a, {"orders", 1}, 10);
+  b.create_topic("orders", 2, 1);
+  fill(b, orders, 5);
+  if (GENERATE(true, false)) b.delete_records(orders, 5);
+  CHECK(copy_once(forth) == 1);
+  CHECK(b.log_end(orders) + b.log_end({"orders", 1}) == 5);
+  CHECK(b.topic_config("orders").overrides.empty());
+  CHECK(status(forth).reasons.contains("diverged"));
+  CHECK(dry_run(forth).exit_code == 3);
+}
+
+}  // namespace standby
