@@ -69,6 +69,9 @@ class GroupComparer {
     if (open.empty()) co_return;
     co_await compare_with_starts(open);
     const auto deadline = scheduler.now() + patience_;
+    // On its way through the barrier, an offset takes many round trips to both clusters.
+    constexpr int round_trips = 15;
+    auto asked_at = scheduler.now();
     for (auto source = first;;) {
       auto copied = std::make_shared<const kafka::GroupOffsets>();
       if (destination_has_groups_) copied = co_await destination_.group_offsets(group);
@@ -79,9 +82,11 @@ class GroupComparer {
       std::erase_if(open, [&](const GroupDifference& one) {
         return one.source < 0 || has_arrived(offset_in(*first, one.partition), one.source, one.destination);
       });
-      if (open.empty() || scheduler.now() >= deadline) break;
+      const auto allowance = std::min(round_trips * (scheduler.now() - asked_at), 2 * patience_);
+      if (open.empty() || scheduler.now() >= deadline + allowance) break;
       co_await scheduler.sleep_until(scheduler.next_tick(std::chrono::milliseconds(500)));
       if (!destination_has_groups_) destination_has_groups_ = co_await may_have_groups(destination_);
+      asked_at = scheduler.now();
       source = co_await source_.group_offsets(group);
     }
     result_.groups.push_back(group);

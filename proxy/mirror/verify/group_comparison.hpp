@@ -39,7 +39,8 @@ inline LateStart late_start_of(const TopicSettings& settings) {
 }
 
 // Groups may keep committing, so an offset differs only if, within `patience`, the destination does not reach what the
-// source had at first. Throws std::runtime_error if the source's list of groups is incomplete.
+// source had at first. On a slow link it waits up to three times as long. Throws std::runtime_error if the source's
+// list of groups is incomplete.
 Async<GroupComparison> compare_groups(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
                                       std::set<std::string> source_topics, Scheduler::Duration patience = {},
                                       StartOffsets starts = {});
