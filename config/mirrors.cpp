@@ -181,7 +181,8 @@ Parsed<bool> parse_pipelining(std::string_view text) {
 Parsed<std::chrono::milliseconds> parse_hold_offsets(std::string_view text) {
   if (const auto is_on = parse_switch(text).value) return {*is_on ? unbounded_hold : std::chrono::milliseconds(0), {}};
   if (auto parsed = parse_duration(text, std::chrono::seconds(1), std::chrono::days(30)); parsed.value) return parsed;
-  return {{}, "is not a value of hold_offsets: use on, off, or a duration from 1s to 30d, such as 20m"};
+  return {{},
+          "is not a value of hold_offsets: use on, off, or a whole number with one unit from 1s to 30d, such as 90m"};
 }
 
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {

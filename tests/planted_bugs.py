@@ -78,7 +78,7 @@ STANDBY_BUGS = [
     Bug("a held offset that is committed", "proxy/mirror/sync/group_sync.cpp", "state.released = passed->second;",
         "{ if (BUG) state.released = entry.second; else @ }", "internal error: expected that a held offset"),
     Bug("an overtaken topic that is not recorded", "proxy/mirror/sync/copy_barrier.cpp",
-        "missing->empty()) co_return kafka::Nothing();", "BUG || @"),
+        "unrecorded_) co_await recording_();", "!BUG && @"),
 ]
 
 MERGE_BUGS = [

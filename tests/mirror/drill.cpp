@@ -110,7 +110,7 @@ bool Drill::follow_remedy(const proxy::Finding& problem) {
       {"A running mirror corrects", [this] { start_mirror(); }},
       {"Wait for the mirror", [] {}},
       {"Let the mirror copy it", [this] { start_mirror(); }},
-      {"They wait until every topic", [] {}},
+      {"Offsets wait until every topic", [] {}},
       {"Start its brokers", [this] { standby.start(); }},
       {"Check its address and the network", [this] { source.start(); }},
       {"Check the pattern", [this] { path.config.topics = {pattern}; }},

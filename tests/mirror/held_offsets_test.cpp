@@ -206,6 +206,60 @@ TEST_CASE_METHOD(Billing, "any other partition holds for 20 minutes, and again o
   CHECK(synced() == 20);
 }
 
+TEST_CASE_METHOD(
+    Billing,
+    "an overtaken topic is named down a chain, for its mirror's other topics, and when a failover is repeated") {
+  forth.config.offset_hold = 5s;
+  start();
+  auto onward = route(b, add(named("c")));
+  const auto second = start_mirror(*this, onward);
+  hold();
+  REQUIRE(run_until([&] { return onward.to->committed("billing", orders) == 10; }));
+  b.stop();
+  if (GENERATE(false, true)) onward.config.topics = {"orders"};
+  for (int run = 0; run < 2; ++run)
+    CHECK_THAT(expect(1, Verb::failover, onward), mentions("output: group offsets have overtaken"));
+}
+
+TEST_CASE_METHOD(Billing, "an overtaken topic that keeps lagging by less than the limit holds again") {
+  forth.config.offset_hold = 1min;
+  start();
+  hold();
+  REQUIRE(run_until([&] { return synced() == 10; }));
+  Pipeline::resume(a);
+  for (int step = 0; step < 20; ++step) {  // transactions of 20 s that overlap
+    const auto id = "slow-" + std::to_string(step % 2);
+    if (step >= 2) a.end_transaction(id, true);
+    a.produce_in_transaction("User:admin", id, {"output", 0}, {{clock.timestamp(), "k", "v"}});
+    fill(a, orders, 1);
+    a.commit("billing", orders, a.log_end(orders));
+    run_for(10s);
+  }
+  CHECK(mirror->status().overtaken_topics.empty());
+}
+
+TEST_CASE_METHOD(Billing, "a limit that expires after the source is lost has overtaken nothing") {
+  forth.config.offset_hold = 20s;
+  a.commit("billing", orders, 5);
+  start();
+  hold();
+  run_for(10s);
+  a.stop();
+  run_for(2min);
+  expect(0, Verb::failover, forth);
+}
+
+TEST_CASE_METHOD(Billing, "what offsets have overtaken with hold_offsets off is named once it is on") {
+  forth.config.offset_hold = {};
+  start();
+  hold();
+  run_for(10s);
+  forth.config.offset_hold = 20min;
+  start();
+  run_for(20s);
+  expect_status({"overtaken"});
+}
+
 TEST_CASE_METHOD(Billing, "a promotion that times out leaves the offsets held") {
   a.commit("billing", orders, 5);
   start();

@@ -93,6 +93,7 @@ struct TopicStatus {
   State state = State::starting;
   bool has_record = true;
   bool is_incomplete = false;  // a partition of this instance lacks records from before its copy began
+  bool is_released = false;
 };
 
 // A topic of a merge that needs attention.

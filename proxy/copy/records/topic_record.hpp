@@ -115,7 +115,7 @@ struct TopicRecord {
   CopySteps source_steps = {};  // by which records reach the source
   std::vector<std::int64_t> upstream_starts =
       {};                                     // the latest `start_offsets` of the copies before this one in a chain
-  std::vector<std::int64_t> first_ends = {};  // the source's last stable offsets when the copy began
+  std::vector<std::int64_t> first_ends = {};  // the source's high watermarks when the copy began
 
   Phase phase() const;
   // Whether mirrors write the topic's records.

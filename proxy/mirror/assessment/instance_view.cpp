@@ -66,6 +66,7 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   add(Kind::first_copy, topics(TopicStatus::State::seeding), "topic", "seeding");
   add(Kind::incomplete, std::ranges::count_if(status.topics, &TopicStatus::is_incomplete), "topic",
       "in the first copy");
+  add(Kind::released, std::ranges::count_if(status.topics, &TopicStatus::is_released), "topic", "released");
   add(Kind::promoting, topics(TopicStatus::State::promoting), "topic", "being promoted");
   add(Kind::unrecorded, std::ranges::count(status.topics, false, &TopicStatus::has_record), "topic",
       "not recorded in __mirrorpid_topics");

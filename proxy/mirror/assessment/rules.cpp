@@ -89,14 +89,17 @@ constexpr const char* no_offset =
 void assess_gaps(const Facts& facts, Collector& findings) {
   for (const auto& [name, gap] : facts.gaps)
     if (gap == Gap::overtaken)
-      findings.add(Kind::overtaken, name,
-                   "group offsets have overtaken its records, so at the destination a group can skip input whose "
-                   "output is missing there",
-                   facts.uses_source()
-                       ? "Let the mirror copy it, or exclude it."
-                       : "After a failover, reset the groups that write to it to the time of its last record.");
+      findings.add(
+          Kind::overtaken, name,
+          "group offsets have overtaken its records, so at the destination a group can skip input whose "
+          "output is missing there",
+          facts.uses_source()
+              ? "Let the mirror copy it, as its other findings say. Leave it out only if it has no output of a group."
+              : "After a failover, move the groups that write to it back to the input of its last records, or "
+                "further.");
     else if (!facts.uses_source())
-      findings.add(Kind::uncopied, name, "the mirror had refused it, so only the source has its records");
+      findings.add(Kind::uncopied, name,
+                   "the mirror could not copy it, so the source has records that are missing here");
   for (const auto& topic : facts.topics)
     for (const auto& partition : topic.partitions)
       for (const auto& group : partition.report.missing_groups)
@@ -106,7 +109,8 @@ void assess_gaps(const Facts& facts, Collector& findings) {
 
 void assess_groups(const Facts& facts, Collector& findings) {
   constexpr auto held_or_skipped =
-      "They wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups that "
+      "Offsets wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups "
+      "that "
       "it "
       "does not select, or that have members at the destination.";
   const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
@@ -144,8 +148,8 @@ void assess_groups(const Facts& facts, Collector& findings) {
     findings.add(
         Kind::may_skip, "",
         "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
-        "Run the mirror of this release without `hold_offsets: off`.");
-  else if (!facts.uses_source() && facts.holds_offsets())
+        facts.uses_source() ? "Run the mirror of this release without `hold_offsets: off`." : "");
+  else if (!facts.uses_source() && facts.holds_offsets() && facts.gaps.empty())
     findings.add(
         Kind::reread, "",
         reread == 0 ? "groups resume at the offsets that were last synced, and read a few seconds of input again"

@@ -1,6 +1,7 @@
 #include "proxy/mirror/assessment/scope.hpp"
 
 #include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 
 namespace proxy::assessment {
@@ -98,16 +99,32 @@ void select_scope(Facts& facts, const Listings& listings) {
   Scope(facts, listings).select();
 }
 
-void select_gaps(Facts& facts, GapEntries entries) {
+void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records) {
+  const auto& config = facts.request.config;
+  // A repeated failover says the same as the first. A fence shows that `promote` has copied everything.
+  const auto counts = [&](const std::optional<TopicRecord>& record) {
+    return is_a_copy(record) ||
+           (is_live_after_move(record) && !record->unfenced && facts.request.purpose == Purpose::failover);
+  };
   std::set<std::string> sources;
   for (const auto& topic : facts.topics)
-    if (const auto& record = topic.destination.record; is_a_copy(record)) sources.insert(record->source_cluster_id);
+    if (counts(topic.destination.record)) sources.insert(topic.destination.record->source_cluster_id);
   if (sources.empty() || facts.uses_source()) sources.insert(facts.source.id);
   std::erase_if(entries, [&](const auto& one) { return !sources.contains(one.second.source_cluster_id); });
-  facts.gaps = selected_gaps(entries, facts.request.config);
-  for (const auto& topic : facts.topics) {
-    const auto& record = topic.destination.record;
-    if (record && !is_a_copy(record)) facts.gaps.erase(topic.topic.name);
+  facts.gaps = selected_gaps(entries, config);
+  for (const auto& topic : facts.topics)
+    if (topic.destination.record && !counts(topic.destination.record)) facts.gaps.erase(topic.topic.name);
+  // The groups of the selected topics can write to any topic of their mirror.
+  auto whole = config;
+  whole.topics = {".*"};
+  for (const auto& [name, gap] : selected_gaps(entries, whole)) {
+    const auto other = records.find(config.topic_prefix + name);
+    const auto is_sibling = [&](const TopicFacts& topic) {
+      return counts(topic.destination.record) && is_of_same_mirror(*topic.destination.record, *other->second);
+    };
+    if (gap == Gap::overtaken && other != records.end() && is_a_copy(other->second) &&
+        std::ranges::any_of(facts.topics, is_sibling))
+      facts.gaps[name] = gap;
   }
 }
 

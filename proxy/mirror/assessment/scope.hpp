@@ -14,7 +14,7 @@ struct Listings {
 void select_scope(Facts& facts, const Listings& listings);
 
 // Sets the gaps of `facts`, after its topics.
-void select_gaps(Facts& facts, GapEntries entries);
+void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records);
 // Without partitions if the topic is not listed.
 kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name);
 

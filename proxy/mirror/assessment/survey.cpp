@@ -55,13 +55,13 @@ class Survey {
     facts_.destination = facts_of(destination_);
     co_await describe_own_topics();
     if (!is_offline(records_topic_name)) {
-      const auto records = co_await load_records(destination_, config_.name);
+      records_ = co_await load_records(destination_, config_.name);
       ReportValues values;
       if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse && !is_offline("__mirrorpid_progress"))
         values = co_await load_reports(destination_);
       const auto reports = parse_reports(values, destination_.metadata());
-      select_scope(facts_, {source_.metadata(), destination_.metadata(), source_records_, records, reports});
-      select_gaps(facts_, parse_gaps(values));
+      select_scope(facts_, {source_.metadata(), destination_.metadata(), source_records_, records_, reports});
+      select_gaps(facts_, parse_gaps(values), records_);
     }
     std::list<Async<>> checks;
     for (auto& topic : facts_.topics) checks.push_back(attempt(topic.topic.name, describe(topic)));
@@ -74,6 +74,11 @@ class Survey {
       checks.push_back(attempt("ACLs and quotas", check_access(cohorts)));
     for (auto& check : checks) co_await check;
     count_instances();
+    if (facts_.holds_offsets() && (purpose_ == Purpose::status || purpose_ == Purpose::failover) &&
+        is_offline("__mirrorpid_progress"))
+      facts_.errors.push_back({"__mirrorpid_progress",
+                               "it has no leader, so offsets may have overtaken topics unnoticed. Start its brokers.",
+                               Cause::other});
     if (purpose_ == Purpose::status)
       co_await attempt("group offsets", find_holds(source_.scheduler().now() - began_at));
     if (purpose_ == Purpose::status) co_await attempt("progress reports", renew_reports());
@@ -103,7 +108,7 @@ class Survey {
       co_return;
     const auto values = co_await load_reports(destination_);
     const auto reports = parse_reports(values, destination_.metadata());
-    select_gaps(facts_, parse_gaps(values));
+    select_gaps(facts_, parse_gaps(values), records_);
     for (const auto& [copy, partition] : behind)
       if (const auto found = reports.find(copy); found != reports.end()) partition->report = found->second;
   }
@@ -380,7 +385,7 @@ class Survey {
   kafka::Client& source_;
   kafka::Client& destination_;
   LogMeter meter_;
-  StoredRecords source_records_;
+  StoredRecords source_records_, records_;
   bool has_groups_ = true;                                           // the source
   std::map<std::string, std::optional<std::size_t>> member_counts_;  // by group
   std::set<const TopicFacts*> described_;

@@ -45,6 +45,7 @@ class Failover final : public Operation {
       if (needs_failover(facts_, topic)) pending_.push_back(topic.topic);
     if (pending_.empty() && facts_.held_access && !facts_.held_access->skipped.withheld.empty())
       fail_for_withheld_acls(report_);
+    if (pending_.empty() && !report_.is_refused()) fail_if_lacking();
     if (pending_.empty()) co_return;
     report_.plan = {"end the mirroring of " + count_of(pending_.size(), "topic") +
                         " without waiting for the source. This cannot be cancelled",
@@ -87,14 +88,20 @@ class Failover final : public Operation {
     if (!left_out_.empty())
       throw FatalError((live_ == Live::source ? "not all topics are released: " : "not all topics have failed over: ") +
                        left_out_.front().text());
-    // A switch reports these itself, once its clients have moved.
-    const auto& findings = report_.findings.all();
-    if (const auto lack = std::ranges::find_if(findings, assessment::fails_failover);
-        lack != findings.end() && live_ == Live::copy && !context_.config.is_of_switch())
-      throw FatalError("the topics have failed over, but more than the latest records is missing: " + lack->text());
+    fail_if_lacking();
   }
 
  private:
+  // A switch reports these itself, once its clients have moved.
+  void fail_if_lacking() {
+    const auto& findings = report_.findings.all();
+    const auto lack = std::ranges::find_if(findings, assessment::fails_failover);
+    if (lack == findings.end() || live_ != Live::copy || context_.config.is_of_switch()) return;
+    report_.advice = "Deal with what is missing before the applications start; repeating the command does not help. " +
+                     report_.advice;
+    throw FatalError("the topics have failed over, but more than the latest records is missing: " + lack->text());
+  }
+
   // What the assessment says about a lost source does not apply.
   void plan_release() {
     for (auto& warning : report_.findings.take(Severity::warning))

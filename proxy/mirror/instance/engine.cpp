@@ -53,7 +53,7 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
       groups_(clusters_, barrier_),
       log_starts_(clusters_, barrier_),
       access_(clusters_),
-      reporter_(clusters_, topics_, assignment_, groups_),
+      reporter_(clusters_, topics_, assignment_, groups_, barrier_.store()),
       record_task_(clusters_.records.watch()),
       topic_task_(topics_.run([this, subscribe = std::move(setting.subscribe)](std::set<std::string> ready) {
         assignment_.update();
@@ -88,19 +88,34 @@ CopiedPartitions Engine::synced_partitions() const {
   return clusters_.config.copies_only_records ? CopiedPartitions() : assignment_.copied();
 }
 
-Async<> Engine::review_gaps() {
-  std::set<std::string> refused;
+Async<> Engine::review_gaps(std::chrono::seconds patience) {
+  Gaps suspected;
   for (const auto& entry : topics_.topics())
-    if (topics_.find(entry.first).state == AwaitedTopics::Topic::State::refused) refused.insert(entry.first);
+    if (topics_.find(entry.first).state == AwaitedTopics::Topic::State::refused) suspected[entry.first] = Gap::uncopied;
+  assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
+    if (status.has_diverged()) suspected[partition.topic] = Gap::uncopied;
+  });
+  const auto unheld = clusters_.unheld_topics;
+  for (const auto& name : unheld) suspected[name] = Gap::overtaken;
   try {
-    co_await barrier_.review(refused);
+    co_await barrier_.store().refresh();
+    co_await barrier_.review(suspected, patience);
+    for (const auto& name : unheld) clusters_.unheld_topics.erase(name);
   } catch (const std::runtime_error& error) {
     log::debug(std::string("cannot review what the standby lacks: ") + error.what());
   }
 }
 
+// The barrier also needs the other instances' reports while a review waits.
 Async<> Engine::watch_gaps() {
-  for (co_await clusters_.scheduler.sleep(1s);; co_await clusters_.scheduler.sleep(4s)) co_await review_gaps();
+  Async<> reviewing, reading;
+  for (auto pause = 1s;; pause = 4s) {
+    co_await clusters_.scheduler.sleep(pause);
+    if (reviewing.is_done())
+      reviewing = review_gaps(30s);
+    else if (reading.is_done())
+      reading = barrier_.store().refresh();
+  }
 }
 
 // Offsets that are held back are no failure, because their groups would only repeat input. A group without any would
@@ -160,7 +175,7 @@ Async<MirrorOutcome> Engine::copy_once() {
   const bool has_log_starts = co_await pending;
   co_await access;
   gap_task_ = {};
-  co_await finishes_within(clusters_.scheduler, 10s, review_gaps());
+  co_await finishes_within(clusters_.scheduler, 10s, review_gaps(3s));
   const auto gaps = barrier_.gaps();
   const auto overtaken = std::ranges::find(gaps, Gap::overtaken, &Gaps::value_type::second);
   if (overtaken != gaps.end())
@@ -280,6 +295,7 @@ void Engine::describe_topics(MirrorStatus& status) const {
       if (one->second.lag() > 0 &&
           lacks_first_copy(*record, one->first.partition, one->second.position, one->second.source_end))
         status.topics.back().is_incomplete = true;
+    status.topics.back().is_released = record && record->is_released;
     if (state == State::starting) ++status.starting_topics;
     // Without the source, no rebalance revokes the partitions of a promoted topic.
     if (record && record->is_promoted())

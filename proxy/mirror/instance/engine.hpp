@@ -33,7 +33,7 @@ class Engine final : public Instance {
   bool is_retired() const;
   Async<bool> sync_groups_finally(const CopiedPartitions& copied, std::chrono::seconds patience,
                                   std::chrono::seconds timeout);
-  Async<> review_gaps();
+  Async<> review_gaps(std::chrono::seconds patience);
   Async<> watch_gaps();
   CopiedPartitions synced_partitions() const;
   Async<> end_abandoned_backfills();

@@ -5,17 +5,19 @@ namespace proxy {
 using namespace std::chrono_literals;
 
 Reporter::Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment,
-                   const GroupSync& groups)
+                   const GroupSync& groups, const GapStore& stored)
     : clusters_(clusters),
       topics_(topics),
       assignment_(assignment),
       groups_(groups),
+      stored_(stored),
       topic_(report_topic(clusters.destination, clusters.config.name)),
       observed_at_(clusters.scheduler.timestamp()),
       report_task_(run()),
       member_task_(watch_members()) {}
 
 void Reporter::note_rebalance() {
+  rebalanced_at_ = clusters_.scheduler.now();
   next_member_check_ = {};
   changed_.notify();
 }
@@ -61,6 +63,13 @@ void Reporter::observe_partitions(bool renews) {
     known.reread = reread == rereads.end() ? 0 : reread->second;
     const auto groups = missing.empty() ? missing.end() : missing.find(clusters_.at_destination(partition));
     known.missing_groups = groups == missing.end() ? std::set<std::string>() : groups->second;
+    // The last owner's groups count until this instance has had the time to look at them.
+    if (clusters_.holds_offsets() && clusters_.scheduler.now() < rebalanced_at_ + 20s) {
+      const auto copy = clusters_.at_destination(partition);
+      const auto last = stored_.report_of(copy, status.copy).value_or(LastKnown());
+      for (const auto& group : last.missing_groups)
+        if (!groups_.has_synced(group, copy)) known.missing_groups.insert(group);
+    }
     known.is_stuck = status.is_stuck;
     known.is_stopped = status.state == PartitionStatus::State::stopped;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.

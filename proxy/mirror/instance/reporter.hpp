@@ -9,7 +9,8 @@ namespace proxy {
 // does not report, so an outage of the source leaves the last values in place.
 class Reporter {
  public:
-  Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment, const GroupSync& groups);
+  Reporter(MirrorClusters& clusters, const TopicSync& topics, const Assignment& assignment, const GroupSync& groups,
+           const GapStore& stored);
 
   void note_rebalance();
   // Ends the task with a last report, within a few seconds.
@@ -36,6 +37,8 @@ class Reporter {
   const TopicSync& topics_;
   const Assignment& assignment_;
   const GroupSync& groups_;
+  const GapStore& stored_;
+  Scheduler::Time rebalanced_at_;
   InternalTopic topic_;
   std::map<TopicPartition, Report> partition_reports_;  // by source name
   std::map<std::string, Report> topic_reports_;         // by destination name

@@ -43,10 +43,11 @@ class MirrorClusters {
   Scheduler& scheduler;
   kafka::Client& source;
   kafka::Client& destination;
-  const std::string group;            // the instances' consumer group at the source
-  TopicRecords records;               // of the destination
-  bool is_service = false;            // false: a run that ends by itself
-  std::set<std::string> late_topics;  // those that `start` applies to: the source had them when the run began
+  const std::string group;              // the instances' consumer group at the source
+  TopicRecords records;                 // of the destination
+  bool is_service = false;              // false: a run that ends by itself
+  std::set<std::string> late_topics;    // those that `start` applies to: the source had them when the run began
+  std::set<std::string> unheld_topics;  // an earlier run did not hold offsets for them, and nobody has checked them yet
 
  private:
   Async<std::shared_ptr<const kafka::Subscription>> fetch_subscriptions();

@@ -56,7 +56,29 @@ Gaps selected_gaps(const GapEntries& entries, const config::Mirror& config) {
 }
 
 GapStore::GapStore(MirrorClusters& clusters)
-    : clusters_(clusters), topic_(report_topic(clusters.destination, clusters.config.name)) {}
+    : clusters_(clusters),
+      topic_(report_topic(clusters.destination, clusters.config.name)),
+      source_topic_(report_topic(clusters.source, clusters.config.name)) {}
+
+Async<Gaps> GapStore::inherited() {
+  std::set<std::string> origins, live;
+  for (const auto& [name, record] : clusters_.records.all()) {
+    if (!record || !record->is_copied() || record->source_cluster_id != clusters_.source.metadata().cluster_id)
+      continue;
+    if (record->upstream.empty())
+      live.insert(record->source_topic);
+    else
+      origins.insert(record->upstream.front().cluster_id);
+  }
+  if (origins.empty()) co_return Gaps();
+  co_await refresh_source_();
+  GapEntry renamed{"", clusters_.config.topic_prefix, ""};
+  for (const auto& [key, entry] : parse_gaps(source_table_.values))
+    for (const auto& [name, gap] : entry.gaps)
+      if (const auto copy = entry.prefix + name; origins.contains(entry.source_cluster_id) && !live.contains(copy))
+        renamed.gaps[copy] = std::max(renamed.gaps[copy], gap);
+  co_return selected_gaps({{"", renamed}}, clusters_.config);
+}
 
 GapEntries GapStore::entries() const {
   auto all = parse_gaps(table_.values);

@@ -6,7 +6,7 @@
 namespace proxy {
 
 enum class Gap {
-  uncopied,   // the topic has records, and the mirror refuses it
+  uncopied,   // the topic has records, and the mirror refuses it or has found it diverged
   overtaken,  // group offsets or deletions have reached the destination before the topic's records
 };
 using Gaps = std::map<std::string, Gap>;  // by source topic
@@ -28,7 +28,9 @@ class GapStore {
  public:
   explicit GapStore(MirrorClusters& clusters);
 
-  Async<> refresh() { co_await topic_.update(table_); }
+  Async<> refresh() { co_await refresh_(); }
+  // In a chain, the gaps of the mirror that writes the source.
+  Async<Gaps> inherited();
   // As last read or written.
   GapEntries entries() const;
   std::optional<LastKnown> report_of(const TopicPartition& copy, mapping::TopicId id) const {
@@ -39,8 +41,10 @@ class GapStore {
 
  private:
   MirrorClusters& clusters_;
-  InternalTopic topic_;
-  InternalTopic::Table table_;
+  InternalTopic topic_, source_topic_;
+  InternalTopic::Table table_, source_table_;
+  Coalesced<bool> refresh_{clusters_.scheduler, [this] { return topic_.update(table_); }};
+  Coalesced<bool> refresh_source_{clusters_.scheduler, [this] { return source_topic_.update(source_table_); }};
 };
 
 }  // namespace proxy

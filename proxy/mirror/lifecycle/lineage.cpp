@@ -73,7 +73,12 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
 
 bool has_been_copy(const std::optional<TopicRecord>& stored, const SelectedTopic& topic,
                    const kafka::TopicConfig& config) {
-  return (stored && stored->destination_topic_id == topic.destination_id) || has_settings_of_copy(config);
+  const auto is_or_absent = [&](const char* key, const char* value) {
+    return !config.values.contains(key) || config.value(key) == value;
+  };
+  return (stored && stored->destination_topic_id == topic.destination_id) ||
+         (has_settings_of_copy(config) && is_or_absent("compression.type", "producer") &&
+          is_or_absent("message.timestamp.type", "CreateTime"));
 }
 
 bool has_taken_over(const StoredRecords& records, const std::string& source_cluster_id) {

@@ -14,7 +14,6 @@ using kafka::OffsetSpec;
 
 constexpr std::chrono::milliseconds noticeable_hold = 3s, lasting_hold = 30s;
 constexpr auto halt_patience = 8s;  // a leader election or a rebalance takes less
-constexpr auto review_patience = 3s;
 constexpr std::size_t holders_max = 10;
 
 // One attempt, so that a broker that is down delays no other partition.
@@ -83,16 +82,37 @@ Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
     has_warned_ = false;
   }
   const auto before = wait == Wait::offsets ? store_.entries() : GapEntries();
+  const std::function<bool()> is_time_up = [this, began_at = clusters_.scheduler.now()] {
+    return clusters_.scheduler.now() >= began_at + limit_;
+  };
+  const auto inherited = co_await store_.inherited();
   std::optional<Gaps> missing;
-  for (const auto began_at = clusters_.scheduler.now(); !missing;) {
+  while (!missing) {
     const auto topics = co_await topics_.list();
-    missing = co_await await_watermarks(topics, wait, began_at);
+    missing = co_await await_watermarks(topics, wait, is_time_up);
   }
-  if (missing->empty()) co_return kafka::Nothing();
+  missing->insert(inherited.begin(), inherited.end());
+  if (wait == Wait::emptying)
+    co_await store_.replace(before, *missing);
+  else if (missing->empty() && before.empty())
+    unrecorded_.reset();
+  else
+    unrecorded_ = std::make_shared<Unrecorded>(Unrecorded{before, *missing});
+  co_return kafka::Nothing();
+}
+
+Async<> CopyBarrier::record_overtaken() {
+  if (unrecorded_) co_await recording_();
+}
+
+Async<kafka::Nothing> CopyBarrier::record() {
+  const auto last = unrecorded_;
+  if (!last) co_return kafka::Nothing();
   std::set<std::string> added;
-  for (const auto known = gaps(); const auto& [name, gap] : *missing)
-    if (!known.contains(name) || known.at(name) != gap) added.insert(name);
-  co_await store_.replace(before, *missing);
+  for (const auto known = gaps(); const auto& [name, gap] : last->gaps)
+    if (gap == Gap::overtaken && (!known.contains(name) || known.at(name) != gap)) added.insert(name);
+  co_await store_.replace(last->before, last->gaps);
+  if (unrecorded_ == last) unrecorded_.reset();
   if (!added.empty())
     clusters_.warn(
         fmt::format("group offsets no longer wait for {}, so a failover could skip input. `mirrorpid status` says why "
@@ -101,35 +121,41 @@ Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
   co_return kafka::Nothing();
 }
 
-Async<> CopyBarrier::review(std::set<std::string> refused) {
-  constexpr std::chrono::milliseconds renewal = 5min;  // the topic of the reports has a retention
-  co_await store_.refresh();
-  const auto before = store_.entries();
-  const auto known = gaps();
-  std::erase_if(overtaken_, [&](const auto& one) { return !known.contains(one.first.topic); });
-  std::optional missing{Gaps()};
-  if (!known.empty() || !refused.empty()) {
-    auto topics = co_await topics_.list();
-    std::erase_if(topics, [&](const auto& one) { return !known.contains(one.name) && !refused.contains(one.name); });
-    missing = co_await await_watermarks(topics, Wait::review, clusters_.scheduler.now());
-  }
-  if (!missing) co_return;
-  for (auto& [name, gap] : *missing) gap = known.contains(name) ? known.at(name) : Gap::uncopied;
+Async<> CopyBarrier::review(Gaps suspected, Scheduler::Duration patience) {
+  // The topic of the reports has a retention. The renewal comes first, because it must not need the source.
+  constexpr std::chrono::milliseconds renewal = 5min;
   const auto is_old = [&](const auto& one) {
     return one.second.timestamp + renewal.count() < clusters_.scheduler.timestamp();
   };
-  if (*missing != known || known.empty() || std::ranges::any_of(before, is_old))
-    co_await store_.replace(before, *missing);
+  auto before = store_.entries();
+  const auto known = gaps();
+  if (known.empty() || std::ranges::any_of(before, is_old)) co_await store_.replace(before, known);
+  before = store_.entries();
+  const auto stored = gaps();
+  if (stored.empty() && !unrecorded_ && holders_.empty()) overtaken_.clear();
+  for (const auto& [name, gap] : stored) suspected[name] = std::max(suspected[name], gap);
+  auto found = co_await store_.inherited();
+  if (!suspected.empty()) {
+    auto topics = co_await topics_.list();
+    std::erase_if(topics, [&](const auto& one) { return !suspected.contains(one.name); });
+    const auto deadline = clusters_.scheduler.now() + (suspected == stored ? patience : 2s);
+    const std::function<bool()> is_time_up = [&] { return clusters_.scheduler.now() >= deadline; };
+    const auto missing = co_await await_watermarks(topics, Wait::review, is_time_up);
+    for (const auto& one : missing.value_or(suspected))
+      found[one.first] = std::max(found[one.first], suspected.at(one.first));
+  }
+  if (found != stored) co_await store_.replace(before, found);
 }
 
 Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTopic> topics, Wait wait,
-                                                         Scheduler::Time began_at) {
+                                                         std::function<bool()> is_time_up) {
   auto& scheduler = clusters_.scheduler;
   std::vector<Awaited> awaited;
   for (const auto& topic : topics)
     for (std::int32_t index = 0; index < topic.partitions; ++index)
       awaited.push_back({.partition = {topic.name, index}, .source_id = topic.id, .movable_at = scheduler.now()});
   Gaps missing, purged;
+  const auto began_at = scheduler.now();
   for (auto pause = 50ms;; pause = std::min(2 * pause, 800ms)) {
     std::erase_if(awaited, [this](const Awaited& one) {
       return topics_.find(one.partition.topic).state == AwaitedTopics::Topic::State::not_mirrored;
@@ -141,14 +167,14 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
     co_await looking;
     looking = look_at_all(awaited, [this](Awaited& one) { return look_at_source(one); });
     co_await looking;
-    const bool is_late = scheduler.now() >= began_at + (wait == Wait::review ? review_patience : limit_);
+    const bool is_late = is_time_up();
     std::erase_if(awaited, [&](const Awaited& one) {
       if (one.was_purged && wait == Wait::emptying) return true;
       if (one.has_arrived && one.was_purged) purged[one.partition.topic] = Gap::overtaken;
-      if (one.has_arrived) overtaken_.erase(one.partition);
+      if (one.has_arrived && wait != Wait::review) overtaken_.erase(one.partition);
       if (one.has_arrived) return true;
-      if (!is_late && (wait == Wait::review || !is_overdue(one))) return false;
-      if (wait != Wait::review) overtaken_[one.partition] = one.watermark.value_or(0);
+      if (!is_late && !(wait == Wait::review ? one.is_halted : is_overdue(one))) return false;
+      if (wait != Wait::review) overtaken_.try_emplace(one.partition, Missed{one.watermark.value_or(0), began_at});
       missing[one.partition.topic] = Gap::overtaken;
       return true;
     });
@@ -161,14 +187,16 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
   co_return missing;
 }
 
-// A busy partition is never level with its source. It has caught up once it lags by less than the time between two
-// waits.
+// A busy partition is never level with its source, so its lag is the time that it takes to reach a missed watermark.
 bool CopyBarrier::is_overdue(const Awaited& one) {
+  const auto now = clusters_.scheduler.now();
   const auto missed = overtaken_.find(one.partition);
-  if (missed == overtaken_.end()) return clusters_.scheduler.now() >= one.movable_at + halt_patience;
-  if (one.is_halted || (one.copied < missed->second && limit_ < config::unbounded_hold)) return true;
+  if (missed == overtaken_.end()) return now >= one.movable_at + halt_patience;
+  const auto [watermark, read_at] = missed->second;
+  if (one.is_halted || (one.copied < watermark && watermark <= one.watermark && limit_ < config::unbounded_hold))
+    return true;
   overtaken_.erase(missed);
-  return false;
+  return now > read_at + limit_;
 }
 
 // A topic that is refused, or whose source was recreated, has nothing of the source, whatever its log end is.

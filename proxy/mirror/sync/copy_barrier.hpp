@@ -26,8 +26,8 @@ class AwaitedTopics {
 // processed input, as in the repartition topics of Kafka Streams. The log end offsets at the destination say what has
 // arrived, so it does not matter which instance copies a partition.
 //
-// A partition that cannot advance, or has exceeded the limit, is overtaken: its topic is recorded as a gap before the
-// wait ends, and it holds nothing until it has caught up.
+// A partition that cannot advance, or has exceeded the limit, is overtaken. It holds nothing until it lags by less than
+// the limit again, and its topic is recorded as a gap.
 class CopyBarrier {
  public:
   // With a limit of zero, nothing waits and nothing is recorded as overtaken.
@@ -35,14 +35,18 @@ class CopyBarrier {
 
   // For what was written before the call. Concurrent calls share their requests.
   Async<> pass();
-  // The same for a copy that is to be emptied, because the source has purged records that it still lacks. Such copies
+  // Call it after pass(), before an offset or a log start advances. It records what that has not waited for, or throws.
+  Async<> record_overtaken();
+  // Both for a copy that is to be emptied, because the source has purged records that it still lacks. Such copies
   // do not wait for each other. It does not throw.
   Async<> pass_before_emptying();
   // It also applies to the waits in progress.
   void set_limit(Scheduler::Duration limit) { limit_ = limit; }
 
-  // Reads the stored gaps, removes those that have closed, and adds the refused topics that have records.
-  Async<> review(std::set<std::string> refused);
+  // Removes the stored gaps that close within `patience`, and adds the suspected ones that prove true.
+  Async<> review(Gaps suspected, Scheduler::Duration patience);
+  GapStore& store() { return store_; }
+  const AwaitedTopics& topics() const { return topics_; }
   Gaps gaps() const { return selected_gaps(store_.entries(), clusters_.config); }
   // The partitions for which pass() has been waiting, the first few.
   std::vector<OffsetHold> holds() const;
@@ -61,10 +65,21 @@ class CopyBarrier {
     Scheduler::Time movable_at = {};  // when it was last seen not to be
   };
 
+  struct Missed {
+    std::int64_t watermark;
+    Scheduler::Time read_at;
+  };
+  struct Unrecorded {
+    GapEntries before;
+    Gaps gaps;
+  };
+
   Async<kafka::Nothing> run(Wait wait);
+  Async<kafka::Nothing> record();
   // Returns the topics that have not arrived. Nothing: records were purged meanwhile, whose output may lie behind the
   // watermarks.
-  Async<std::optional<Gaps>> await_watermarks(std::vector<SelectedTopic> topics, Wait wait, Scheduler::Time began_at);
+  Async<std::optional<Gaps>> await_watermarks(std::vector<SelectedTopic> topics, Wait wait,
+                                              std::function<bool()> is_time_up);
   bool is_overdue(const Awaited& one);
   Async<std::optional<std::int64_t>> copy_end(Awaited& one);
   Async<> look_at_copy(Awaited& one);
@@ -75,11 +90,13 @@ class CopyBarrier {
   AwaitedTopics& topics_;
   Scheduler::Duration limit_;
   GapStore store_;
-  std::map<TopicPartition, std::int64_t> overtaken_;  // with the watermark that each has last missed
-  std::int64_t began_at_ = 0;                         // of the current pass()
-  bool has_warned_ = false;                           // likewise
+  std::map<TopicPartition, Missed> overtaken_;
+  std::shared_ptr<const Unrecorded> unrecorded_;  // of the last pass()
+  std::int64_t began_at_ = 0;                     // of the current pass()
+  bool has_warned_ = false;                       // likewise
   std::vector<TopicPartition> holders_;
   Coalesced<kafka::Nothing> passing_, emptying_;
+  Coalesced<kafka::Nothing> recording_{clusters_.scheduler, [this] { return record(); }};
 };
 
 }  // namespace proxy

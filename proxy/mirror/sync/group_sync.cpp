@@ -141,6 +141,10 @@ std::map<TopicPartition, std::set<std::string>> GroupSync::missing_groups() cons
   return all;
 }
 
+bool GroupSync::has_synced(const std::string& group, const TopicPartition& copy) const {
+  return memories_.contains(group) && memories_.at(group)->synced.contains(copy);
+}
+
 Async<> GroupSync::sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory) {
   const Finally publish([&memory] { memory->update_status(); });
   try {
@@ -171,6 +175,10 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     auto partition = clusters_.at_destination(entry.first);
     if (!clusters_.records.may_change(partition.topic)) continue;
     OffsetState state{entry.second, copy->second.position};
+    // The copy has grown during the wait.
+    if (const auto* owned = barrier_.topics().owned(entry.first);
+        owned != nullptr && owned->copy == copy->second.settings->destination_id)
+      state.position = std::max(state.position, owned->position);
     if (const auto passed = released->find(entry.first); passed != released->end()) state.released = passed->second;
     const auto start = late_start_of(*copy->second.settings).offset(partition.partition, copy->second.source_start);
     memory.is_before_start = memory.is_before_start || entry.second.offset < start;
@@ -193,6 +201,8 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
   co_await keep_unreleased(group.id, states, memory);
   co_await consult_journal(group.id, states, memory);
   ensure_safe(states, *released);
+  if (std::ranges::any_of(states, [](const auto& entry) { return advances(entry.second); }))
+    co_await barrier_.record_overtaken();
   co_await apply(group, states, memory);
   memory.next_check = clusters_.scheduler.now() + check_interval;
 }
@@ -261,8 +271,7 @@ Async<> GroupSync::release(std::shared_ptr<const kafka::GroupOffsets> source, Me
     memory.released = std::move(source);
     memory.has_passed.notify();
   } catch (const std::runtime_error& error) {
-    log::debug(std::string("the barrier has failed: ") +
-               error.what());  // the topic task and the reporter log the cause
+    log::debug(std::string("the barrier has failed: ") + error.what());  // the topic task reports that
   }
 }
 

@@ -37,6 +37,7 @@ class GroupSync {
   std::map<TopicPartition, std::int64_t> rereads(const CopiedPartitions& copied) const;
   // By destination name, a few of the groups whose first offset is held back.
   std::map<TopicPartition, std::set<std::string>> missing_groups() const;
+  bool has_synced(const std::string& group, const TopicPartition& copy) const;
 
  private:
   using Snapshot = std::shared_ptr<const CopiedPartitions>;

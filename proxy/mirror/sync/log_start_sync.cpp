@@ -128,6 +128,7 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
     const bool has_passed = co_await finishes_within(clusters_.scheduler, barrier_patience_, barrier_.pass());
     is_waiting_ = is_waiting_ || !has_passed;
     if (!has_passed) co_return;
+    co_await barrier_.record_overtaken();
   }
   const bool is_early = co_await is_within_retention(destination, copy, copy_start, before);
   auto pending = clusters_.destination.retry([&](kafka::Freshness) { return delete_records(partition, copy, before); });

@@ -42,12 +42,18 @@ inline OffsetAction decide(const OffsetState& state) {
   return state.destination->metadata != state.allowed().metadata && state.destination->leader_epoch < 0 ? commit : none;
 }
 
+// Whether the commit goes beyond what the destination has, or has had until it expired.
+inline bool advances(const OffsetState& state) {
+  return decide(state) == OffsetAction::commit &&
+         state.target() > (state.destination ? state.destination->offset : state.synced.value_or(-1));
+}
+
 // The last check before a commit at the destination. `released` is the highest offset whose output has arrived there.
 inline void ensure_skips_nothing(const OffsetState& state, std::int64_t offset, std::int64_t released) {
   ensure(offset <= state.position, "a group's offset lies within the copy");
   ensure(offset <= state.source.offset, "a group is not ahead of its offset at the source");
-  const bool advances = !state.destination || offset > state.destination->offset;
-  ensure(!advances || offset <= released, "a held offset is not committed");
+  const bool is_later = !state.destination || offset > state.destination->offset;
+  ensure(!is_later || offset <= released, "a held offset is not committed");
 }
 
 }  // namespace proxy

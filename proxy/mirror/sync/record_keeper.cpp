@@ -72,7 +72,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
     starts.push_back(unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::log_start), 0));
     source_ends.push_back(
-        unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::last_stable), 0));
+        unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::high_watermark), 0));
     if (copy.partition < topic_.destination_partitions)
       ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
   }
@@ -186,6 +186,8 @@ Async<> RecordKeeper::plan_start(TopicRecord& record, const kafka::TopicConfig& 
 }
 
 void RecordKeeper::note_options() {
+  if (clusters_.holds_offsets() && !record_->mirror.groups.empty() && !record_->mirror.holds_offsets)
+    clusters_.unheld_topics.insert(topic_.name);
   add_options(record_->mirror, clusters_);
 }
 
