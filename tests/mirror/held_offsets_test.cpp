@@ -270,6 +270,18 @@ TEST_CASE_METHOD(Billing, "a promotion that times out leaves the offsets held") 
   CHECK(synced() == 5);
 }
 
+TEST_CASE_METHOD(Billing, "after a failover in a hold, the former source's group goes back to the held offset") {
+  a.commit("billing", orders, 5);
+  start();
+  hold();
+  expect(0, Verb::failover, forth);
+  Pipeline::resume(a);
+  expect(0, Verb::recopy, back);
+  mirror = start_mirror(*this, back);
+  run_for(30s);
+  CHECK(a.committed("billing", orders) == 5);
+}
+
 TEST_CASE_METHOD(Billing, "an idle group's offset outlasts a restart in a hold, and the standby's retention") {
   a.commit("billing", orders, 10);
   start();

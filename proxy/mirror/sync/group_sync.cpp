@@ -185,6 +185,7 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     const auto synced = memory.synced.find(partition);
     if (synced != memory.synced.end()) state.synced = synced->second.offset;
     has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.allowed().metadata;
+    state.reversed_at = offset_of(copy->second.settings->reversed_at.offsets, partition.partition);
     memory.lags[partition].saw_source(entry.second.offset, now);
     states.emplace(std::move(partition), std::move(state));
   }

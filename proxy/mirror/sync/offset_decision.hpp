@@ -14,6 +14,9 @@ struct OffsetState {
   std::optional<std::int64_t> synced = {};  // the offset that a mirror last left at the destination
   // An earlier commit at the source, if the output of the latest may not have arrived.
   std::optional<kafka::CommittedOffset> released = {};
+  // Up to there the destination was the source. After a failover its groups are further than their held offsets were,
+  // and the output in between is not in the copy.
+  std::int64_t reversed_at = 0;
 
   const kafka::CommittedOffset& allowed() const {
     return released && released->offset < source.offset ? *released : source;
@@ -36,7 +39,8 @@ inline OffsetAction decide(const OffsetState& state) {
   using enum OffsetAction;
   if (!state.destination) return commit;
   const auto current = state.destination->offset;
-  if (current > state.source.offset) return state.is_mirrors_commit() ? commit : leave_ahead;
+  if (current > state.source.offset)
+    return state.is_mirrors_commit() || current <= state.reversed_at ? commit : leave_ahead;
   if (current > state.target()) return state.is_mirrors_commit() ? commit : none;
   if (current < state.target()) return state.synced == state.target() ? leave_behind : commit;
   return state.destination->metadata != state.allowed().metadata && state.destination->leader_epoch < 0 ? commit : none;
