@@ -12,7 +12,7 @@ import subprocess
 import time
 import unittest
 
-from tests.end_to_end import copying, kafka, programs, secured
+from tests.end_to_end import admin, copying, kafka, programs, secured
 from tests.end_to_end.mirror import compacted_topics, histories
 from tests.end_to_end.mirror.hole_load import HoleLoad
 from tests.end_to_end.relays import RelayedCluster
@@ -188,6 +188,13 @@ class Faults(unittest.TestCase):
         self.start_instance()
         mirror = self.instances[0]
         wait_until(lambda: "partitions taken over" in mirror.log(), TIMEOUT, "its partitions")
+
+        # librdkafka does not watch the session's timeout while it joins for further topics.
+        def has_all_topics():
+            group = f"mirrorpid-{self.destination.cluster_id}"
+            return all(admin.committed(self.source, group, topic) for topic in (*TOPICS, HOLES))
+
+        wait_until(has_all_topics, TIMEOUT, "a commit for each topic")
         self.source.pause(1)
         wait_until(lambda: "partitions handed over" in mirror.log(), TIMEOUT, "the end of its membership")
         self.source.kill(1)
