@@ -75,9 +75,12 @@ Async<> LogMeter::measure_lag(TopicFacts& topic, std::int32_t index, Scheduler::
   const auto start = co_await pending;
   auto end = std::max(first_end, target);
   auto position = start;
+  // A transaction's age is guessed from the last copied record, which may be old. A young one ends while this waits.
+  const auto reached = partition_of(topic, index).report.reached_timestamp;
+  const auto awaited = reached > 0 && began_at - reached > 4min / 1ms ? end : target;
   for (const auto deadline = scheduler_.now() + patience; index < topic.topic.destination_partitions;) {
     position = co_await destination_.offset(copy, OffsetSpec::high_watermark);
-    if (position >= target || scheduler_.now() >= deadline) break;
+    if (position >= awaited || scheduler_.now() >= deadline) break;
     co_await scheduler_.sleep_until(scheduler_.next_tick(250ms));
     end = co_await source_.offset(partition, OffsetSpec::high_watermark);
   }
