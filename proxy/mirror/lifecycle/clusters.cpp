@@ -71,6 +71,12 @@ void write_log(log::Level level, std::string_view message, log::Fields fields) {
     log::write(level, message, fields);
 }
 
+Async<> read_merges(kafka::Client& cluster, std::string mirror, InternalTopic::Table& table) {
+  const auto permissions = co_await cluster.topic_permissions(positions_topic_name);
+  InternalTopic topic(cluster, mirror, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
+  if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(table);
+}
+
 }  // namespace
 
 // Each destination and prefix is a copy of its own, whose instances need all partitions.
@@ -131,13 +137,8 @@ Async<std::optional<TopicRecord>> MirrorClusters::source_record(SelectedTopic to
 
 // Only a merge from the copy needs these, so they never keep a mirror from copying.
 Async<kafka::Nothing> MirrorClusters::read_source_merges() {
-  const auto read = [this]() -> Async<> {
-    const auto permissions = co_await source.topic_permissions(positions_topic_name);
-    InternalTopic topic(source, config.name, positions_topic_name, {}, "a ring of merges and mirrors can go unnoticed");
-    if (!permissions.lacks(kafka::Permission::read)) co_await topic.update(source_merges_);
-  };
   try {
-    co_await finishes_within(scheduler, std::chrono::seconds(5), read());
+    co_await finishes_within(scheduler, std::chrono::seconds(5), read_merges(source, config.name, source_merges_));
   } catch (const std::runtime_error& error) {
     log::debug("the merges into the source are not known", {{"reason", error.what()}});
   }

@@ -80,17 +80,20 @@ Async<> judge_former(Journals& journals, State state, cutover::Report& report) {
   if (left_behind) report.findings.add(*left_behind);
 }
 
+Async<> watch_into(Journal& journal, std::vector<Member>& members) {
+  members = co_await watch_members(journal);
+}
+
 // An instance that cannot reach `journal` is heard only in the other one. They are watched twice, because an instance
 // that starts or stops is missing from one for a moment too.
 Async<std::vector<Member>> find_members(Journals& journals, Journal& journal, cutover::Report& report) {
   auto* other = journals.other_than(journal);
   std::vector<Member> members, elsewhere;
-  const auto watch_other = [&]() -> Async<> { elsewhere = co_await watch_members(*other); };
   for (int round = 0; round == 0 || (round == 1 && !elsewhere.empty()); ++round) {
     elsewhere.clear();
     Async<std::string> watching;
     if (other != nullptr && other->is_read() && journals.is_own(*other))
-      watching = failure_of(*other, lease, watch_other());
+      watching = failure_of(*other, lease, watch_into(*other, elsewhere));
     members = co_await watch_members(journal);
     if (!watching.is_done()) co_await watching;
     std::erase_if(elsewhere, [&](const Member& one) {
