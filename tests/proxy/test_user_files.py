@@ -128,7 +128,8 @@ class Processes(IdentifyCase):
         client = self.log_in("shop")
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         silent.settimeout(TIMEOUT)
-        self.proxy.extra["destination"]["bootstrap_servers"] = [f"127.0.0.1:{silent.getsockname()[1]}"]
+        peer = self.proxy.extra["destination"] | {"bootstrap_servers": [f"127.0.0.1:{silent.getsockname()[1]}"]}
+        self.proxy.extra["switch"] = {"peer": peer}  # the reload waits a minute for the journals
         self.proxy.replace_config()
         self.enterContext(silent.accept()[0])
         (self.passwords / "shop.properties").unlink()

@@ -60,7 +60,7 @@ def measure(stack: contextlib.ExitStack) -> None:
     revoke("all files' CA is replaced", lambda: os.utime(authority / "ca.pem"))
     silent = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
     silent.settimeout(60)
-    destination["bootstrap_servers"] = [f"127.0.0.1:{silent.getsockname()[1]}"]
+    proxy.extra["switch"] = {"peer": destination | {"bootstrap_servers": [f"127.0.0.1:{silent.getsockname()[1]}"]}}
     proxy.replace_config()
     stack.enter_context(silent.accept()[0])
     revoke("a reload waits for an address")
