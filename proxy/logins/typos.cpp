@@ -91,25 +91,27 @@ std::string jaas_typo(const std::string& text) {
 }
 
 // Unknown keys are ignored, and so is one that a space or a missing equals sign has cut in the wrong place.
-std::string key_typo(const config::Property& property, const config::ClientFile& file) {
+std::string key_typo(const config::Property& property, const config::ClientFile& file, const auth::Settings& settings) {
   if (auth::is_supported_property(property.key) || property.key.starts_with("config.providers")) return "";
   const auto line = boost::to_lower_copy(property.key + (property.is_simple ? "=" : "") + property.written);
   auto meant =
       config::closest_spelling(std::string_view(line).substr(0, line.find('=')), identity_keys, typo_edits_max);
   for (const auto key : identity_keys)
     if (!meant && property.written.find(std::string(key) + "=") != std::string::npos) meant = key;
-  if (!meant || file.find(*meant) != nullptr) return "";
+  if (!meant || file.find(*meant) != nullptr || (meant->starts_with("sasl.") && settings.has(std::string(*meant))))
+    return "";
   return fmt::format("this line would be ignored: did you mean {}?", *meant);
 }
 
 }  // namespace
 
 std::vector<Typo> find_typos(const config::ClientFile& file, const config::Cluster& settings) {
+  const auth::Settings translated(settings);
   std::vector<Typo> typos;
   for (const auto& property : file.properties) {
     typos.push_back({property.line, variable_typo(property)});
     if (property.key != "sasl.jaas.config")
-      typos.push_back({property.line, key_typo(property, file)});
+      typos.push_back({property.line, key_typo(property, file, translated)});
     else if (!property.value.empty())
       typos.push_back({property.line, jaas_typo(property.value)});
   }

@@ -22,29 +22,40 @@ bool takes_password(const std::string& mechanism) {
   return mechanism == "PLAIN" || scram::hash_of(mechanism);
 }
 
+// A lost line break can have appended a secret to a name. The hash keeps different names apart.
+std::string shown_name(const std::string& name) {
+  const auto end = name.find_first_of("= \t");
+  return end == std::string::npos
+             ? name
+             : fmt::format("{}... ({:04x})", name.substr(0, end), std::hash<std::string>()(name) & UINT16_MAX);
+}
+
 std::string aws_identity(const std::string& role, const std::string& key, const std::string& profile) {
   constexpr std::size_t shown = 6;
-  if (!role.empty()) return "the AWS role " + role;
+  if (!role.empty()) return "the AWS role " + shown_name(role);
   if (!key.empty()) return "the AWS key that ends in " + key.substr(key.size() - std::min(key.size(), shown));
-  return profile.empty() ? "" : "the AWS profile " + profile;
+  return profile.empty() ? "" : "the AWS profile " + shown_name(profile);
 }
 
 std::string cache_identity(const std::string& cache) {
-  return cache.empty() ? "" : "the owner of the Kerberos cache " + cache.substr(cache.starts_with("FILE:") ? 5 : 0);
+  return cache.empty()
+             ? ""
+             : "the owner of the Kerberos cache " + shown_name(cache.substr(cache.starts_with("FILE:") ? 5 : 0));
 }
 
 std::string kerberos_identity(const auth::Settings& settings) {
   const auto get = [&](const char* key) { return settings.get(std::string("sasl.kerberos.") + key); };
   // As in librdkafka, 0 turns off the keytab.
   if (get("keytab").empty() || get("min.time.before.relogin") == "0") return cache_identity(get("ticket.cache"));
-  return get("principal").empty() ? "" : "the Kerberos principal " + get("principal");
+  return get("principal").empty() ? "" : "the Kerberos principal " + shown_name(get("principal"));
 }
 
 std::string oauth_identity(const auth::Settings& settings) {
   const std::string prefix = "sasl.oauthbearer.", key = prefix + "token.endpoint.url";
-  if (is_token_file(key, settings.get(key))) return "the subject of the token in " + token_file_of(settings.get(key));
+  if (is_token_file(key, settings.get(key)))
+    return "the subject of the token in " + shown_name(token_file_of(settings.get(key)));
   const auto client = settings.get(prefix + "client.credentials.client.id", settings.get(prefix + "client.id"));
-  return client.empty() ? "" : "the OAuth client " + client;
+  return client.empty() ? "" : "the OAuth client " + shown_name(client);
 }
 
 std::string nameless_reason(const std::string& mechanism) {
@@ -175,14 +186,7 @@ std::string sasl_identity(const config::Cluster& settings) {
     return aws_identity(all.get("sasl.aws.role.arn"), all.get("sasl.aws.access.key.id"), all.get("sasl.aws.profile"));
   if (mechanism == "GSSAPI") return kerberos_identity(all);
   if (mechanism == "OAUTHBEARER") return oauth_identity(all);
-  // A lost line break can have appended a secret to the name.
-  const auto name = all.get("sasl.username");
-  const auto end = name.find_first_of("=: \t");
-  return name.empty() ? ""
-                      : "User:" + name.substr(0, end) +
-                            (end == std::string::npos
-                                 ? ""
-                                 : fmt::format("... ({:04x})", std::hash<std::string>()(name) & UINT16_MAX));
+  return all.get("sasl.username").empty() ? "" : "User:" + shown_name(all.get("sasl.username"));
 }
 
 std::set<std::string> ambient_identities(const config::Environment& environment, const std::string& default_cache) {

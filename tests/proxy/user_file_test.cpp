@@ -115,6 +115,13 @@ TEST_CASE("a password that is blanked or commented out in any way is none") {
   }
 }
 
+TEST_CASE("an identity is shown without the secret of a line that has run into it") {
+  for (const auto& text :
+       {with("AWS_MSK_IAM", "sasl.aws.profile=shopdb.key=Zq7Wx9"), with("PLAIN", "sasl.username=shopkey: Zq7Wx9")})
+    CHECK_THAT(sasl_identity(judged(text).content.value_or(JudgedFile::Content()).logins.at(0)),
+               mentions("shop") && !mentions(secret));
+}
+
 TEST_CASE("a placeholder is no password, unless a provider gives it") {
   for (const std::string text : {"${env:SHOP_PASSWORD}", "${vault:a/b#c}", "$PW", "${SHOP}", "$SHOP_PASSWORD",
                                  "{{ .Values.shop }}", "<password>"})
@@ -129,10 +136,10 @@ TEST_CASE("a placeholder is no password, unless a provider gives it") {
 }
 
 TEST_CASE("an application's whole file is taken without a finding, and text that Java reads otherwise gets a warning") {
-  const auto whole = judged(
-      with("PLAIN",
-           "group.protocol=consumer\nssl.protocol=TLSv1.3\ndb.password=x\nkey.serializer=a.B\nschema.registry.url=u\n" +
-               jaas(R"(username="$ConnectionString" password="Endpoint=sb://a/;Key= #${/+=")")));
+  const auto whole = judged(with(
+      "PLAIN",
+      "group.protocol=consumer\nssl.protocol=TLSv1.3\nsql.password=x\nkey.serializer=a.B\nschema.registry.url=u\n" +
+          jaas(R"(username="$ConnectionString" password="Endpoint=sb://a/;Key= #${/+=")")));
   CHECK((whole.findings.problems.empty() && whole.findings.warnings.empty()));
   CHECK(says(judged(with("PLAIN", jaas("username=shop password=\"k\xc3\xa4se\""))).findings.warnings, "ISO 8859-1"));
   const auto escaped = judged(with("PLAIN", jaas(R"(username=shop password="\u00c3\u00a4")")));
