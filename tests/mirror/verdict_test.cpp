@@ -55,6 +55,16 @@ TEST_CASE_METHOD(Pair, "a group before a late start keeps each standby of a chai
   CHECK(status(route(c, d)).is_ready());
 }
 
+TEST_CASE_METHOD(Pair, "a group that is ahead only by deleted records is Ready") {
+  create_orders();
+  a.commit("billing", orders, 2);
+  start();
+  b.commit("billing", orders, 4);
+  expect_status({"group_ahead"});
+  a.delete_records(orders, 4);
+  expect_status({});
+}
+
 TEST_CASE_METHOD(Pair, "a forgotten mirror does not bring back a live topic that was deleted") {
   create_orders();
   forth.config.topics = {"orders"};

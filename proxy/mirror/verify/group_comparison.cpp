@@ -90,7 +90,13 @@ class GroupComparer {
       source = co_await source_.group_offsets(group);
     }
     result_.groups.push_back(group);
-    result_.differences.insert(result_.differences.end(), open.begin(), open.end());
+    for (const auto& one : open) {
+      // A cancelled switch leaves a group at the log start if it was before that. It skips no record there.
+      std::int64_t log_start = -1;
+      if (one.destination > one.source)
+        log_start = co_await source_.offset(one.partition, kafka::OffsetSpec::log_start);
+      if (one.destination <= one.source || one.destination > log_start) result_.differences.push_back(one);
+    }
   }
 
   Async<> compare_with_starts(std::vector<GroupDifference> offsets) {
