@@ -126,6 +126,9 @@ TEST_CASE_METHOD(Billing, "a group whose first offset is held back gets none, is
     a.stop();
     CHECK_THAT(expect(1, Verb::failover, forth), mentions("billing: the group has no offset"));
     CHECK(b.accepts_writes(app, orders));
+    expect(1, Verb::failover, forth);
+    b.commit("billing", orders, 0);
+    expect(0, Verb::failover, forth);
   }
   SECTION("the end of the hold") {
     Pipeline::resume(a);

@@ -181,4 +181,20 @@ Async<> LogMeter::compare_with_cutover(TopicFacts& topic, std::int32_t index) {
   if (missing) facts.diverged = DivergedRange{*facts.destination_end, *facts.destination_end};
 }
 
+Async<> confirm_missing_groups(Facts& facts, kafka::Client& destination) {
+  std::map<std::string, Async<std::shared_ptr<const kafka::GroupOffsets>>> pending;
+  for (const auto& topic : facts.topics)
+    for (const auto& partition : topic.partitions)
+      for (const auto& group : partition.report.missing_groups)
+        if (!pending.contains(group)) pending[group] = destination.group_offsets(kafka::Group{group});
+  for (auto& entry : pending) {
+    const auto offsets = co_await entry.second;
+    for (auto& topic : facts.topics)
+      for (TopicPartition copy{topic.topic.destination_name, 0}; auto& partition : topic.partitions) {
+        if (offsets->contains(copy)) partition.report.missing_groups.erase(entry.first);
+        ++copy.partition;
+      }
+  }
+}
+
 }  // namespace proxy::assessment

@@ -42,4 +42,7 @@ class LogMeter {
   Semaphore readers_;  // limits the partitions that hold a Fetch response
 };
 
+// Removes those of the reported groups that have an offset by now, from a mirror or an operator.
+Async<> confirm_missing_groups(Facts& facts, kafka::Client& destination);
+
 }  // namespace proxy::assessment

@@ -103,7 +103,7 @@ void assess_gaps(const Facts& facts, Collector& findings) {
   for (const auto& topic : facts.topics)
     for (const auto& partition : topic.partitions)
       for (const auto& group : partition.report.missing_groups)
-        if (!facts.uses_source() && is_a_copy(topic.destination.record))
+        if (!facts.uses_source() && topic.destination.record)
           findings.add(Kind::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
 }
 

@@ -74,6 +74,9 @@ class Survey {
       checks.push_back(attempt("ACLs and quotas", check_access(cohorts)));
     for (auto& check : checks) co_await check;
     count_instances();
+    if (!facts_.uses_source())
+      co_await finishes_within(source_.scheduler(), 5s,
+                               attempt("group offsets", confirm_missing_groups(facts_, destination_)));
     if (facts_.holds_offsets() && (purpose_ == Purpose::status || purpose_ == Purpose::failover) &&
         is_offline("__mirrorpid_progress"))
       facts_.errors.push_back({"__mirrorpid_progress",
