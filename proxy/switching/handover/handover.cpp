@@ -29,15 +29,17 @@ Async<> Handover::begin(Settings settings) {
 }
 
 // An instance repeats its news in several heartbeats.
-Async<> Handover::listen() {
-  for (;; co_await scheduler_.sleep(50ms)) {
-    history_.held.clear();
-    for (auto& instance : journal_.members(running_silence)) {
-      history_.held.merge(instance.news.held);
-      history_.heard.merge(instance.news.heard);
-      history_.left.merge(instance.news.left);
-    }
+void Handover::read_news() {
+  history_.held.clear();
+  for (auto& instance : journal_.members(running_silence)) {
+    history_.held.merge(instance.news.held);
+    history_.heard.merge(instance.news.heard);
+    history_.left.merge(instance.news.left);
   }
+}
+
+Async<> Handover::listen() {
+  for (;; co_await scheduler_.sleep(50ms)) read_news();
 }
 
 Async<> Handover::look() {
@@ -202,6 +204,7 @@ Async<> Handover::close() {
   auto finding = find_coordinators();
   co_await look();
   const auto coordinators = co_await finding;
+  read_news();  // a member that left just before the hold is named by the heartbeat that confirms the hold
   std::vector<Async<>> closing;
   for (auto& entry : groups_)
     if (entry.second.placeholder) closing.push_back(close(entry.second, coordinators != coordinators_));

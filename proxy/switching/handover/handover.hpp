@@ -45,6 +45,7 @@ class Handover {
   PreparedGroups prepared_groups() const;
 
  private:
+  void read_news();
   Async<> listen();
   Async<> look();
   void start_placeholders();
