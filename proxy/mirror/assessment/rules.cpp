@@ -85,6 +85,20 @@ void assess_destination(const Facts& facts, Collector& findings) {
 constexpr const char* no_offset =
     "the group has no offset for a partition at the destination, so auto.offset.reset decides where it begins there";
 
+constexpr const char* rewind_groups =
+    "After a failover, move the groups that write to it back to the input of its last records, or further.";
+
+// Commands and other instances measure a copy by its length, so they take a diverged one for complete while it is as
+// long as its source. They record no gap then.
+bool may_be_overtaken(const TopicFacts& topic, const Gaps& gaps) {
+  const auto has_diverged = [](const PartitionFacts& one) {
+    return one.report.is_stopped && one.report.source_end < 0;
+  };
+  const auto gap = gaps.find(topic.topic.name);
+  return gap != gaps.end() && gap->second == Gap::uncopied && !topic.options.groups.empty() &&
+         std::ranges::any_of(topic.partitions, has_diverged);
+}
+
 // What the mirror has recorded. A source that responds shows the other two by itself.
 void assess_gaps(const Facts& facts, Collector& findings) {
   for (const auto& [name, gap] : facts.gaps)
@@ -95,16 +109,20 @@ void assess_gaps(const Facts& facts, Collector& findings) {
           "output is missing there",
           facts.uses_source()
               ? "Let the mirror copy it, as its other findings say. Leave it out only if it has no output of a group."
-              : "After a failover, move the groups that write to it back to the input of its last records, or "
-                "further.");
+              : rewind_groups);
     else if (!facts.uses_source())
       findings.add(Kind::uncopied, name,
                    "the mirror could not copy it, so the source has records that are missing here");
-  for (const auto& topic : facts.topics)
+  if (facts.uses_source()) return;
+  for (const auto& topic : facts.topics) {
+    if (may_be_overtaken(topic, facts.gaps))
+      findings.add(Kind::overtaken, topic.topic.name,
+                   "it has diverged, so group offsets may have overtaken its records", rewind_groups);
     for (const auto& partition : topic.partitions)
       for (const auto& group : partition.report.missing_groups)
-        if (!facts.uses_source() && topic.destination.record)
+        if (topic.destination.record)
           findings.add(Kind::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
+  }
 }
 
 void assess_groups(const Facts& facts, Collector& findings) {
