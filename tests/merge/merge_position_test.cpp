@@ -58,6 +58,17 @@ TEST_CASE("status counts the records that a truncated source has got at merged o
   CHECK_FALSE(status.is_ok());
 }
 
+TEST_CASE("a source's truncation is noticed after an operator has set the position back") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.commit(pair.group(), orders, 18);
+  pair.a.elect_unclean(orders, 15);
+  pair.write_batches(pair.a, orders, 5);
+  pair.merge_once();
+  const auto merged = merged_keys(pair.b, orders);
+  for (const auto& key : merged_keys(pair.a, orders)) CHECK(std::ranges::count(merged, key) == 1);
+}
+
 TEST_CASE("a merge goes on where it was after its group has expired") {
   Merging pair;
   pair.a.create_topic("orders", 1, 1);

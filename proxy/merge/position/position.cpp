@@ -70,7 +70,7 @@ PositionChoice choose_among(const PositionFacts& facts) {
     PositionChoice choice{Position{*facts.own}, {}, highest + 1};
     if (!known.empty()) choice.replaced = *std::ranges::max_element(known, {}, rank);
     // Kafka's tool commits no leader epoch, and without one a truncation of the source would go unnoticed.
-    if (const auto& last = choice.replaced; last && !last->source && last->commit.position == facts.own->position)
+    if (const auto& last = choice.replaced; last && !last->source && last->commit.position >= facts.own->position)
       choice.position->commit.leader_epoch = last->commit.leader_epoch;
     return choice;
   }
