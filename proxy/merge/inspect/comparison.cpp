@@ -48,7 +48,7 @@ Async<Comparison::Result> Comparison::run() {
   const bool has_undecided =
       std::ranges::any_of(result.verdicts, [](const auto& one) { return one.counts.undecided > 0; });
   for (auto& verdict : result.verdicts) {
-    verdict.is_ambiguous = has_undecided && verdict.counts.has_rival;
+    verdict.is_ambiguous = (has_undecided || (has_twins_ && rivals_.has_partitions)) && verdict.counts.has_rival;
     verdict.is_compacted = home.is_compacted() && home.holes() > 0;
   }
   result.needs_repeat = has_unsure_surplus_ && search_count_ > 1;
@@ -90,6 +90,7 @@ Async<> Comparison::search() {
   co_await search_of(home_).search(*sought_, DestinationSearch::Scope::all, share_);
   for (const auto& other : elsewhere_) co_await search_of(other.first).search(*sought_, other.second, share_);
   sought_->find_twins();
+  has_twins_ = has_twins_ || std::ranges::any_of(sightings, &Sighting::has_twin);
   has_unsure_surplus_ = has_unsure_surplus_ || sought_->has_unsure_surplus();
   for (std::size_t partition = 0, begin = 0; partition < tallies_.size(); ++partition) {
     const auto end = partition < ends_.size() ? std::exchange(ends_[partition], 0) : sightings.size();

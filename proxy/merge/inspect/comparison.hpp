@@ -56,6 +56,7 @@ class Comparison {
   std::vector<Tally> tallies_;
   int search_count_ = 0;
   bool has_unsure_surplus_ = false;
+  bool has_twins_ = false;  // a copy may have been counted for an equal record, also of another partition
 };
 
 }  // namespace proxy::inspect
