@@ -69,6 +69,23 @@ TEST_CASE("a source's truncation is noticed after an operator has set the positi
   for (const auto& key : merged_keys(pair.a, orders)) CHECK(std::ranges::count(merged, key) == 1);
 }
 
+TEST_CASE("the destination's truncation is noticed after a source's failover has set the position back") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  const auto kept = pair.b.log_end(orders);
+  pair.write_batches(pair.a, orders, 5);
+  const auto copy = pair.copy_to_c(pair.a);
+  pair.write_batches(pair.a, orders, 5);
+  REQUIRE(pair.merge_once() == 0);
+  pair.a.stop();
+  pair.expect(0, Verb::failover, copy);
+  pair.aim(pair.c, pair.b);
+  pair.merge_once();
+  pair.b.elect_unclean(orders, kept);
+  pair.merge_once();
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
+}
+
 TEST_CASE("a merge goes on where it was after its group has expired") {
   Merging pair;
   pair.a.create_topic("orders", 1, 1);

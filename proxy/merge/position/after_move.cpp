@@ -26,7 +26,8 @@ Async<bool> follow_source(LogView source, FormerTopic former, Takeover& takeover
   if (takeover.position <= *former.cutover) co_return true;
   takeover.findings.push_back(source_truncation(takeover.position - *former.cutover));
   takeover.position = *former.cutover;
-  std::erase_if(takeover.details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
+  // The later marks stay, because only they show whether the destination still has the records up to the cutover.
+  for (auto& mark : takeover.details.marks) mark.position = std::min(mark.position, takeover.position);
   co_return false;
 }
 

@@ -165,7 +165,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
   if (position && !is_reset && !position->source) note_clone(route, *position, choice.contradicted, takeover);
   // Another tool can lower a commit's offset and keep its metadata.
-  std::erase_if(details.marks, [&](const Mark& mark) { return mark.position > takeover.position; });
+  for (auto& mark : details.marks) mark.position = std::min(mark.position, takeover.position);
   if (details.marks.empty()) details.marks = {{takeover.position, details.offset}};
 
   if (position && (position->source || position->destination)) {
