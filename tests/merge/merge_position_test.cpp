@@ -86,6 +86,21 @@ TEST_CASE("the destination's truncation is noticed after a source's failover has
   CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
 }
 
+TEST_CASE("a clone of a promoted source does not go on at the former source's position") {
+  Moving pair;
+  REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.a));
+  auto& clone = pair.add({.name = "clone", .id = pair.c.id()});
+  clone.copy_disks(pair.c);
+  pair.write_batches(pair.c, orders, 5);
+  pair.write_batches(clone, orders, 5);
+  pair.aim(pair.c, pair.b);
+  REQUIRE(pair.merge_once() == 0);
+  pair.aim(clone, pair.b);
+  CHECK(pair.merge_once() == 1);
+  CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
+}
+
 TEST_CASE("a merge goes on where it was after its group has expired") {
   Merging pair;
   pair.a.create_topic("orders", 1, 1);
