@@ -81,7 +81,9 @@ def with_mounts(manifests):
     path = configuration(manifests)
     for mount in re.findall(r'mountPath: "(/etc/mirrorpid-secrets/[^"]+)"', manifests.read_text()):
         folder = temporary_directory("mirrorpid-secret-")
-        (folder / "billing.properties").write_text("sasl.username=billing\nsasl.password=secret\n")
+        (folder / "billing.properties").write_text(
+            "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.username=billing\nsasl.password=secret\n"
+        )
         path.write_text(path.read_text().replace(mount, str(folder)))
     return path
 
