@@ -178,6 +178,10 @@ RequestStream::Status RequestStream::read_whole(Bytes rest, Sink& out) {
 
   auto frame = std::exchange(frame_, {});
   charge_.set(0);
+  if (groups_->is_abandoned(frame)) {
+    part_ = Part::head;
+    return Status::none;
+  }
   const auto request = groups_->edit_request(frame);
   head_ = codec::load<RequestHead>(frame);
   frame_left_ = frame.size();

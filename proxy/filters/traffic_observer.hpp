@@ -29,6 +29,8 @@ enum class IdEvent {
 class TrafficObserver {
  public:
   virtual ~TrafficObserver() = default;
+  // Whether the client has closed the connection, even if some of its requests are still unread.
+  virtual bool has_client_left() const { return false; }
   virtual void on_request(std::int16_t /*api_key*/) {}
   virtual void on_answer(const PendingResponse&) {}  // it begins
   virtual void on_batch(const BatchEvent&) {}

@@ -169,6 +169,7 @@ class Session final : private TrafficObserver {
   void log_refused_request(const char* message);
   void log_fault(log::Limit& limit, const char* message, const Fault& fault);
 
+  bool has_client_left() const override { return client_.has_peer_ended(); }
   void on_request(std::int16_t api_key) override;
   void on_answer(const PendingResponse& request) override;
   void on_batch(const BatchEvent& event) override;

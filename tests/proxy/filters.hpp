@@ -39,6 +39,7 @@ struct SeenBatch {
 };
 
 struct RecordingObserver final : proxy::TrafficObserver {
+  bool has_client_left() const override { return is_client_gone; }
   void on_request(std::int16_t) override { ++requests; }
   void on_batch(const proxy::BatchEvent& event) override;
   void on_deferred_appended() override { ++deferred_appended; }
@@ -56,6 +57,7 @@ struct RecordingObserver final : proxy::TrafficObserver {
   std::vector<std::pair<proxy::IdEvent, std::int64_t>> ids;
   int requests = 0, null_records = 0, responses = 0, rebootstraps = 0;
   int deferred_appended = 0;
+  bool is_client_gone = false;
   std::uint64_t last_exchange = 0;  // bytes
 };
 

@@ -353,4 +353,13 @@ TEST_CASE("a streams member gives up its tasks, and after a failover to the form
   CHECK(error_after(none, 2) == code::none);
 }
 
+TEST_CASE("a heartbeat whose client has closed the connection is dropped, unless it leaves the group") {
+  Member member;
+  member.observer.is_client_gone = true;
+  CHECK(member.send(consumer_heartbeat(Ownership::none)).bytes.empty());
+  CHECK(member.in_flight.empty());
+  const auto leave = consumer_heartbeat(Ownership::none, false, -1);
+  CHECK(member.send(leave).bytes == leave);
+}
+
 }  // namespace proxy::group_rewriter_test

@@ -58,6 +58,7 @@ class SimulatedSession final : private proxy::TrafficObserver {
   // As proxy::Session::close(), which answers a rebalance first.
   void dismiss();
   void close();
+  bool has_client_left() const override { return client_->has_ended(); }
   void on_answer(const proxy::PendingResponse& request) override;
 
   SessionContext& context_;

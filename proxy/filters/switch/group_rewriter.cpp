@@ -85,6 +85,13 @@ bool GroupRewriter::edits_request(std::int16_t api_key) const {
          (needs_prefix(api_key) || is_commit(api_key) || api_key == codec::api("SyncGroup"));
 }
 
+// A heartbeat can wait in a stalled instance while its member goes on through another. The coordinator would then raise
+// the member's epoch without telling it, and fence it at its next heartbeat. One that leaves the group is still valid.
+bool GroupRewriter::is_abandoned(std::span<std::byte> frame) const {
+  return is_modern_heartbeat(codec::load<codec::RequestHead>(frame).api_key) && setup_.observer.has_client_left() &&
+         codec::read_heartbeat_request(frame).member_epoch >= 0;
+}
+
 // A carried member commits as the placeholder, which the coordinator accepts only until anybody else can get a
 // partition. A malformed request stays as it is, for the broker to refuse.
 groups::Request GroupRewriter::edit_request(std::vector<std::byte>& frame) {

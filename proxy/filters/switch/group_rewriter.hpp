@@ -28,6 +28,8 @@ class GroupRewriter final : public ResponseRewriter {
 
   // Whether the request has to be buffered for edit_request().
   bool edits_request(std::int16_t api_key) const;
+  // Whether such a request must not be forwarded any more, because its client has closed the connection.
+  bool is_abandoned(std::span<std::byte> frame) const;
   groups::Request edit_request(std::vector<std::byte>& frame);
 
   codec::Roles begin(const codec::Api& api, const PendingResponse& pending) override;
