@@ -101,6 +101,21 @@ TEST_CASE("a clone of a promoted source does not go on at the former source's po
   CHECK(merged_keys(pair.b, orders) == merged_keys(pair.c, orders));
 }
 
+TEST_CASE("a source that has moved keeps its id when the moved topics are recreated") {
+  Moving pair;
+  pair.forth = merge_route(pair, pair.a, pair.b, "eu");
+  REQUIRE(pair.merge_once() == 0);
+  pair.expect(0, Verb::promote, pair.copy_to_c(pair.a));
+  pair.forth = merge_route(pair, pair.c, pair.b, "eu");
+  REQUIRE(pair.merge_once() == 0);
+  const auto merged = pair.b.log_end(orders);
+  pair.c.delete_topic("orders");
+  pair.c.create_topic("orders", 1, 1);
+  pair.fill(pair.c, orders, 5);
+  CHECK(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == merged + 5);
+}
+
 TEST_CASE("a merge goes on where it was after its group has expired") {
   Merging pair;
   pair.a.create_topic("orders", 1, 1);

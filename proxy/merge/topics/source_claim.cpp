@@ -7,6 +7,28 @@
 namespace proxy {
 namespace {
 
+// A cluster to which the holder's topics have moved claims this id, which no source can have. The topic records that
+// show the move last only as long as those topics.
+std::string successor_id(const MergeClusters& clusters, const std::string& cluster_id) {
+  return fmt::format("{}>{}", clusters.source_id, cluster_id);
+}
+
+bool is_successor(const MergeClusters& clusters, const SourceClaim& holder) {
+  const auto& source = clusters.source.metadata();
+  if (holder.cluster.cluster_id == source.cluster_id) return false;
+  if (const auto claim = clusters.positions.claim(successor_id(clusters, source.cluster_id));
+      claim && kinship(claim->cluster, source) == Kinship::same)
+    return true;
+  const auto has_held = [&](const std::string& id) {
+    return id == holder.cluster.cluster_id || clusters.positions.claim(successor_id(clusters, id));
+  };
+  return std::ranges::any_of(source.topics, [&](const auto& topic) {
+    const auto record = clusters.source_moves.record_of(topic.first, topic.second.id);
+    return record && record->is_promoted() && !record->is_released &&
+           std::ranges::any_of(former_clusters(record), has_held);
+  });
+}
+
 ClaimFacts claim_facts(const MergeClusters& clusters, const Selection& selection, const kafka::GroupOffsets& commits) {
   ClaimFacts facts{.has_any_commit = !commits.empty()};
   const auto& source = clusters.source.metadata();
@@ -20,12 +42,7 @@ ClaimFacts claim_facts(const MergeClusters& clusters, const Selection& selection
   facts.has_operator_commit =
       std::ranges::any_of(commits, [](const auto& entry) { return !parse_commit(entry.second).pair; });
   if (facts.holder == Kinship::same) return facts;
-  if (claim && claim->cluster.cluster_id != source.cluster_id)
-    facts.has_moved_from_holder = std::ranges::any_of(source.topics, [&](const auto& topic) {
-      const auto record = clusters.source_moves.record_of(topic.first, topic.second.id);
-      return record && record->is_promoted() && !record->is_released &&
-             former_clusters(record).contains(claim->cluster.cluster_id);
-    });
+  facts.has_moved_from_holder = claim && is_successor(clusters, *claim);
   for (const auto& topic : selection.topics) {
     if (const auto stored =
             clusters.positions.find({clusters.destination_of(topic.name), clusters.source_id, {topic.name, 0}})) {
@@ -108,6 +125,9 @@ Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection
       co_await clusters.positions.add_claim(clusters.source_id, own);
       co_await clusters.positions.refresh();
       facts = claim_facts(clusters, selection, *commits);
+    } else if (facts.has_moved_from_holder) {
+      const auto id = successor_id(clusters, own.cluster.cluster_id);
+      if (!clusters.positions.claim(id)) co_await clusters.positions.add_claim(id, own);
     } else if (facts.has_merged && facts.holder == Kinship::same &&
                (claim->cluster.brokers != own.cluster.brokers ||
                 (claim->cluster.offsets_topic_id.empty() && !own.cluster.offsets_topic_id.empty()))) {
