@@ -44,6 +44,7 @@ Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFind
 std::optional<Finding> PositionCopy::detect_other_merge(std::uint32_t own_broker) {
   const auto& clusters = route_.clusters;
   const auto stored = clusters.positions.find(route_.key());
+  if (!stored) stored_.clear();  // the topic of the positions was deleted, so an idle partition stores its own again
   if (!stored || stored_.empty() || !clusters.positions.refusal().empty()) return std::nullopt;
   if (is_from_other_log(route_, *stored, own_broker)) {
     stored_.clear();

@@ -81,6 +81,21 @@ void add_sample(SampledRecords& samples, std::int64_t timestamp, const HashedRec
   }
 }
 
+// Whether another partition of the former source's topic has a position in the same partition of the destination. That
+// merge has stored each position before its first batch, so equal records are the other partition's.
+bool has_merged_sibling(const MergeRoute& route) {
+  const auto& clusters = route.clusters;
+  const auto record = clusters.source_moves.record_of(route.from.topic, route.settings.source_id);
+  if (!record) return false;
+  const auto positions =
+      clusters.positions.sources_of(route.to.topic, route.settings.destination_id, PositionStore::Detail::partitions);
+  return std::ranges::any_of(positions, [&](const auto& entry) {
+    const auto details = parse_commit(entry.second.commit).details;
+    return entry.first.source.partition != route.from.partition && details &&
+           details->partition == route.to.partition && entry.second.source_topic_id() == record->source_topic_id;
+  });
+}
+
 // Looks at the source for the sampled records of one partition of the destination.
 class TraceSearch {
  public:
@@ -192,7 +207,8 @@ class TraceSearch {
     };
     if (fits(true) || (may_be_unshifted_ && fits(false))) return true;
     // A mirror has replaced the source's label, so only one that was made from the new label rules the batch out.
-    return OwnId::is_one(original.producer_id) && author != Author::other_source && !JoinedSpan::of(stored) &&
+    return OwnId::is_one(original.producer_id) && !has_merged_sibling_ && author != Author::other_source &&
+           !JoinedSpan::of(stored) &&
            mapping::layout::producer_of({original.producer_id}) != mapping::layout::producer_of({stored.producer_id});
   }
 
@@ -205,6 +221,7 @@ class TraceSearch {
   Matcher matcher_;
   ReturnFilter filter_;
   bool may_be_unshifted_ = false;
+  const bool has_merged_sibling_ = has_merged_sibling(route_);
   SampledRecords stamped_;  // the first records of each batch whose timestamps the destination has replaced
   std::set<std::uint64_t> lookalikes_;
 };
