@@ -11,10 +11,11 @@
 
 namespace codec {
 
-BatchWriter::BatchWriter(Compression compression, std::optional<std::int64_t> base_timestamp)
-    : records_(compression, sizeof(RecordBatchHeader)), fixed_base_timestamp_(base_timestamp) {}
+BatchWriter::BatchWriter(Compression compression, std::optional<std::int64_t> base_timestamp, Effort effort)
+    : records_(compression, sizeof(RecordBatchHeader), effort), fixed_base_timestamp_(base_timestamp) {}
 
 void BatchWriter::begin_record(std::int64_t timestamp, std::size_t content_size) {
+  if (content_size > 1 << 20) records_.expect(content_size);
   if (count_ == 0) {
     base_timestamp_ = fixed_base_timestamp_.value_or(timestamp);
     max_timestamp_ = timestamp;

@@ -23,7 +23,8 @@ struct BatchOptions {
 class BatchWriter {
  public:
   // Timestamps are stored as differences from `base_timestamp`, by default the first record's.
-  explicit BatchWriter(Compression compression, std::optional<std::int64_t> base_timestamp = {});
+  explicit BatchWriter(Compression compression, std::optional<std::int64_t> base_timestamp = {},
+                       Effort effort = Effort::usual);
 
   // Exactly `content_size` bytes must be appended before the next record or finish().
   void begin_record(std::int64_t timestamp, std::size_t content_size);

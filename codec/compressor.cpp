@@ -14,6 +14,7 @@
 
 #include "codec/byte_span.hpp"
 #include "codec/compression_formats.hpp"
+#include "codec/context_pool.hpp"
 #include "codec/frame.hpp"
 
 namespace codec {
@@ -32,10 +33,9 @@ std::span<std::byte> extend(Output& out, std::size_t size) {
 
 class GzipEncoder final : public Compressor::Encoder {
  public:
-  GzipEncoder() {
+  explicit GzipEncoder(int level) {
     constexpr int gzip_window = MAX_WBITS + 16;  // selects the gzip header instead of zlib's
-    if (deflateInit2(&stream_, Z_DEFAULT_COMPRESSION, Z_DEFLATED, gzip_window, 8, Z_DEFAULT_STRATEGY) != Z_OK)
-      throw std::bad_alloc();
+    if (deflateInit2(&stream_, level, Z_DEFLATED, gzip_window, 8, Z_DEFAULT_STRATEGY) != Z_OK) throw std::bad_alloc();
   }
   GzipEncoder(const GzipEncoder&) = delete;
   GzipEncoder& operator=(const GzipEncoder&) = delete;
@@ -104,8 +104,9 @@ class Lz4Encoder final : public Compressor::Encoder {
 
 class ZstdEncoder final : public Compressor::Encoder {
  public:
-  explicit ZstdEncoder(const Output& out) : frame_begin_(out.size()) {
-    if (!context_) throw std::bad_alloc();
+  ZstdEncoder(const Output& out, int level) : frame_begin_(out.size()) {
+    if (!context_->state) throw std::bad_alloc();
+    ZSTD_CCtx_setParameter(context_->state.get(), ZSTD_c_compressionLevel, level);
   }
 
   void encode(View block, bool is_last, Output& out) override {
@@ -113,16 +114,24 @@ class ZstdEncoder final : public Compressor::Encoder {
     ZSTD_inBuffer input{block.data(), block.size(), 0};
     std::size_t unflushed = 0;
     do {
-      const auto room = extend(out, std::min(output_step, ZSTD_compressBound(block.size())));
-      ZSTD_outBuffer output{room.data(), room.size(), 0};
-      unflushed = ZSTD_compressStream2(context_.get(), &output, &input, is_last ? ZSTD_e_end : ZSTD_e_continue);
+      auto& buffer = context_->buffer;
+      ZSTD_outBuffer output{buffer.data(), buffer.size(), 0};
+      unflushed = ZSTD_compressStream2(context_->state.get(), &output, &input, is_last ? ZSTD_e_end : ZSTD_e_continue);
       if (ZSTD_isError(unflushed) != 0) throw std::runtime_error(ZSTD_getErrorName(unflushed));
-      out.resize(out.size() - output.size + output.pos);
+      out.insert(out.end(), buffer.data(), buffer.data() + output.pos);
     } while (input.pos < input.size || (is_last && unflushed > 0));
-    if (is_last) declare_content_size(out);
+    if (!is_last) return;
+    declare_content_size(out);
+    ContextPool<Context>::keep(std::move(context_));
   }
 
  private:
+  struct Context {
+    std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> state{ZSTD_createCCtx(), &ZSTD_freeCCtx};
+    // With room for the worst case, libzstd compresses a frame of one block without copying it.
+    std::array<std::byte, ZSTD_COMPRESSBOUND(block_size)> buffer{};
+  };
+
   // A streamed frame lacks the content size, without which kafka-python reads at most 1 MiB. The field follows the
   // magic number, the frame header descriptor and the window descriptor.
   void declare_content_size(Output& out) const {
@@ -133,35 +142,45 @@ class ZstdEncoder final : public Compressor::Encoder {
     store({field, 8}, boost::endian::little_uint64_t(content_size_));
   }
 
-  std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context_{ZSTD_createCCtx(), &ZSTD_freeCCtx};
+  std::unique_ptr<Context> context_ = ContextPool<Context>::take();
   std::size_t frame_begin_;
   std::uint64_t content_size_ = 0;
 };
 
-std::unique_ptr<Compressor::Encoder> begin_frame(Compression compression, Output& out) {
+std::unique_ptr<Compressor::Encoder> begin_frame(Compression compression, Effort effort, Output& out) {
+  const bool is_fast = effort == Effort::fast;
   switch (compression) {
     case Compression::none: break;
-    case Compression::gzip: return std::make_unique<GzipEncoder>();
+    case Compression::gzip: return std::make_unique<GzipEncoder>(is_fast ? 5 : Z_DEFAULT_COMPRESSION);
     case Compression::snappy: return std::make_unique<SnappyEncoder>(out);
     case Compression::lz4: return std::make_unique<Lz4Encoder>(out);
-    case Compression::zstd: return std::make_unique<ZstdEncoder>(out);
+    case Compression::zstd: return std::make_unique<ZstdEncoder>(out, is_fast ? 2 : ZSTD_CLEVEL_DEFAULT);
   }
   throw std::invalid_argument("unknown compression type");
 }
 
 }  // namespace
 
-void Compressor::append(View bytes) {
-  size_ += bytes.size();
+void Compressor::expect(std::size_t size) {
+  auto& out = output();
+  // The margin is for the blocks' headers and for the block that is being compressed.
+  const auto needed = out.size() + size + size / 64 + 4 * block_size;
+  if (needed > out.capacity()) out.reserve(std::max(needed, 2 * out.size()));
+}
+
+void Compressor::append_blocks(View bytes) {
   if (compression_ == Compression::none) {
     auto& out = output();
     out.insert(out.end(), bytes.begin(), bytes.end());
     return;
   }
+  if (!block_) {
+    block_ = std::make_unique_for_overwrite<std::byte[]>(block_size);
+    room_ = {block_.get(), block_size};
+  }
   while (!bytes.empty()) {
-    if (block_.size() == block_size) encode_block(false);
-    const auto piece = take_front(bytes, block_size - block_.size());
-    block_.insert(block_.end(), piece.begin(), piece.end());
+    if (room_.empty()) encode_block(false);
+    fill(take_front(bytes, room_.size()));
   }
 }
 
@@ -169,6 +188,8 @@ Output Compressor::finish() {
   if (compression_ != Compression::none) encode_block(true);
   encoder_.reset();
   size_ = 0;
+  // The output can wait long for its request, and is accounted for by its size.
+  if (output_.capacity() > output_.size() + output_.size() / 4) output_.shrink_to_fit();
   return std::exchange(output(), {});
 }
 
@@ -178,9 +199,10 @@ Output& Compressor::output() {
 }
 
 void Compressor::encode_block(bool is_last) {
-  if (!encoder_) encoder_ = begin_frame(compression_, output());
-  encoder_->encode(block_, is_last, output_);
-  block_.clear();
+  if (!encoder_) encoder_ = begin_frame(compression_, effort_, output());
+  const std::span block(block_.get(), block_ ? block_size : 0);
+  encoder_->encode(block.first(block.size() - room_.size()), is_last, output_);
+  room_ = block;
 }
 
 }  // namespace codec

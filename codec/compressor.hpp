@@ -1,5 +1,6 @@
 #pragma once
 #include <cstddef>
+#include <cstring>
 #include <memory>
 #include <span>
 #include <vector>
@@ -7,6 +8,9 @@
 #include "codec/compression.hpp"
 
 namespace codec {
+
+// `usual` is the default level of gzip and zstd. `fast` is the next lower one, whose output is up to 5 % larger.
+enum class Effort { usual, fast };
 
 // Compresses a stream block by block into a single frame, in the variant that Kafka's Java producer writes.
 class Compressor {
@@ -19,10 +23,17 @@ class Compressor {
   };
 
   // The output begins with `prefix_size` zeros, so that the caller can add a header without copying.
-  explicit Compressor(Compression compression, std::size_t prefix_size = 0)
-      : compression_(compression), prefix_size_(prefix_size) {}
+  explicit Compressor(Compression compression, std::size_t prefix_size = 0, Effort effort = Effort::usual)
+      : compression_(compression), effort_(effort), prefix_size_(prefix_size) {}
 
-  void append(std::span<const std::byte> bytes);
+  // Inline, because a record is appended in several small pieces.
+  void append(std::span<const std::byte> bytes) {
+    size_ += bytes.size();
+    if (bytes.size() > room_.size()) return append_blocks(bytes);
+    fill(bytes);
+  }
+  // Makes room for so many more bytes, so that a large output is not copied while it grows.
+  void expect(std::size_t size);
 
   // Returns the output and leaves the compressor empty.
   std::vector<std::byte> finish();
@@ -31,14 +42,21 @@ class Compressor {
   std::size_t size() const { return size_; }  // bytes appended
 
  private:
+  void fill(std::span<const std::byte> bytes) {
+    if (!bytes.empty()) std::memcpy(room_.data(), bytes.data(), bytes.size());
+    room_ = room_.subspan(bytes.size());
+  }
+  void append_blocks(std::span<const std::byte> bytes);
   std::vector<std::byte>& output();
   void encode_block(bool is_last);
 
   Compression compression_;
+  Effort effort_;
   std::size_t prefix_size_;
   std::size_t size_ = 0;
-  std::unique_ptr<Encoder> encoder_;  // created for the first block
-  std::vector<std::byte> block_;      // input that is not yet compressed
+  std::unique_ptr<Encoder> encoder_;    // created for the first block
+  std::unique_ptr<std::byte[]> block_;  // input that is not yet compressed
+  std::span<std::byte> room_;           // the unused end of the block
   std::vector<std::byte> output_;
 };
 

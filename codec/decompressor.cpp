@@ -13,6 +13,7 @@
 
 #include "codec/byte_span.hpp"
 #include "codec/compression_formats.hpp"
+#include "codec/context_pool.hpp"
 #include "codec/frame.hpp"
 #include "codec/snappy_block.hpp"
 
@@ -162,38 +163,33 @@ class Lz4Decompressor final : public Decompressor {
 // Keeps libzstd's default limit of 128 MiB for the window, as brokers do.
 class ZstdDecompressor final : public Decompressor {
  public:
-  explicit ZstdDecompressor(View input) : input_{input.data(), input.size(), 0}, context_(std::move(idle_context())) {
-    if (!context_) context_.reset(ZSTD_createDCtx());
-    if (!context_) throw std::bad_alloc();
+  explicit ZstdDecompressor(View input) : input_{input.data(), input.size(), 0} {
+    if (!context_->state) throw std::bad_alloc();
   }
 
  private:
-  using Context = std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)>;
-
-  // Each thread keeps one context, because creating it takes longer than reading a small batch.
-  static Context& idle_context() {
-    thread_local Context context(nullptr, &ZSTD_freeDCtx);
-    return context;
-  }
+  struct Context {
+    std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> state{ZSTD_createDCtx(), &ZSTD_freeDCtx};
+  };
 
   State advance(View& piece) override {
     ZSTD_outBuffer output{buffer_.get(), piece_size, 0};
     const auto position = input_.pos;
-    const auto missing = ZSTD_decompressStream(context_.get(), &output, &input_);
+    const auto missing = ZSTD_decompressStream(context_->state.get(), &output, &input_);
     if (ZSTD_isError(missing) != 0) return State::failed;
     piece = {buffer_.get(), output.pos};
     if (missing > 0 || input_.pos < input_.size)
       return piece.empty() && input_.pos == position ? State::failed : State::reading;
     constexpr std::size_t idle_size_max = 9 << 20;  // holds the windows of compression levels up to 19
-    if (ZSTD_sizeof_DCtx(context_.get()) <= idle_size_max) {
-      ZSTD_DCtx_reset(context_.get(), ZSTD_reset_session_only);
-      idle_context() = std::move(context_);
+    if (ZSTD_sizeof_DCtx(context_->state.get()) <= idle_size_max) {
+      ZSTD_DCtx_reset(context_->state.get(), ZSTD_reset_session_only);
+      ContextPool<Context>::keep(std::move(context_));
     }
     return State::ended;
   }
 
   ZSTD_inBuffer input_;
-  Context context_;
+  std::unique_ptr<Context> context_ = ContextPool<Context>::take();
   Buffer buffer_ = make_buffer(piece_size);
 };
 

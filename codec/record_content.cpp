@@ -75,12 +75,13 @@ std::vector<std::byte> encode_header(std::string_view name, std::string_view val
   return header;
 }
 
-std::span<const std::byte> read_whole_content(RecordReader& reader, std::size_t size, std::vector<std::byte>& buffer) {
-  auto piece = reader.read_content();
-  if (piece.size() == size) return piece;
-  for (buffer.clear(); !piece.empty(); piece = reader.read_content())
-    buffer.insert(buffer.end(), piece.begin(), piece.end());
-  return buffer;
+void WholeContent::join_pieces(RecordReader& reader, std::size_t size) {
+  static std::mutex large_records;
+  if (size > 1 << 20) turn_ = std::unique_lock(large_records);
+  copy_.reserve(size);
+  for (auto piece = bytes_; !piece.empty(); piece = reader.read_content())
+    copy_.insert(copy_.end(), piece.begin(), piece.end());
+  bytes_ = copy_;
 }
 
 }  // namespace codec

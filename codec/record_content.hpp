@@ -1,6 +1,7 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -30,8 +31,24 @@ struct RecordContent {
 
 std::vector<std::byte> encode_header(std::string_view name, std::string_view value);
 
-// The reader's current record in one piece, which is in `buffer` if the reader has it in several. `size` is its head's.
-// Shorter if the reader has failed.
-std::span<const std::byte> read_whole_content(RecordReader& reader, std::size_t size, std::vector<std::byte>& buffer);
+// The reader's current record in one piece. The size of a compressed batch does not tell how much memory that takes, so
+// only one thread at a time holds a copy of a large record. A thread must not have two of these objects.
+class WholeContent {
+ public:
+  // `size` is that of the record's head.
+  WholeContent(RecordReader& reader, std::size_t size) : bytes_(reader.read_content()) {
+    if (bytes_.size() < size) join_pieces(reader, size);
+  }
+
+  // Shorter if the reader has failed.
+  std::span<const std::byte> bytes() const { return bytes_; }
+
+ private:
+  void join_pieces(RecordReader& reader, std::size_t size);
+
+  std::unique_lock<std::mutex> turn_;
+  std::vector<std::byte> copy_;
+  std::span<const std::byte> bytes_;
+};
 
 }  // namespace codec

@@ -97,9 +97,9 @@ std::span<const std::byte> RecordReader::take_content() {
   return piece;
 }
 
-std::byte RecordReader::take_head_byte() {
+inline std::byte RecordReader::take_head_byte() {
   ++head_size_;
-  const auto byte = take(1);
+  const auto byte = input_.empty() ? take(1) : take_front(input_, 1);
   return byte.empty() ? std::byte{} : byte.front();
 }
 

@@ -34,7 +34,8 @@ HashedRecord hash_record(codec::RecordReader& reader, const codec::RecordHead& h
   constexpr std::size_t added_size_max = 1 << 10;
   if (head.content_size > headed_record_size_max + added_size_max)
     return {head.offset, head.timestamp, hash_in_blocks(reader, buffer), std::nullopt};
-  const auto content = codec::read_whole_content(reader, head.content_size, buffer);
+  const codec::WholeContent whole(reader, head.content_size);
+  const auto content = whole.bytes();
   const auto parts = codec::RecordContent::parse(content).value_or(codec::RecordContent{content, {}});
   const auto start = hash_bytes(parts.key_and_value);
   const auto with = [&](std::size_t size) {

@@ -138,8 +138,8 @@ void MergePlan::copy_record(codec::BatchWriter& writer) {
         fmt::format("the record at offset {} has over {} MiB, and cannot get the origin header. Merge it "
                     "without that setting",
                     record_.offset, headed_record_size_max >> 20));
-  const auto content = codec::read_whole_content(*reader_, record_.content_size, content_);
-  const auto parts = codec::RecordContent::parse(content);
+  const codec::WholeContent content(*reader_, record_.content_size);
+  const auto parts = codec::RecordContent::parse(content.bytes());
   if (!parts) throw corrupt_batch(header_.base_offset);
   const auto added = std::span(added_header_).first(parts->has_header(form_.header_name) ? 0 : added_header_.size());
   std::array<std::byte, codec::varint_size_max> count{};
@@ -168,7 +168,7 @@ Write MergePlan::pass_batch() {
 
 Write MergePlan::rebuild_records() {
   const auto first = record_.offset;
-  codec::BatchWriter writer(compression_of(header_));
+  codec::BatchWriter writer(compression_of(header_), {}, codec::Effort::fast);
   do {
     copy_record(writer);
     offsets_.push_back(record_.offset);
@@ -182,7 +182,7 @@ Write MergePlan::rebuild_records() {
 // The batch gets its sequence with its label, as one without a producer does.
 Write MergePlan::join_records() {
   const auto first = record_.offset;
-  codec::BatchWriter writer(joined_compression_);
+  codec::BatchWriter writer(joined_compression_, {}, codec::Effort::fast);
   std::int32_t epoch = -1;
   do {
     epoch = header_.partition_leader_epoch;

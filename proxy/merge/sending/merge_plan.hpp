@@ -71,7 +71,6 @@ class MergePlan {
   std::optional<codec::RecordReader> reader_;  // set while the current batch is being rebuilt
   std::vector<std::int64_t> offsets_;          // of the last write's records, if it was rebuilt
   codec::RecordHead record_{};                 // the reader's current record
-  std::vector<std::byte> content_;             // of a large record that gets a header
 };
 
 // Whether compaction has removed records from the slice.
