@@ -7,6 +7,7 @@ namespace proxy {
 enum class FailureCause : std::uint8_t {
   other,
   closed,     // by the peer
+  silent,     // no connection or no response in time
   not_kafka,  // the peer's response is no Kafka frame
   tls,
   untrusted_certificate,  // this and the next two: of the server

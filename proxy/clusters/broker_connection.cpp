@@ -254,7 +254,7 @@ asio::awaitable<Result<>> BrokerConnection::wait(ErrorCode why, asio::awaitable<
   const auto first = co_await (std::move(ready) || timer.async_wait(no_throw));
   // The clock is asked, too: for a peer that trickles the timer may never be first.
   if (first.index() == 1 || Clock::now() >= deadline)
-    co_return fail(fmt::format("no answer within {} ms", options_.timeout.count()));
+    co_return fail(fmt::format("no answer within {} ms", options_.timeout.count()), FailureCause::silent);
   co_return Result<>{};
 }
 

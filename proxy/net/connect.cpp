@@ -122,7 +122,7 @@ asio::awaitable<Result<std::unique_ptr<Stream>>> connect(config::HostPort addres
   asio::steady_timer timer(co_await asio::this_coro::executor, timeout);
   auto first = co_await (connect_and_handshake(address, tls, server_name, preface) || timer.async_wait(no_throw));
   if (first.index() == 0) co_return std::move(std::get<0>(first));
-  co_return Failure{"no connection within " + std::to_string(timeout.count()) + " ms"};
+  co_return Failure{"no connection within " + std::to_string(timeout.count()) + " ms", FailureCause::silent};
 }
 
 }  // namespace proxy

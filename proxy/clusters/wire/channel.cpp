@@ -53,7 +53,8 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     Promise<Response> response;
   };
 
-  Connection(EventLoop& event_loop, const config::HostPort& address) : loop(event_loop), name(to_string(address)) {}
+  explicit Connection(const Endpoint& endpoint)
+      : loop(endpoint.loop), name(to_string(endpoint.address)), silent_at(endpoint.silent_at) {}
 
   void spawn(asio::awaitable<void> operation) {
     asio::co_spawn(loop.io(), std::move(operation), [self = shared_from_this()](const std::exception_ptr& exception) {
@@ -73,6 +74,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   void check(const Result<T>& result) const {
     if (error) std::rethrow_exception(error);
     if (result) return;
+    if (result.error().cause == FailureCause::silent) *silent_at = loop.now();
     const auto code = is_authentication_failure(result.error()) ? Code::authentication_failed : Code::no_response;
     throw Error(code, name + ": " + result.error().reason, result.error().cause);
   }
@@ -103,6 +105,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
       if (const auto& id = *actual) require_cluster(name, *id, cluster_id, expectation->pin.get());
     }
     broker = std::move(*opened);
+    heard_at = loop.now();
   }
 
   asio::awaitable<void> write(std::vector<std::byte> frame) {
@@ -118,6 +121,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     while (in_flight.size() > (is_writing ? 1U : 0U)) {
       auto response = co_await broker->receive(in_flight.front().sent);
       check(response);
+      heard_at = loop.now();
       const std::chrono::milliseconds throttle(throttle_time_of(response->fields));
       in_flight.front().response.set(std::make_shared<BrokerConnection::Response>(std::move(*response)));
       in_flight.pop_front();
@@ -133,16 +137,18 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   bool is_throttled() const { return loop.now() < throttled_until; }
   bool can_write() const { return broker && broker->is_usable() && !is_writing && !is_throttled(); }
   bool has_expired() const {
-    return broker && in_flight.empty() && !is_throttled() && (!broker->is_usable() || broker->has_peer_ended());
+    return broker && in_flight.empty() && !is_throttled() &&
+           (heard_at < *silent_at || !broker->is_usable() || broker->has_peer_ended());
   }
 
   EventLoop& loop;
   std::string name;
+  std::shared_ptr<Scheduler::Time> silent_at;
   std::unique_ptr<BrokerConnection> broker;  // null while connecting
   std::exception_ptr error;
   std::deque<InFlight> in_flight;
   bool is_writing = false, is_reading = false;
-  Scheduler::Time throttled_until{};
+  Scheduler::Time heard_at{}, throttled_until{};
   Signal changed;
 };
 
@@ -165,7 +171,7 @@ Async<codec::Version> Channel::ready(const Call& call) {
     if (!connection_ || connection_->error || connection_->has_expired()) {
       if (++connects > connects_max)
         throw Error(Code::no_response, to_string(endpoint_.address) + " closes new connections");
-      connection_ = std::make_shared<Connection>(endpoint_.loop, endpoint_.address);
+      connection_ = std::make_shared<Connection>(endpoint_);
       const auto* listener_of = endpoint_.expectation->listener_of;
       connection_->spawn(connection_->open(endpoint_.address, options_, endpoint_.cluster_id, endpoint_.expectation,
                                            listener_of ? *listener_of : ""));

@@ -22,6 +22,9 @@ struct Endpoint {
   config::HostPort address;
   const std::string& cluster_id;  // that the broker must report; empty: not known yet
   std::shared_ptr<Expectation> expectation = std::make_shared<Expectation>();
+  // When one of the connections to this broker last timed out. A gateway may then have dropped the idle ones too, and
+  // finding that out would take a timeout for each.
+  std::shared_ptr<Scheduler::Time> silent_at = std::make_shared<Scheduler::Time>();
 };
 
 // A pipelined connection to one broker. It connects on demand, reconnects before a SASL session expires, and pauses

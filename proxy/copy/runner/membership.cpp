@@ -37,6 +37,9 @@ Result<> Membership::start(std::chrono::milliseconds metadata_interval) {
   set(*conf, "topic.metadata.refresh.interval.ms", std::to_string(metadata_interval.count()));
   set(*conf, "session.timeout.ms", std::to_string(config_.session_timeout.count()));
   set(*conf, "heartbeat.interval.ms", std::to_string(config_.session_timeout.count() / 6));
+  // With the default, a connection that a gateway has dropped keeps the instance out of its group for a minute.
+  if (std::ranges::none_of(config_.source.client, [](const auto& one) { return one.first == "socket.timeout.ms"; }))
+    set(*conf, "socket.timeout.ms", "10000");
   rd_kafka_conf_set_opaque(conf->get(), this);
   rd_kafka_conf_set_rebalance_cb(
       conf->get(), [](rd_kafka_t*, rd_kafka_resp_err_t what, rd_kafka_topic_partition_list_t* partitions, void* self) {
