@@ -43,6 +43,11 @@ function(fix_librdkafka source)
                   "inflight = rd_atomic32_get(&rktp->rktp_msgs_inflight);
                 if (inflight >= (rktp->rktp_eos.wait_drain ? 1 : RD_KAFKA_IDEMP_MAX_INFLIGHT))
                         *next_wakeup = RD_MAX(*next_wakeup, now + 10 * 1000);")
+  # A consumer has no fetch sessions, so only a long wait makes an idle one cheap. But its partitions start one after
+  # another, and each would wait for the request in flight. So the wait is short in a connection's first minute.
+  replace_in_file(${source}/src/rdkafka_fetcher.c "rd_kafka_buf_write_i32(rkbuf, rkb->rkb_rk->rk_conf.fetch_wait_max_ms);"
+                  "rd_kafka_buf_write_i32(rkbuf, RD_MIN(rkb->rkb_rk->rk_conf.fetch_wait_max_ms,
+                                             now - rkb->rkb_ts_state < 60 * 1000 * 1000 ? 500 : INT32_MAX));")
   # A client only logs that the cluster id has changed, and writes to whichever cluster an address leads to. Each
   # connection now checks the id first.
   file(COPY ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/librdkafka_cluster_check.c DESTINATION ${source}/src)

@@ -7,11 +7,13 @@ constexpr int request_timeout_ms = 10'000;
 
 }  // namespace
 
-void ask_for_configs(rd_kafka_t* client, const std::string& topic, rd_kafka_queue_t* queue) {
+void ask_for_configs(rd_kafka_t* client, const std::string& topic, rd_kafka_queue_t* queue,
+                     std::initializer_list<const char*> only) {
   const KafkaOwned<rd_kafka_ConfigResource_t, rd_kafka_ConfigResource_destroy> resource(
       rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str()));
   const KafkaOwned<rd_kafka_AdminOptions_t, rd_kafka_AdminOptions_destroy> options(
       rd_kafka_AdminOptions_new(client, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS));
+  for (const auto* name : only) rd_kafka_ConfigResource_set_config(resource.get(), name, "");
   char why[128];
   rd_kafka_AdminOptions_set_request_timeout(options.get(), request_timeout_ms, why, sizeof why);
   auto* resources = resource.get();

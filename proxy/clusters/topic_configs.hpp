@@ -20,7 +20,8 @@ struct TopicConfigs {
 };
 
 // Asks for them: the answer comes to `queue`, an error after at most ten seconds.
-void ask_for_configs(rd_kafka_t* client, const std::string& topic, rd_kafka_queue_t* queue);
+void ask_for_configs(rd_kafka_t* client, const std::string& topic, rd_kafka_queue_t* queue,
+                     std::initializer_list<const char*> only = {});
 TopicConfigs configs_in(rd_kafka_event_t* answer);
 
 }  // namespace proxy

@@ -41,7 +41,7 @@ std::optional<TopicConfigs> PolicyWatch::poll() {
   }
   if (Clock::now() >= next_question_) {
     is_asking_ = true;
-    ask_for_configs(client_, topic_, queue_.get());
+    ask_for_configs(client_, topic_, queue_.get(), {"cleanup.policy", "retention.ms"});
   }
   return {};
 }

@@ -14,7 +14,7 @@
 namespace proxy {
 
 // Asks the leaders of a topic's partitions where they end, on a thread of its own, for librdkafka's call blocks, and
-// over connections of its own: on those of a consumer each answer waits for that to a fetch, half a second long. Who
+// over connections of its own: on those of a consumer each answer waits for that to a fetch, up to seconds long. Who
 // has not been asked yet comes before who did not answer, so that a partition without a leader does not hold up the
 // others. The partitions of one leader share their requests, or a distant cluster would take minutes.
 class EndOffsets {
@@ -22,6 +22,9 @@ class EndOffsets {
   // `wake` is notified when there are answers, and must outlive this.
   EndOffsets(KafkaClient client, std::string topic, Wake& wake);
   ~EndOffsets();
+
+  // For other requests that must not wait for a fetch.
+  rd_kafka_t* client() { return client_.get(); }
 
   // There will be one answer, after as many attempts as it takes; of a moment after this call.
   void ask(std::int32_t partition);

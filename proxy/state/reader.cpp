@@ -25,6 +25,7 @@ Result<std::unique_ptr<StateReader>> StateReader::make(const config::Destination
   set(conf, "enable.auto.commit", "false");
   set(conf, "enable.auto.offset.store", "false");
   set(conf, "fetch.error.backoff.ms", "100");
+  set(conf, "fetch.wait.max.ms", "5000");  // each request names all partitions, and a new record ends the wait
   rd_kafka_conf_set_opaque(conf.get(), reader.get());
   rd_kafka_conf_set_error_cb(conf.get(), [](rd_kafka_t*, int code, const char* text, void* self) {
     auto& that = *static_cast<StateReader*>(self);
@@ -120,7 +121,7 @@ void StateReader::on_answer(const EndOffsets::Answer& answer) {
 }
 
 // The position has met the end if the leader, on fetching at a position not below the end that was asked for, said that
-// this is the end. That word comes late, half a second after the last record when no other follows. So as soon as the
+// this is the end. That word comes late, up to seconds after the last record when no other follows. So as soon as the
 // position has reached the answer it is asked for anew: if it says again what the position was when asking, they have
 // met.
 void StateReader::go_on(std::int32_t number) {

@@ -50,7 +50,7 @@ class StateReader {
   // Ends in Events::gone if the brokers confirm that the topic is missing.
   void doubt_topic() { ends_->doubt_topic(); }
 
-  rd_kafka_t* client() { return client_.get(); }
+  rd_kafka_t* client() { return ends_->client(); }
 
   // Handles what has arrived, at most so many records. True: there may be more.
   bool poll(int records_max);

@@ -95,6 +95,12 @@ Async<> Client::refresh_metadata() {
   co_await cluster_.refresh_all();
 }
 
+Async<> Client::refresh_metadata(const std::set<std::string>& topics) {
+  std::list<Async<Nothing>> refreshes;  // they share one request
+  for (const auto& name : topics) refreshes.push_back(cluster_.refresh(name));
+  for (auto& refresh : refreshes) co_await refresh;
+}
+
 Async<TopicMetadata> Client::topic(std::string name, Freshness freshness) {
   const bool is_stale = freshness == Freshness::refreshed || topic_error(metadata(), name) != Code::none;
   if (is_stale) co_await cluster_.refresh(name);

@@ -58,6 +58,8 @@ class Client {
 
   // Fetches the metadata of all topics that the principal may describe.
   Async<> refresh_metadata();
+  // Only of these. One that is missing or may not be described is cached with its error, and no partitions.
+  Async<> refresh_metadata(const std::set<std::string>& topics);
 
   // The cache. It changes whenever the caller suspends.
   const Metadata& metadata() const { return cluster_.metadata(); }

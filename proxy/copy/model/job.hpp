@@ -49,6 +49,8 @@ class Job {
   virtual std::chrono::milliseconds assignment_interval(const kafka::Metadata& source) const {
     return metadata_interval(source);
   }
+  // How old the published status may be while there is nothing to copy.
+  virtual std::chrono::milliseconds idle_status_interval() const { return {}; }
   // Once, after prepare() has succeeded.
   virtual std::unique_ptr<Instance> start(Setting setting) = 0;
 

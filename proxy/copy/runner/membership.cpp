@@ -50,27 +50,41 @@ Result<> Membership::start(std::chrono::milliseconds metadata_interval) {
   consumer_ = std::move(*consumer);
   rd_kafka_poll_set_consumer(consumer_.get());
   commits_.reset(rd_kafka_queue_new(consumer_.get()));
+  events_.reset(rd_kafka_queue_get_consumer(consumer_.get()));
   thread_ = std::thread([this] { run(); });
   return {};
 }
 
 Membership::~Membership() {
-  is_stopping_ = true;
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+    wake();
+  }
   if (thread_.joinable()) thread_.join();
 }
 
 void Membership::subscribe(std::set<std::string> topics) {
   const std::lock_guard lock(mutex_);
   topics_ = std::move(topics);
+  if (topics_ != subscribed_) wake();
+}
+
+void Membership::wake() {
+  if (events_) rd_kafka_queue_yield(events_.get());
 }
 
 void Membership::run() {
   const log::Tag tag(config_.kind(), config_.name);
-  constexpr int poll_ms = 100;
+  using namespace std::chrono_literals;
   auto next_commit = std::chrono::steady_clock::now();
   while (!is_stopping_) {
     subscribe_now();
-    const KafkaMessage message(rd_kafka_consumer_poll(consumer_.get(), poll_ms));
+    // Without the lease, writes wait until a commit's response is seen.
+    const auto until_commit =
+        std::chrono::ceil<std::chrono::milliseconds>(next_commit - std::chrono::steady_clock::now());
+    const auto wait = lease_.holds() ? std::max(until_commit, 0ms) : 100ms;
+    const KafkaMessage message(rd_kafka_consumer_poll(consumer_.get(), static_cast<int>(wait.count())));
     if (message && message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
       const std::string reason = rd_kafka_message_errstr(message.get());
       const bool is_denied = message->err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED;
@@ -84,7 +98,10 @@ void Membership::run() {
     take_commits(0);
     if (std::chrono::steady_clock::now() < next_commit && (lease_.era() > 0 || commits_in_flight_ > 0)) continue;
     next_commit = std::chrono::steady_clock::now() + commit_interval * (committed_.size() > 1000 ? 2 : 1);
-    if (commits_in_flight_ == 0) commit(calls_.positions());
+    if (commits_in_flight_ > 0) continue;
+    auto positions = calls_.positions();
+    const bool is_renewal_due = !lease_.holds() || Lease::now() - committed_at_ >= config_.session_timeout / 8;
+    if (is_renewal_due || positions != committed_) commit(std::move(positions));
   }
   leave();
 }
@@ -93,6 +110,10 @@ void Membership::run() {
 // source was lost meanwhile, for five minutes.
 void Membership::leave() {
   constexpr int poll_ms = 100, polls_max = 50;  // in which nothing comes
+  {
+    const std::lock_guard lock(mutex_);
+    events_.reset();
+  }
   KafkaQueue last_calls(rd_kafka_queue_new(consumer_.get()));
   const KafkaError error(rd_kafka_consumer_close_queue(consumer_.get(), last_calls.get()));
   const auto take_calls = [&](int timeout_ms) {  // of rebalance()

@@ -54,6 +54,7 @@ class Membership {
   std::string problem() const;
 
  private:
+  void wake();
   void run();
   void leave();
   void subscribe_now();
@@ -75,6 +76,7 @@ class Membership {
   log::Limit failures_;
 
   mutable std::mutex mutex_;  // of the next
+  KafkaQueue events_;         // that run() waits for
   std::set<std::string> topics_, subscribed_;
   std::string problem_;
   std::atomic<bool> is_stopping_ = false;

@@ -14,8 +14,17 @@
 #include "proxy/copy/runner/membership.hpp"
 
 namespace proxy {
+namespace {
 
 using namespace std::chrono_literals;
+
+bool is_busy(const MirrorStatus& before, const MirrorStatus& now) {
+  return before.total.offsets != now.total.offsets || std::ranges::any_of(now.partitions, [](const auto& entry) {
+           return entry.second.state != PartitionStatus::State::copying || entry.second.lag() != 0;
+         });
+}
+
+}  // namespace
 
 // What runs on the job's thread, between two clusters. Other threads reach it by posting to its event loop.
 class Runner::Run {
@@ -57,7 +66,8 @@ class Runner::Run {
       // it.
       const auto interval =
           std::clamp<Scheduler::Duration>((loop_.now() - began_at) * (lease_.holds() ? 1000 : 100), 100ms, 1s);
-      co_await loop_.wait(changed_, loop_.now() + interval);
+      const bool is_idle = began_at > busy_at_ + 5s && job_.idle_status_interval() > interval;
+      co_await loop_.wait(changed_, is_idle ? loop_.next_tick(job_.idle_status_interval()) : loop_.now() + interval);
     }
     task = {};
     tending = {};
@@ -158,6 +168,7 @@ class Runner::Run {
       if (auto conflict = pin->problem(); !conflict.empty() && !status.is_retired) status.problem = std::move(conflict);
     if (!problem_.empty() && !retired_) status.problem = problem_;
     const std::lock_guard lock(runner_.mutex_);
+    if (!lease_.holds() || is_busy(runner_.status_, status)) busy_at_ = loop_.now();
     std::swap(runner_.status_, status);
   }
 
@@ -212,6 +223,7 @@ class Runner::Run {
   std::unique_ptr<Instance> instance_;
   Async<> revocation_;
   BottleneckMonitor bottleneck_;
+  Scheduler::Time busy_at_;
 
   std::string problem_;                  // why the instance has not started or has failed
   std::optional<MirrorStatus> retired_;  // while the source is unreachable and all topics are promoted

@@ -23,6 +23,7 @@ class MergeJob final : public Job {
   std::chrono::milliseconds assignment_interval(const kafka::Metadata& source) const override {
     return idle_metadata_interval(source);
   }
+  std::chrono::milliseconds idle_status_interval() const override { return std::chrono::seconds(1); }
   std::unique_ptr<Instance> start(Setting setting) override;
   std::string handover_problem() const override;
 

@@ -38,11 +38,28 @@ Async<> MergedTopics::run(std::function<std::set<std::string>()> busy_topics, st
   }
 }
 
+// A hub has the topics of all sites. While this merge's topics stay as they are, only their destinations are listed.
+Async<> MergedTopics::list_destination(const Selection& selection) {
+  std::set<std::string> names{records_topic_name};
+  const auto is_unchanged = [&](const SelectedTopic& source) {
+    const auto destination = clusters_.destination_of(source.name);
+    if (!topics_.contains(source.name) || !is_settled(destination, source)) return false;
+    if (!topics_.at(source.name).is_left_out()) names.insert(destination);
+    return true;
+  };
+  if (is_all_idle_ && clusters_.scheduler.now() < listed_at_ + 10min &&
+      std::ranges::all_of(selection.topics, is_unchanged)) {
+    co_await clusters_.destination.refresh_metadata(names);
+    if (std::ranges::all_of(selection.topics, is_unchanged)) co_return;
+  }
+  co_await clusters_.destination.refresh_metadata();
+  listed_at_ = clusters_.scheduler.now();
+}
+
 Async<> MergedTopics::pass(std::set<std::string> busy) {
-  auto listing = clusters_.destination.refresh_metadata();
   co_await clusters_.source.refresh_metadata();
-  co_await listing;
   const auto selection = select_topics(clusters_.config, "", clusters_.source.metadata(), {});
+  co_await list_destination(selection);
   co_await judge_merge(selection);
   const auto note = [this](const std::string& text) {
     if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}});

@@ -49,6 +49,7 @@ class MergedTopics {
   const std::string& problem() const { return problem_; }  // of the last pass
 
  private:
+  Async<> list_destination(const Selection& selection);
   Async<> judge_merge(const Selection& selection);
   bool is_settled(const std::string& destination, const SelectedTopic& source) const;
   Async<bool> is_left_out(const SourceTopic& source);
@@ -69,6 +70,7 @@ class MergedTopics {
   // Set once the source's id is no problem. It is not judged again, so that a merge that runs is never stopped for it.
   std::optional<std::vector<Finding>> claim_findings_;
   std::string problem_;
+  Scheduler::Time listed_at_;  // all topics of the destination
   std::size_t idle_turn_ = 0;
   bool is_all_idle_ = false;  // in the last pass
 };
