@@ -136,8 +136,9 @@ Runners Service::runners_of(const Generation& generation, const std::set<std::st
   for (const auto& merge : config.merges) {
     if (!names.contains(merge.name)) continue;
     auto make_mapper = state_mapper(generation.store, merge.region, mapped_sources(config));
-    runners.emplace_back(std::make_unique<MergeJob>(merge, std::move(make_mapper)), destination_of(config, merge),
-                         checks_of(merge));
+    runners.emplace_back(std::make_unique<MergeJob>(merge, std::move(make_mapper),
+                                                    merge.listener ? DestinationTables() : generation.tables),
+                         destination_of(config, merge), checks_of(merge));
   }
   return runners;
 }
@@ -168,6 +169,8 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
     Begun begun;
     auto store = store_for(config);
     auto& generation = begun.generation.emplace_back(std::move(config), std::move(store), users_);
+    if (generation.store && generation.store == generations_.back().store)
+      generation.tables = generations_.back().tables;
     users_->propose(generation.config);
     auto started = generation.server.prepare(std::move(listeners), &generations_.back().server);
     const bool is_new_destination =

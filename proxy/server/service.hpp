@@ -15,6 +15,7 @@
 
 #include "config/config.hpp"
 #include "proxy/copy/runner/runner.hpp"
+#include "proxy/merge/model/shared_table.hpp"
 #include "proxy/server/server.hpp"
 
 namespace proxy {
@@ -76,6 +77,7 @@ class Service {
 
     config::Config config;
     const std::shared_ptr<SharedStore> store;  // null with `state: off`, or with mirrors alone
+    DestinationTables tables;
     Server server;
     const std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
   };

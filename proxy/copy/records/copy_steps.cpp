@@ -9,11 +9,6 @@ namespace {
 
 constexpr std::int64_t steps_version = 1;
 
-// No topic's name has a slash, so release 0.5 never reads these keys.
-std::string steps_prefix(const mapping::TopicId& to) {
-  return "/" + to.text() + "/";
-}
-
 CopySteps parse_steps(const std::string& text) {
   try {
     const auto json = boost::json::parse(text);
@@ -66,6 +61,11 @@ CopySteps steps_before(const CopyStep& last, const CopySteps& steps) {
 
 CopySteps steps_from(const mapping::TopicId& topic, const CopySteps& steps) {
   return walk_steps(steps, topic, &CopyStep::from, &CopyStep::to, {});
+}
+
+// No topic's name has a slash, so release 0.5 never reads these keys.
+std::string steps_prefix(const mapping::TopicId& to) {
+  return "/" + to.text() + "/";
 }
 
 std::string steps_key(const CopyStep& last) {

@@ -30,6 +30,8 @@ CopySteps steps_before(const CopyStep& last, const CopySteps& steps);
 // Those that a record of this topic can take.
 CopySteps steps_from(const mapping::TopicId& topic, const CopySteps& steps);
 
+// Begins the keys of __mirrorpid_merges that steps_into() reads for this topic.
+std::string steps_prefix(const mapping::TopicId& to);
 // The record of __mirrorpid_merges with the steps up to `last`. Without steps it is a tombstone.
 std::string steps_key(const CopyStep& last);
 std::string steps_value(const CopySteps& steps);

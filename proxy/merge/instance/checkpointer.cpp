@@ -11,10 +11,11 @@ using namespace std::chrono_literals;
 // Beside the copying, which must not wait for these. What fails is tried again in the next round.
 Async<> Checkpointer::run() {
   for (;;) {
-    co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(5s));
+    const auto tick = state_.scheduler.next_tick(5s);  // the same for all merges of the process, which share one read
+    co_await state_.scheduler.sleep_until(tick);
     if (!state_.batches) continue;
     try {
-      co_await state_.clusters.positions.refresh();
+      co_await state_.clusters.positions.refresh(tick);
       if (auto conflict = position_copy_.detect_other_merge(state_.details.broker)) {
         if (conflict->is(merge_found::doubts))
           state_.note_doubt(conflict->message);

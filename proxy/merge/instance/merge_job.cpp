@@ -51,7 +51,7 @@ std::string MergeJob::group(const std::string& destination_id) const {
 }
 
 std::unique_ptr<Instance> MergeJob::start(Setting setting) {
-  return std::make_unique<Merger>(config_, std::move(setting), std::move(mapper_));
+  return std::make_unique<Merger>(config_, std::move(setting), std::move(mapper_), tables_);
 }
 
 std::string MergeJob::handover_problem() const {

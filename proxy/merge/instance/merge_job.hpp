@@ -3,6 +3,7 @@
 #include "proxy/copy/model/job.hpp"
 #include "proxy/merge/model/id_mapper.hpp"
 #include "proxy/merge/model/identity.hpp"
+#include "proxy/merge/model/shared_table.hpp"
 
 namespace proxy {
 
@@ -10,8 +11,8 @@ namespace proxy {
 class MergeJob final : public Job {
  public:
   // `make_mapper` is used if the destination is no listener of the proxy.
-  MergeJob(config::Merge config, MakeMapper make_mapper)
-      : config_(std::move(config)), make_mapper_(std::move(make_mapper)) {}
+  MergeJob(config::Merge config, MakeMapper make_mapper, DestinationTables tables = {})
+      : config_(std::move(config)), make_mapper_(std::move(make_mapper)), tables_(std::move(tables)) {}
 
   const config::Copy& config() const override { return config_; }
   const char* activity() const override { return "merging"; }
@@ -30,6 +31,7 @@ class MergeJob final : public Job {
  private:
   const config::Merge config_;
   const MakeMapper make_mapper_;
+  const DestinationTables tables_;
   std::unique_ptr<IdMapper> mapper_;  // from prepare() to start()
 };
 

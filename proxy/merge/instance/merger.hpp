@@ -10,7 +10,8 @@ namespace proxy {
 class Merger final : public Instance, private CatchUp::Subject {
  public:
   // Without `mapper`, the destination is a listener of the proxy.
-  Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper);
+  Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper,
+         const DestinationTables& tables);
 
   void assign(const std::vector<TopicPartition>& partitions) override;
   Async<> revoke(std::vector<TopicPartition> partitions, std::function<void()> on_closed) override;

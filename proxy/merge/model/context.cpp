@@ -20,7 +20,7 @@ std::string new_name(const config::Merge& config) {
 
 MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_client,
                              kafka::Client& destination_client, std::unique_ptr<IdMapper> id_mapper,
-                             std::function<std::optional<std::uint64_t>()> lease)
+                             std::function<std::optional<std::uint64_t>()> lease, const DestinationTables& tables)
     : config(merge),
       scheduler(source_client.scheduler()),
       source(source_client),
@@ -32,10 +32,10 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       destination_region(natural_source(destination.metadata().cluster_id).region),
       source_origins(source, merge.state_topic),
       destination_origins(destination, merge.state_topic),
-      positions(destination, merge.name),
+      positions(destination, merge.name, tables.positions),
       source_positions(source, merge.name),
       source_moves(source, merge.name),
-      destination_moves(destination, merge.name),
+      destination_moves(destination, merge.name, tables.topic_records),
       may_pipeline(merge.pipelining),
       comparisons_(scheduler, merge.memory_max / 2),
       context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}

@@ -22,7 +22,8 @@ class MergeClusters {
  public:
   // Without `mapper`, the destination is a listener of the proxy. `lease`: see ReplicationContext.
   MergeClusters(const config::Merge& merge, kafka::Client& source_client, kafka::Client& destination_client,
-                std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease);
+                std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease,
+                const DestinationTables& tables = {});
 
   std::string destination_of(const std::string& topic) const;
   TopicPartition destination_of(const TopicPartition& partition) const;

@@ -1,6 +1,6 @@
 #pragma once
-#include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/copy/records/topic_record.hpp"
+#include "proxy/merge/model/shared_table.hpp"
 
 namespace proxy {
 
@@ -23,12 +23,16 @@ inline std::set<std::string> former_clusters(const std::optional<TopicRecord>& r
 // What the mirror's topic records say about a cluster's topics: whether one is a copy, or has moved here.
 class Moves {
  public:
-  Moves(kafka::Client& client, std::string merge)
+  Moves(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>())
       : client_(client),
         topic_(records_topic(client, std::move(merge))),
-        refresh_(client.scheduler(), [this] { return read(); }) {}
+        table_(client.scheduler(), topic_, std::move(table)) {}
 
-  Async<> refresh() { co_await refresh_(); }
+  Async<> refresh() {
+    const auto& topics = client_.metadata().topics;
+    const auto listed = topics.find(records_topic_name);
+    if (listed != topics.end() && listed->second.partitions() > 0) co_await table_.refresh(client_.scheduler().now());
+  }
 
   // The same even if the records' topic is newer than the last listing of the cluster.
   Async<> refresh_unlisted() {
@@ -37,27 +41,19 @@ class Moves {
     } catch (const kafka::Error& error) {
       if (error.is_retriable() && error.code() != kafka::Code::unknown_topic_or_partition) throw;
     }
-    co_await refresh_();
+    co_await refresh();
   }
   // As last read. Nothing if the topic never was a copy, or the records may not be read.
   std::optional<TopicRecord> record_of(const std::string& topic, const mapping::TopicId& id) const {
-    const auto found = table_.values.find(topic);
-    if (found == table_.values.end()) return std::nullopt;
+    const auto* found = table_->find(topic);
+    if (found == nullptr) return std::nullopt;
     return record_about({{topic, parse_topic_record(found->second)}}, topic, id);
   }
 
  private:
-  Async<kafka::Nothing> read() {
-    const auto& topics = client_.metadata().topics;
-    const auto listed = topics.find(records_topic_name);
-    if (listed != topics.end() && listed->second.partitions() > 0) co_await topic_.update(table_);
-    co_return kafka::Nothing();
-  }
-
   kafka::Client& client_;
   InternalTopic topic_;
-  InternalTopic::Table table_;
-  Coalesced<kafka::Nothing> refresh_;
+  TableView table_;
 };
 
 }  // namespace proxy

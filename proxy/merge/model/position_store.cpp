@@ -117,33 +117,22 @@ StoredPosition parse_position(const std::string& key, const std::string& text) {
   });
 }
 
-PositionStore::PositionStore(kafka::Client& client, std::string merge)
+PositionStore::PositionStore(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table)
     : scheduler_(client.scheduler()),
       topic_(client, std::move(merge), positions_topic_name,
              {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
              "the merge's positions are only in its group at the source"),
-      refresh_(client.scheduler(), [this] { return read(); }) {}
-
-Async<> PositionStore::refresh() {
-  co_await refresh_();
-}
-
-Async<kafka::Nothing> PositionStore::read() {
-  const bool is_read = co_await topic_.update(table_);
-  read_refusal_ = is_read ? "" : topic_.refusal();
-  if (!is_read) table_ = {};
-  co_return kafka::Nothing();
-}
+      table_(scheduler_, topic_, std::move(table)) {}
 
 std::optional<StoredPosition> PositionStore::find(const PositionKey& key) const {
-  const auto found = table_.values.find(text_of(key));
-  if (found == table_.values.end()) return std::nullopt;
+  const auto* found = table_->find(text_of(key));
+  if (found == nullptr) return std::nullopt;
   return parse_position(found->first, found->second);
 }
 
 std::optional<Departure> PositionStore::departure(const PositionKey& key) const {
-  const auto found = table_.values.find(text_of(key) + std::string(departure_suffix));
-  if (found == table_.values.end()) return std::nullopt;
+  const auto* found = table_->find(text_of(key) + std::string(departure_suffix));
+  if (found == nullptr) return std::nullopt;
   return parse_value(found->first, found->second, [](const boost::json::value& json) {
     const auto* generation = json.as_object().if_contains("generation");
     Departure departure{string_at(json, "cluster_id"), topic_id_at(json, "topic_id"), json.at("serial").as_int64(),
@@ -156,7 +145,7 @@ std::optional<Departure> PositionStore::departure(const PositionKey& key) const 
 
 template <typename Predicate>
 bool PositionStore::any_position(const std::string& prefix, const Predicate& predicate) const {
-  for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix); ++at)
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr; at = table_->after(*at, prefix))
     if (!at->first.ends_with(departure_suffix) && predicate(parse_position(at->first, at->second))) return true;
   return false;
 }
@@ -165,17 +154,17 @@ PositionStore::Positions PositionStore::sources_of(const std::string& destinatio
                                                    Detail detail) const {
   Positions positions;
   const auto prefix = destination + ":";
-  for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix); ++at) {
-    const auto& text = at->first;
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
+    const auto& [text, value] = *std::exchange(at, table_->after(*at, prefix));
     if (text.ends_with(departure_suffix)) continue;
-    auto position = position_if_understood(text, at->second);
+    auto position = position_if_understood(text, value);
     if (!position || position->destination_id != id) continue;
     const auto source = text.substr(prefix.size(), text.rfind(':') - prefix.size());
     const auto colon = source.rfind(':');
     PositionKey key{destination, source.substr(0, colon), {source.substr(colon + 1)}};
     std::from_chars(text.data() + text.rfind(':') + 1, text.data() + text.size(), key.source.partition);
     positions.emplace(std::move(key), std::move(*position));
-    if (detail == Detail::topics) at = std::prev(table_.values.lower_bound(prefix + source + ";"));
+    if (detail == Detail::topics) at = table_->first_from(prefix + source + ";", prefix);
   }
   return positions;
 }
@@ -183,10 +172,10 @@ PositionStore::Positions PositionStore::sources_of(const std::string& destinatio
 std::vector<std::string> PositionStore::source_ids(const std::string& destination) const {
   std::vector<std::string> ids;
   const auto prefix = destination + ":";
-  for (auto at = table_.values.lower_bound(prefix); at != table_.values.end() && at->first.starts_with(prefix);) {
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
     const auto source_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
     ids.push_back(source_prefix.substr(prefix.size()));
-    at = table_.values.lower_bound(source_prefix + ";");  // the character after the colon skips this source's keys
+    at = table_->first_from(source_prefix + ";", prefix);  // the character after the colon skips this source's keys
   }
   return ids;
 }
@@ -197,8 +186,8 @@ PositionStore::Positions PositionStore::of_partition(const std::string& destinat
   if (id == mapping::TopicId()) return positions;
   for (const auto& source_id : source_ids(destination)) {
     const PositionKey key{destination, source_id, source};
-    const auto found = table_.values.find(text_of(key));
-    if (found == table_.values.end()) continue;
+    const auto* found = table_->find(text_of(key));
+    if (found == nullptr) continue;
     auto position = position_if_understood(found->first, found->second);
     if (position && position->source_topic_id() == id) positions.emplace(key, std::move(*position));
   }
@@ -206,7 +195,7 @@ PositionStore::Positions PositionStore::of_partition(const std::string& destinat
 }
 
 std::vector<std::string> PositionStore::claim_keys(const std::string& source_id) const {
-  auto keys = table_.ordered_keys;
+  auto keys = table_->ordered_keys;
   std::erase_if(keys, [prefix = claim_prefix(source_id)](const std::string& key) { return !key.starts_with(prefix); });
   return keys;
 }
@@ -214,7 +203,7 @@ std::vector<std::string> PositionStore::claim_keys(const std::string& source_id)
 std::optional<SourceClaim> PositionStore::claim(const std::string& source_id) const {
   const auto keys = claim_keys(source_id);
   if (keys.empty()) return std::nullopt;
-  return parse_value(keys.front(), table_.values.at(keys.front()), [](const boost::json::value& json) {
+  return parse_value(keys.front(), table_->find(keys.front())->second, [](const boost::json::value& json) {
     SourceClaim claim{{string_at(json, "cluster_id"), string_at(json, "offsets_topic_id")}, string_at(json, "group")};
     for (const auto& id : json.at("topic_ids").as_array()) claim.cluster.topic_ids.emplace(id.as_string());
     for (const auto& address : json.at("brokers").as_array()) claim.cluster.brokers.emplace(address.as_string());
@@ -246,6 +235,14 @@ bool PositionStore::is_fed_without(const std::string& destination, const std::st
   return any_position(prefix, any) && !any_position(prefix + source_topic + ":", any) && !any_position(prefix, selects);
 }
 
+CopySteps PositionStore::steps_to(const mapping::TopicId& topic, const std::optional<TopicRecord>& record) const {
+  const auto prefix = steps_prefix(topic);
+  std::map<std::string, std::string> stored;
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr; at = table_->after(*at, prefix))
+    stored.insert(*at);
+  return steps_into(topic, stored, record ? &*record : nullptr);
+}
+
 Async<bool> PositionStore::put(const PositionKey& key, std::string value) {
   return write(text_of(key), std::move(value));
 }
@@ -263,8 +260,8 @@ Async<bool> PositionStore::put(const PositionKey& key, const Departure& departur
 
 Async<bool> PositionStore::put(const CopyStep& last, const CopySteps& steps) {
   const auto key = steps_key(last), value = steps_value(steps);
-  const auto stored = table_.values.find(key);
-  if (value == (stored == table_.values.end() ? "" : stored->second)) co_return true;
+  const auto* stored = table_->find(key);
+  if (value == (stored == nullptr ? "" : stored->second)) co_return true;
   co_return co_await write(key, value);
 }
 

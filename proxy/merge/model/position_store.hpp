@@ -1,8 +1,8 @@
 #pragma once
-#include "proxy/copy/records/internal_topic.hpp"
 #include "proxy/copy/records/topic_record.hpp"
 #include "proxy/merge/model/commit.hpp"
 #include "proxy/merge/model/identity.hpp"
+#include "proxy/merge/model/shared_table.hpp"
 
 namespace proxy {
 
@@ -65,10 +65,13 @@ StoredPosition parse_position(const std::string& key, const std::string& text);
 // expire. docs/internals/formats.md has the format. A merge works without the permissions for it.
 class PositionStore {
  public:
-  PositionStore(kafka::Client& client, std::string merge);
+  PositionStore(kafka::Client& client, std::string merge,
+                std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>());
 
   // Reads what was stored before the call. The others go by that.
-  Async<> refresh();
+  Async<> refresh() { return refresh(scheduler_.now()); }
+  // Reads what was stored up to that time, which another merge of the process may have done already.
+  Async<> refresh(Scheduler::Time since) { return table_.refresh(since); }
   std::optional<StoredPosition> find(const PositionKey& key) const;
   std::optional<Departure> departure(const PositionKey& key) const;
   // Those with a position or a departure under this topic's name.
@@ -87,9 +90,7 @@ class PositionStore {
   bool is_fed_without(const std::string& destination, const std::string& source_id,
                       const std::string& source_topic) const;
 
-  CopySteps steps_to(const mapping::TopicId& topic, const std::optional<TopicRecord>& record) const {
-    return steps_into(topic, table_.values, record ? &*record : nullptr);
-  }
+  CopySteps steps_to(const mapping::TopicId& topic, const std::optional<TopicRecord>& record) const;
 
   // `value` is a serialized StoredPosition. False: the cluster refuses.
   Async<bool> put(const PositionKey& key, std::string value);
@@ -100,10 +101,9 @@ class PositionStore {
   Async<> renew_claim(std::string source_id, SourceClaim claim);
 
   // Why positions cannot be read or written. Empty: they can, as far as that was tried.
-  const std::string& refusal() const { return read_refusal_.empty() ? write_refusal_ : read_refusal_; }
+  const std::string& refusal() const { return table_->refusal.empty() ? write_refusal_ : table_->refusal; }
 
  private:
-  Async<kafka::Nothing> read();
   Async<bool> write(std::string key, std::string value);
   std::vector<std::string> claim_keys(const std::string& source_id) const;
   template <typename Predicate>
@@ -111,9 +111,8 @@ class PositionStore {
 
   Scheduler& scheduler_;
   InternalTopic topic_;
-  InternalTopic::Table table_;
-  std::string read_refusal_, write_refusal_;
-  Coalesced<kafka::Nothing> refresh_;
+  TableView table_;
+  std::string write_refusal_;
 };
 
 }  // namespace proxy
