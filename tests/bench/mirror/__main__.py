@@ -12,6 +12,7 @@ from tests.bench.mirror import (
     distant_merge_loads,
     history_loads,
     hole_loads,
+    hub_loads,
     merge_load,
     partition_loads,
     record_loads,
@@ -42,7 +43,11 @@ LOADS = {
     "holes-12": partial(hole_loads.shared_partitions, producers=100, partitions=12),
     "history-1": partial(history_loads.history, partitions=1),
     "history-12": partial(history_loads.history, partitions=12),
-    "merge-idle": distant_merge_loads.idle,
+    "merge-silent": distant_merge_loads.silent,
+    "merge-idle": partial(distant_merge_loads.idle, topic_count=1),
+    "hub-large": hub_loads.large_records,
+    "hub": hub_loads.many_sites,
+    "merge-idle-250": partial(distant_merge_loads.idle, topic_count=250),
     "partitions-500": partial(partition_loads.scaling, partitions=500),
     "cluster": partition_loads.whole_cluster,
     "offsets": partition_loads.trailing_offsets,
@@ -52,17 +57,18 @@ LOADS = {
 
 
 def _parse_arguments() -> argparse.Namespace:
-    epilog = "The merge loads also measure the program of 0.4 if MIRRORPID_RELEASED_0_4 names it."
+    epilog = "The merge loads also measure the program of 0.5 if MIRRORPID_RELEASED_0_5 names it."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")
     parser.add_argument("--scale", type=float, default=1, help="multiplies the size of each load (default: 1)")
     parser.add_argument("--timeout", type=float, default=90, help="seconds for each measurement (default: 90)")
+    parser.add_argument("--rounds", type=int, default=3, help="of the loads that print medians (default: 3)")
     arguments = parser.parse_args()
     if unknown := set(arguments.loads) - set(LOADS):
         parser.error(f"unknown load {', '.join(sorted(unknown))}; choose from {', '.join(LOADS)}")
-    if arguments.scale <= 0 or arguments.timeout <= 0:
-        parser.error("--scale and --timeout must be positive")
+    if min(arguments.scale, arguments.timeout, arguments.rounds) <= 0:
+        parser.error("--scale, --timeout and --rounds must be positive")
     if not mirrorpid.program().is_file():
         parser.error(f"{mirrorpid.program()} does not exist; build it or set MIRRORPID")
     return arguments
@@ -84,7 +90,7 @@ def main() -> int:
     source, destination = DistantCluster(round_trip=0.060), DistantCluster(round_trip=0.002)
     kafka.start_all([source, destination])
     with contextlib.closing(source), contextlib.closing(destination):
-        bench = Harness(source, destination, arguments.scale, arguments.timeout)
+        bench = Harness(source, destination, arguments.scale, arguments.timeout, arguments.rounds)
         if not arguments.without_mirror_maker:
             _add_mirror_maker(bench)
         record_loads.warm_up(bench)

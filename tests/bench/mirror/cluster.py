@@ -37,7 +37,7 @@ class DistantCluster(kafka.Cluster):
         self._relayed_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
         self.relays = {node: Relay(*pair, round_trip) for node, pair in self._relayed_ports.items()}
         self._far_ports = {node: (ports.free_ports(), ports.free_ports()) for node in self.nodes}
-        self._far_relays = [Relay(*pair, FAR_ROUND_TRIP) for pair in self._far_ports.values()]
+        self.far_relays = [Relay(*pair, FAR_ROUND_TRIP) for pair in self._far_ports.values()]
         self.far_address = f"127.0.0.1:{self._far_ports[1][0]}"
         self.relay_address = f"127.0.0.1:{self._relayed_ports[1][0]}"
 

@@ -32,7 +32,9 @@ class Copy:
 
 
 class Harness:
-    def __init__(self, source: DistantCluster, destination: DistantCluster, scale: float, timeout: float) -> None:
+    def __init__(
+        self, source: DistantCluster, destination: DistantCluster, scale: float, timeout: float, rounds: int
+    ) -> None:
         self.source = source
         self.destination = destination
         self.direct = Route(source.bootstrap[0], destination.bootstrap[0])
@@ -40,6 +42,7 @@ class Harness:
         self.mirrorpid = Mirrorpid()
         self.mirrors: list[Mirror] = [self.mirrorpid]
         self.has_failed = False
+        self.rounds = rounds
         self._scale = scale
         self._timeout = timeout
 
@@ -62,17 +65,20 @@ class Harness:
             self.row(load, program, "FAILED: " + " ".join(str(error).split())[:160])
             traceback.print_exc(limit=-2)
 
-    def poll(self, is_done: Callable[[], bool]) -> None:
+    def poll(self, is_done: Callable[[], bool], timeout: float = 0) -> None:
         """Polls less often when that is expensive, because the benchmark shares its cores with what it measures."""
-        deadline = time.monotonic() + self._timeout
+        timeout = max(timeout, self._timeout)
+        deadline = time.monotonic() + timeout
         while time.monotonic() < deadline:
             before = time.thread_time()
             if is_done():
                 return
             time.sleep(max(0.01, 10 * (time.thread_time() - before)))
-        raise TimeoutError(f"unfinished after {self._timeout:g} s")
+        raise TimeoutError(f"unfinished after {timeout:g} s")
 
-    def watch(self, mirror: Mirror, topics: Topics, ends: list[int], until_exit: bool = False) -> Copy:
+    def watch(
+        self, mirror: Mirror, topics: Topics, ends: list[int], until_exit: bool = False, timeout: float = 0
+    ) -> Copy:
         """Follows a mirror that has just been started until each partition has reached its offset in `ends`."""
         copy = Copy()
         begin = time.monotonic()
@@ -97,7 +103,7 @@ class Harness:
             return has_exited if until_exit else has_arrived
 
         try:
-            self.poll(is_done)
+            self.poll(is_done, timeout)
         except TimeoutError as error:
             raise TimeoutError(f"{error}, at {sum(copy.samples[-1][1]):,} of {sum(ends):,} offsets") from None
         return copy

@@ -1,16 +1,20 @@
 """Merges of batches that are compressed with zstd."""
 
+import concurrent.futures
+import dataclasses
 import json
 import random
 import time
 from collections.abc import Iterator
+from functools import partial
+from unittest import mock
 
-from tests.bench.mirror import mergers
+from tests.bench.mirror import mergers, rounds
 from tests.bench.mirror.cluster import Topics
-from tests.bench.mirror.harness import Harness, megabytes
-from tests.bench.mirror.mirrors import MirrorMaker
-from tests.end_to_end import admin
-from tests.support import kafka_batch, mirrorpid
+from tests.bench.mirror.harness import Copy, Harness, megabytes
+from tests.bench.mirror.mirrors import Mirror, MirrorMaker
+from tests.end_to_end import admin, topic_reader
+from tests.support import kafka_batch, kafka_wire, mirrorpid
 
 _PARTITIONS, _BATCH_RECORDS = 12, 200
 
@@ -30,54 +34,113 @@ def _batches(count: int) -> Iterator[bytes]:
         yield kafka_batch.build(records, producer_id=5, producer_epoch=0, base_sequence=index * _BATCH_RECORDS)
 
 
-def _fill(bench: Harness, names: list[str], batches: int) -> list[Topics]:
-    """The source's broker compresses the batches."""
-    topics = dict.fromkeys(names, _PARTITIONS)
-    bench.source.create_topics(topics)
-    for name in names:
-        admin.alter_configs(bench.source, name, {"compression.type": "zstd"})
-    bench.source.append(topics, _batches(batches))
-    for name in names:
-        admin.alter_configs(bench.source, name, {"compression.type": "producer"})
-    return [{name: _PARTITIONS} for name in names]
+def _fill(bench: Harness, topics: Topics, batches: int) -> list[bytes]:
+    """The source's broker compresses one partition's batches, which all partitions get. Returns them."""
+    sample = f"{min(topics)}-sample"
+    bench.source.create_topics({sample: 1, **topics})
+    admin.alter_configs(bench.source, sample, {"compression.type": "zstd"})
+    bench.source.append({sample: 1}, _batches(batches))
+    compressed = [bytes(8) + batch.data[8:] for batch in topic_reader.read_batches(bench.source, sample)[0]]
+    bench.source.append(topics, compressed)
+    return compressed
 
 
-def _measure_merge(bench: Harness, load: str, merger: mergers.Merger, topics: Topics, records: int) -> None:
+@dataclasses.dataclass
+class _BareSender:
+    """Sends requests that are encoded beforehand, over as many connections as a merge has."""
+
+    batches: list[bytes]
+    name: str = "a sender that does nothing else"
+    prefix: str = ""
+
+    def measure(self, bench: Harness, topic: str) -> Copy:
+        bench.destination.create_topics({self.prefix + topic: _PARTITIONS})
+
+        def encode(partitions: range) -> Iterator[bytes]:
+            for number, batch in enumerate(self.batches, 1):
+                rows = [{"index": index, "records": batch} for index in partitions]
+                body = {"topic_data": [{"name": self.prefix + topic, "partition_data": rows}]}
+                yield kafka_wire.request_frame("Produce", 8, 0, {**body, "acks": -(number == len(self.batches))})
+
+        def send(stream: bytes) -> None:
+            with bench.destination.connect() as connection:
+                connection.sock.sendall(stream)
+                kafka_wire.read_frame(connection.sock)
+
+        streams = [b"".join(encode(range(first, _PARTITIONS, 4))) for first in range(4)]
+        began, cpu = time.monotonic(), time.process_time()
+        with concurrent.futures.ThreadPoolExecutor(len(streams)) as pool:
+            list(pool.map(send, streams))
+        return Copy(seconds=time.monotonic() - began, cpu=time.process_time() - cpu)
+
+
+@dataclasses.dataclass
+class _Connector:
+    worker: MirrorMaker
+    compression: str
+    name: str
+    prefix: str = ""
+
+
+_Program = mergers.Merger | _Connector | _BareSender
+
+
+def _measure(bench: Harness, topics: Topics, program: _Program) -> rounds.Figures:
     ends = bench.source.end_offsets(topics)
-    with merger.copying(bench.direct, topics):
-        copy = bench.watch(merger, topics, ends)
-        result = f"{copy.rate(records):,.0f} records/s, peak RSS {merger.describe_memory()}"
-    bench.check_ends(merger, topics, ends)
-    bench.row(load, merger.name, result, "the rate of 0.4, on 1/5 of MirrorMaker 2's CPU, in 100 MB", copy)
-    if merger.name.startswith("mirrorpid"):
-        _measure_verify(bench, load, merger.prefix, topics, records)
+
+    def watch(mirror: Mirror) -> tuple[Copy, int]:
+        return bench.watch(mirror, topics, ends), mirror.peak_rss_bytes()
+
+    if isinstance(program, _BareSender):
+        copy, memory = program.measure(bench, min(topics)), 0
+    elif isinstance(program, _Connector):
+        worker = program.worker
+        # Its producer can get stuck at OUT_OF_ORDER_SEQUENCE_NUMBER in a partition that is just being created.
+        bench.destination.create_topics({program.prefix + min(topics): _PARTITIONS})
+        renamed = mock.patch.object(worker, "prefix", program.prefix)
+        with renamed, worker.copying(bench.direct, topics, program.compression):
+            copy, memory = watch(worker)
+    else:
+        with program.copying(bench.direct, topics):
+            copy, memory = watch(program)
+    if bench.destination.end_offsets(topics, program.prefix) != ends:
+        raise RuntimeError(f"the copy of {program.name} has other end offsets")
+    stored = bench.destination.disk_bytes(topics, program.prefix)
+    return {"rate": copy.rate(sum(ends)), "seconds": copy.seconds, "cpu": copy.cpu, "memory": memory, "stored": stored}
 
 
-def _measure_verify(bench: Harness, load: str, prefix: str, topics: Topics, records: int) -> None:
-    (topic,) = topics
-    began = time.monotonic()
-    mergers.verify(bench.direct, topic, prefix)
-    rate = records / (time.monotonic() - began)
-    bench.row(load, "mirrorpid verify", f"{rate:,.0f} records/s", "half the rate of the merge")
+def _warm_up(bench: Harness, topics: Topics, program: _Program) -> rounds.Figures:
+    figures = _measure(bench, topics, program)
+    if isinstance(program, mergers.Merger) and program.name.startswith("mirrorpid"):
+        began = time.monotonic()
+        mergers.verify(bench.direct, min(topics), program.prefix)
+        rate = sum(bench.source.end_offsets(topics)) / (time.monotonic() - began)
+        bench.row(min(topics), f"{program.name}, verify", f"{rate:,.0f} records/s", "half the rate of the merge")
+    return figures
 
 
 def merge(bench: Harness, load: str) -> None:
-    batches = bench.scaled(1000)
-    records = batches * _BATCH_RECORDS * _PARTITIONS
-    warm_up, zstd, plain = _fill(bench, [f"{load}-warm-up", f"{load}-zstd", f"{load}-none"], batches)
-    size = bench.source.disk_bytes(zstd, "")
-    bench.row(load, "the source", f"{records:,} records, {megabytes(size)}, {size // batches // _PARTITIONS} B a batch")
-    programs = mergers.released_programs(bench.source.cluster_id) + mergers.current(bench.source.cluster_id)
-    programs.append(mergers.OneFile("mirrorpid, origin header", "headed.", mirrorpid.program(), origin_header="origin"))
-    for name, topics in ((f"{load}, warm-up", warm_up), (load, zstd)):
-        for merger in programs:
-            with bench.attempt(name, merger.name):
-                _measure_merge(bench, name, merger, topics, records)
+    topics, warm_up = {load: _PARTITIONS}, {f"{load}-warm-up": _PARTITIONS}
+    batches = _fill(bench, topics, bench.scaled(1000))
+    bench.source.create_topics(warm_up)
+    bench.source.append(warm_up, batches[: len(batches) // 5 + 1])
+    size, count = bench.source.disk_bytes(topics, ""), len(batches) * _PARTITIONS
+    bench.row(load, "the source", f"{count * _BATCH_RECORDS:,} records, {megabytes(size)}, {size // count} B a batch")
+    programs: list[_Program] = []
+    for name, program in mergers.releases().items():
+        programs.append(mergers.OneFile(f"{name}, origin header", "", program, origin_header="origin"))
+        programs.append(mergers.OneFile(name, "", program))
+    programs.append(mergers.CommandWithProxy("mirrorpid with proxy", "", mirrorpid.program(), bench.source.cluster_id))
     for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
-        runs = ((f"{load}, warm-up", warm_up, "zstd"), (load, zstd, "zstd"), (f"{load}, stored plain", plain, "none"))
-        for name, topics, compression in runs:
-            with bench.attempt(name, worker.name):
-                with worker.copying(bench.direct, topics, compression):
-                    copy = bench.watch(worker, topics, bench.source.end_offsets(topics))
-                result = f"{copy.rate(records):,.0f} records/s, peak RSS {megabytes(worker.peak_rss_bytes())}"
-                bench.row(name, worker.name, result, copy=copy)
+        programs += [_Connector(worker, codec, f"{worker.name}, {codec}") for codec in ("zstd", "none")]
+    for one in programs:
+        rounds.once(bench, warm_up, one, partial(_warm_up, bench, warm_up))
+    programs.insert(2, _BareSender(batches))
+    targets = {
+        "mirrorpid": "4 times MirrorMaker 2 with none, or 0.9 of the sender",
+        "mirrorpid, origin header": "1.5 times MirrorMaker 2 with zstd",
+    }
+    for name, median in rounds.medians(bench, topics, programs, partial(_measure, bench, topics)).items():
+        memory = f", peak RSS {megabytes(median['memory'])}" if median["memory"] else ""
+        cost = Copy(seconds=median["seconds"], cpu=median["cpu"], peak_disk=int(median["stored"]))
+        bench.row(load, name, f"{median['rate']:,.0f} records/s{memory}", targets.get(name, ""), cost)

@@ -1,4 +1,4 @@
-"""The ways to run a merge, behind the interface of the mirrors. Each copies one topic, into a topic of its own."""
+"""The ways to run a merge, behind the interface of the mirrors. Each topic goes into a topic of its own."""
 
 import abc
 import contextlib
@@ -20,18 +20,18 @@ class Merger(Mirror):
     def __init__(self, name: str, prefix: str, program: pathlib.Path) -> None:
         self.name = name
         self.prefix = prefix
+        self.launcher: list[str] = []  # a command that runs its arguments
         self._program = program
         self._parts: list[Mirrorpid] = []  # a process each, in the order of their start
 
     @abc.abstractmethod
-    def _launch(self, route: Route, topic: str) -> None: ...
+    def _launch(self, route: Route, topics: Topics) -> None: ...
 
     @contextlib.contextmanager
     def copying(self, route: Route, topics: Topics) -> Iterator[None]:
-        (topic,) = topics
         self._parts = []
         try:
-            self._launch(route, topic)
+            self._launch(route, topics)
             yield
             for part in reversed(self._parts):
                 if part.process.terminate() != 0:
@@ -50,12 +50,16 @@ class Merger(Mirror):
     def has_exited(self) -> bool:
         return any(part.has_exited() for part in self._parts)
 
+    def peak_rss_bytes(self) -> int:
+        return sum(part.peak_rss_bytes() for part in self._parts)
+
     def describe_memory(self) -> str:
         return " + ".join(megabytes(part.peak_rss_bytes()) for part in reversed(self._parts))
 
     def _start(self, *arguments: object) -> Process:
         part = Mirrorpid()
-        part.process = Process([self._program, *arguments], temporary_directory("mirrorpid-bench-") / "log")
+        command = [*self.launcher, self._program, *arguments]
+        self.process = part.process = Process(command, temporary_directory("mirrorpid-bench-") / "log")
         self._parts.append(part)
         return part.process
 
@@ -70,7 +74,8 @@ class CommandWithProxy(Merger):
         super().__init__(name, prefix, program)
         self._listener = mirrorpid.Source("source", source_cluster_id)
 
-    def _launch(self, route: Route, topic: str) -> None:
+    def _launch(self, route: Route, topics: Topics) -> None:
+        (topic,) = topics
         self._listener.choose_ports()
         proxy = self._serve(route, sources=[self._listener.config()])
         wait_until(lambda: " serving " in proxy.log() or self.has_exited(), 120, "the proxy")
@@ -79,13 +84,31 @@ class CommandWithProxy(Merger):
 
 
 class OneFile(Merger):
+    """One process, with a merge for each topic."""
+
     def __init__(self, name: str, prefix: str, program: pathlib.Path, **keys: str) -> None:
         super().__init__(name, prefix, program)
         self.keys = keys  # of the merge, beside those that it needs
 
-    def _launch(self, route: Route, topic: str) -> None:
-        merge = {"name": "source", "source": {"bootstrap_servers": [route.source]}, "topics": [topic]}
-        self._serve(route, merges=[merge | {"into": self.prefix + topic} | self.keys])
+    def _launch(self, route: Route, topics: Topics) -> None:
+        common = {"source": {"bootstrap_servers": [route.source]}, **self.keys}
+        merges = [
+            {"name": f"site{index}", "topics": [topic], "into": self.prefix + topic, **common}
+            for index, topic in enumerate(topics)
+        ]
+        self._serve(route, merges=merges)
+
+
+class Command(Merger):
+    def _launch(self, route: Route, topics: Topics) -> None:
+        into = self.prefix + "{topic}"
+        self._start("merge", "--from", route.source, "--to", route.destination, *topics, "--into", into)
+
+
+def releases() -> dict[str, pathlib.Path]:
+    """The programs by name, with that of 0.5 if MIRRORPID_RELEASED_0_5 names it."""
+    last = {"0.5": released.program(released.V0_5)} if os.environ.get(released.V0_5.variable) else {}
+    return {Mirrorpid.name: mirrorpid.program(), **last}
 
 
 def verify(route: Route, topic: str, prefix: str) -> None:
@@ -95,13 +118,13 @@ def verify(route: Route, topic: str, prefix: str) -> None:
 
 
 def released_programs(source_cluster_id: str) -> list[Merger]:
-    """Empty unless MIRRORPID_RELEASED_0_4 names the program."""
-    if not os.environ.get(released.V0_4.variable):
+    """Empty unless MIRRORPID_RELEASED_0_5 names the program."""
+    if not os.environ.get(released.V0_5.variable):
         return []
-    program = released.program(released.V0_4)
+    program = released.program(released.V0_5)
     return [
-        CommandWithProxy("0.4: merge + proxy", "released-command.", program, source_cluster_id),
-        OneFile("0.4: serve with merges", "released-served.", program),
+        CommandWithProxy("0.5: merge + proxy", "released-command.", program, source_cluster_id),
+        OneFile("0.5: serve with merges", "released-served.", program),
     ]
 
 

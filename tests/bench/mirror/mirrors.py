@@ -112,7 +112,7 @@ class MirrorMaker(Mirror):
             "connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector",
             "tasks.max": 2,
             "topics": ",".join(_patterns(topics)),
-            "source.cluster.alias": "src",
+            "source.cluster.alias": self.prefix.rstrip("."),
             "target.cluster.alias": "dst",
             "source.cluster.bootstrap.servers": route.source,
             "target.cluster.bootstrap.servers": route.destination,
@@ -134,7 +134,7 @@ class MirrorMaker(Mirror):
             "producer.override.max.in.flight.requests.per.connection": 5,
             "producer.override.send.buffer.bytes": -1,
         }
-        path = f"/connectors/{min(topics)}"
+        path = f"/connectors/{self.prefix}{min(topics)}"
         self._cpu_before = self.total_cpu_seconds()
         body = json.dumps({name: str(value) for name, value in config.items()})
         try:

@@ -26,7 +26,7 @@ def _map_counter(path: pathlib.Path) -> memoryview:
 class Relay(Process):
     def __init__(self, port: int, target_port: int, round_trip: float) -> None:
         counter = temporary_directory("mirrorpid-relay-") / "bytes"
-        counter.write_bytes(bytes(8))
+        counter.write_bytes(bytes(16))  # the bytes carried, and the end of the last silence
         self._counter = _map_counter(counter)
         command = [sys.executable, "-m", __name__, port, target_port, round_trip, counter]
         super().__init__(command, counter.with_name("log"))
@@ -34,6 +34,10 @@ class Relay(Process):
     def bytes_carried(self) -> int:
         """In both directions."""
         return self._counter[0]
+
+    def fall_silent(self, seconds: int) -> None:
+        """Like a gateway that has lost its state: a connection from before the end never carries another byte."""
+        self._counter[1] = time.monotonic_ns() + seconds * 10**9
 
 
 def _socket() -> socket.socket:
@@ -74,8 +78,11 @@ class _Server:
 
     def _read(self, sender: socket.socket, chunks: _Chunks) -> None:
         buffer = memoryview(bytearray(_READ_SIZE))
+        opened_at = time.monotonic_ns()
         with contextlib.suppress(OSError):
             while size := sender.recv_into(buffer):
+                if opened_at < self._counter[1]:
+                    continue
                 chunks.put((time.monotonic() + self._round_trip / 2, bytes(buffer[:size])))
                 with self._counter_lock:
                     self._counter[0] += size

@@ -74,7 +74,7 @@ class _Load:
 
 def _target(program: Mirror) -> str:
     if not isinstance(program, mergers.OneFile) or not program.keys:
-        return "the rate of 0.4"
+        return "the rate of 0.5"
     return "MirrorMaker 2's rate" + ("" if "origin_header" in program.keys else ", on 1/3 of its CPU, in 100 MB")
 
 
@@ -100,7 +100,7 @@ def interleaved(bench: Harness, load: str, round_trip: float) -> None:
                     copied, copy, memory = runs.measure(program, topic)
                     rate = copy.rate(copied)
                     result = f"{rate:,.0f} records/s over {copied:,} records, peak RSS {memory}"
-                    result += f", {rate / baseline:,.1f} times 0.4" if baseline else ""
+                    result += f", {rate / baseline:,.1f} times 0.5" if baseline else ""
                     bench.row(name, program.name, result, _target(program), copy)
                     if program in released:
                         baseline = rate
