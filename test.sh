@@ -204,6 +204,8 @@ part_threads() {
   build build-tsan tsan
   unit_tests unit-tests-tsan tsan
   python_tests proxy-tests-tsan 10800 build/tsan/mirrorpid "$jobs" tests/proxy
+  build_program
+  python_tests hub-tsan 3600 build/tsan/mirrorpid 1 tests/end_to_end/merge/test_merge_hub.py
 }
 
 # Every module on real Kafka belongs to the first part that matches.

@@ -44,6 +44,7 @@ struct Limits {
   std::uint32_t connections_max = 0;              // 0: as many as there are descriptors for
   std::uint32_t connections_per_address_max = 0;  // 0: no limit
   std::uint64_t memory_max = 512U << 20U;         // bytes that connections may hold; 128 MiB to 1 TiB
+  std::uint64_t merge_memory_max = 0;             // bytes for the records of all merges; 0: the default
   std::uint32_t threads = 0;                      // 0: one a core; up to 256
 };
 

@@ -156,6 +156,7 @@ limits:
   idle_timeout: 15m       # of a connection on which nobody waits; 1s to 24h
   tcp_user_timeout: 5m    # so long a peer may take nothing; 1s to 24h
   memory_max: 512MiB      # for what connections hold; 128MiB to 1024GiB
+  # merge_memory_max: 128MiB          # for the records of all merges; without it: see docs/deployment.md
   # connections_max: 20000            # without it: as many as the descriptor limit allows
   # connections_per_address_max: 500  # without it there is no limit
   threads: 0              # 0: one a core, or what the container's quota allows; up to 256

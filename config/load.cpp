@@ -141,7 +141,7 @@ Limits read_limits(Reader& reader, const Entry& entry) {
   const Section section(
       reader, *entry.value, entry.key->place,
       {"frame_size_max", "in_flight_max", "drain_timeout", "connect_timeout", "idle_timeout", "tcp_user_timeout",
-       "connections_max", "connections_per_address_max", "memory_max", "threads"});
+       "connections_max", "connections_per_address_max", "memory_max", "merge_memory_max", "threads"});
   section.read("frame_size_max", limits.frame_size_max, [](std::string_view text) {
     return parse_size(text, 1024, std::numeric_limits<std::int32_t>::max());  // the size field of a frame is an int32
   });
@@ -155,6 +155,8 @@ Limits read_limits(Reader& reader, const Entry& entry) {
   section.read("memory_max", limits.memory_max, [](std::string_view text) {
     return parse_size(text, 128ULL << 20U, 1ULL << 40U);  // at least two of the largest answers that are read whole
   });
+  section.read("merge_memory_max", limits.merge_memory_max,
+               [](std::string_view text) { return parse_size(text, 8ULL << 20U, 1ULL << 40U); });
   section.read("threads", limits.threads, number_between(0, 256));
   return limits;
 }

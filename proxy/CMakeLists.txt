@@ -3,7 +3,7 @@
 # The Kafka client above its seam.
 add_part(kafka_client_lib common_headers
   SOURCES base/log.cpp base/recent.cpp clusters/client/*.cpp
-  HOT base/scheduler.cpp clusters/client/logs.cpp
+  HOT base/record_budget.cpp base/scheduler.cpp clusters/client/logs.cpp
   LINKS dev codec mapping config Boost::json Threads::Threads OpenSSL::Crypto rdkafka fmt::fmt)
 
 # Who a client is.
@@ -55,7 +55,7 @@ add_part(clusters asio_headers
 
 # What sessions, tests and commands share.
 add_part(proxy asio_headers
-  SOURCES base/local_socket.cpp base/signals.cpp state/*.cpp merge/sending/state_mapper.cpp copy/runner/*.cpp session/*.cpp
+  SOURCES base/container_memory.cpp base/local_socket.cpp base/signals.cpp state/*.cpp merge/sending/state_mapper.cpp copy/runner/*.cpp session/*.cpp
           logins/*.cpp demo/*.cpp server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
           server/*_checks.cpp server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp
           server/worker.cpp

@@ -161,8 +161,14 @@ asio::awaitable<Result<BrokerConnection::Sent>> BrokerConnection::send(const Cal
 }
 
 asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive(Sent sent, Deadline deadline) {
+  const auto size = co_await receive_size(deadline);
+  if (!size) co_return size.error();
+  co_return co_await receive_body(sent, *size, deadline);
+}
+
+asio::awaitable<Result<std::size_t>> BrokerConnection::receive_size(Deadline deadline) {
   std::array<std::byte, codec::frame_prefix_size> prefix;
-  auto done = co_await read(prefix, deadline);
+  const auto done = co_await read(prefix, deadline);
   if (!done) co_return done.error();
   const auto size = codec::Cursor(prefix).integer<std::int32_t>();
   if (constexpr std::int32_t tls_alert = 0x1503; options_.tls == nullptr && size >> 16 == tls_alert)
@@ -173,10 +179,14 @@ asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive(Se
   if (size < response_size_min || size > options_.response_size_max)
     co_return fail(fmt::format("a response of {} bytes: not from a Kafka broker, or too large", size),
                    FailureCause::not_kafka);
+  co_return static_cast<std::size_t>(size);
+}
 
+asio::awaitable<Result<BrokerConnection::Response>> BrokerConnection::receive_body(Sent sent, std::size_t size,
+                                                                                   Deadline deadline) {
   Response response;
-  response.bytes.resize(static_cast<std::size_t>(size));
-  done = co_await read(response.bytes, deadline);
+  response.bytes.resize(size);
+  const auto done = co_await read(response.bytes, deadline);
   if (!done) co_return done.error();
   codec::Cursor in(response.bytes);
   if (in.integer<std::int32_t>() != sent.correlation_id)

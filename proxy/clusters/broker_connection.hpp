@@ -61,7 +61,8 @@ class BrokerConnection {
     std::int32_t correlation_id;
   };
   struct Response {
-    std::vector<std::byte> bytes;  // which the fields point into
+    std::shared_ptr<const void> memory;  // a permit for the bytes, if the receiver has a budget
+    std::vector<std::byte> bytes;        // which the fields point into
     codec::MessageValue fields;
   };
 
@@ -89,6 +90,11 @@ class BrokerConnection {
     return send(call, std::move(write_body), Clock::now() + options_.timeout);
   }
   asio::awaitable<Result<Response>> receive(Sent sent) { return receive(sent, Clock::now() + options_.timeout); }
+  // The same in two steps, each with the whole timeout.
+  asio::awaitable<Result<std::size_t>> receive_size() { return receive_size(Clock::now() + options_.timeout); }
+  asio::awaitable<Result<Response>> receive_body(Sent sent, std::size_t size) {
+    return receive_body(sent, size, Clock::now() + options_.timeout);
+  }
   // Both, with nothing else on its way.
   asio::awaitable<Result<Response>> ask(const Call& call, WriteBody write_body);
 
@@ -121,6 +127,8 @@ class BrokerConnection {
                                                                               ClientOptions options);
   asio::awaitable<Result<Sent>> send(const Call& call, WriteBody write_body, Deadline deadline);
   asio::awaitable<Result<Response>> receive(Sent sent, Deadline deadline);
+  asio::awaitable<Result<std::size_t>> receive_size(Deadline deadline);
+  asio::awaitable<Result<Response>> receive_body(Sent sent, std::size_t size, Deadline deadline);
   asio::awaitable<Result<>> write(std::span<const std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> read(std::span<std::byte> bytes, Deadline deadline);
   asio::awaitable<Result<>> wait(ErrorCode why, asio::awaitable<ErrorCode> ready, Deadline deadline);

@@ -1,12 +1,14 @@
 #include <atomic>
 
 #include "proxy/commands/copy_run.hpp"
+#include "proxy/copy/runner/merge_memory.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
 #include "proxy/merge/sending/state_mapper.hpp"
 
 namespace proxy {
 
 int merge(MergeCommand command) {
+  limit_merge_memory({&command.merge, 1});
   std::atomic<bool> has_lost_state = false;
   const auto make_job = [&] {
     // Through a listener nobody opens the store.

@@ -13,6 +13,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/base/recent.hpp"
+#include "proxy/copy/runner/merge_memory.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
 #include "proxy/merge/sending/state_mapper.hpp"
 #include "proxy/mirror/instance/mirror_job.hpp"
@@ -146,6 +147,7 @@ Runners Service::runners_of(const Generation& generation, const std::set<std::st
 Result<> Service::prepare(OpenListeners open) {
   configure_log(config().log);
   MemoryBudget::shared().set_max(config().limits.memory_max);
+  limit_merge_memory(config().merges, config().limits.merge_memory_max);
   users_->configure(config());
   return generations_.back().server.prepare(std::move(open));
 }
@@ -212,6 +214,7 @@ Result<> Service::reload(config::Config config, std::vector<int> open, const std
     generations_.splice(generations_.end(), begun->generation);
   }
   configure_log(generation.config.log);
+  limit_merge_memory(generation.config.merges, generation.config.limits.merge_memory_max);
   const auto gone = changed(copy_fingerprints(before), copy_fingerprints(generation.config));
   log::milestone("configuration taken",
                  {{"sources", fmt::format("{}", fmt::join(names_of(generation.config.sources), ", "))},

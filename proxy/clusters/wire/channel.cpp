@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "mapping/cluster_id.hpp"
+#include "proxy/base/finally.hpp"
 #include "proxy/clusters/first_contact.hpp"
 #include "proxy/clusters/wire/api.hpp"
 
@@ -51,7 +52,9 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   struct InFlight {
     BrokerConnection::Sent sent;
     Promise<Response> response;
+    Admit admit = {};
   };
+  using Chunks = std::vector<std::vector<std::byte>>;
 
   explicit Connection(const Endpoint& endpoint)
       : loop(endpoint.loop), name(to_string(endpoint.address)), silent_at(endpoint.silent_at) {}
@@ -68,6 +71,7 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     if (broker) broker->close();
     for (const auto& request : in_flight) request.response.fail(error);
     in_flight.clear();
+    admission = {};
   }
 
   template <typename T>
@@ -108,19 +112,37 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
     heard_at = loop.now();
   }
 
-  asio::awaitable<void> write(std::vector<std::byte> frame) {
-    const auto written = co_await broker->write(frame);
-    check(written);
+  asio::awaitable<void> write(Chunks chunks) {
+    for (auto& chunk : chunks) {
+      const auto bytes = std::move(chunk);
+      const auto written = co_await broker->write(bytes);
+      check(written);
+    }
     is_writing = false;
     if (!std::exchange(is_reading, true)) spawn(read());
+  }
+
+  Async<Semaphore::Permit> admit(std::size_t size) {
+    const Finally resume([this] { admitted.cancel(); });
+    co_return co_await in_flight.front().admit(size);
   }
 
   asio::awaitable<void> read() {
     constexpr std::chrono::milliseconds throttle_max = std::chrono::minutes(5);
     // A response's timeout begins when its request is written completely.
     while (in_flight.size() > (is_writing ? 1U : 0U)) {
-      auto response = co_await broker->receive(in_flight.front().sent);
+      const auto size = co_await broker->receive_size();
+      check(size);
+      Semaphore::Permit memory;
+      if (in_flight.front().admit) {
+        admission = admit(*size);
+        if (!admission.is_done()) co_await admitted.async_wait(no_throw);
+        if (error) std::rethrow_exception(error);
+        memory = std::exchange(admission, {}).result();
+      }
+      auto response = co_await broker->receive_body(in_flight.front().sent, *size);
       check(response);
+      response->memory = std::move(memory);
       heard_at = loop.now();
       const std::chrono::milliseconds throttle(throttle_time_of(response->fields));
       in_flight.front().response.set(std::make_shared<BrokerConnection::Response>(std::move(*response)));
@@ -150,6 +172,8 @@ struct Channel::Connection : std::enable_shared_from_this<Connection> {
   bool is_writing = false, is_reading = false;
   Scheduler::Time heard_at{}, throttled_until{};
   Signal changed;
+  asio::steady_timer admitted{loop.io(), Scheduler::Time::max()};
+  Async<Semaphore::Permit> admission;  // of the first response
 };
 
 Channel::Channel(Endpoint endpoint, ClientOptions options)
@@ -158,7 +182,9 @@ Channel::Channel(Endpoint endpoint, ClientOptions options)
 }
 
 Channel::~Channel() {
-  if (connection_ && connection_->broker) connection_->broker->close();
+  if (connection_ && connection_->broker)
+    connection_->fail(
+        std::make_exception_ptr(Error(Code::no_response, connection_->name + ": the connection was closed")));
 }
 
 Scheduler& Channel::scheduler() const {
@@ -196,15 +222,17 @@ bool Channel::offers(const Call& call) const {
 }
 
 Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection::WriteBody& write_body,
-                                       std::span<const Request> before) {
-  std::vector<std::byte> frames;
+                                       std::span<const Request> before, Admit admit) {
+  // Small requests share a write, and large ones are not copied for it.
+  constexpr std::size_t chunk_size = 128 << 10;
+  Connection::Chunks chunks;
   const auto encode = [&](const Call& api, const BrokerConnection::WriteBody& write) {
     auto request = connection_->broker->encode(api, write);
     connection_->check(request);
-    if (frames.empty())
-      frames = std::move(request->frame);
+    if (chunks.empty() || chunks.back().size() + request->frame.size() > chunk_size)
+      chunks.push_back(std::move(request->frame));
     else
-      frames.insert(frames.end(), request->frame.begin(), request->frame.end());
+      chunks.back().insert(chunks.back().end(), request->frame.begin(), request->frame.end());
     return request->sent;
   };
   std::vector<Connection::InFlight> awaited;
@@ -212,12 +240,12 @@ Async<Channel::Response> Channel::send(const Call& call, const BrokerConnection:
     if (const auto sent = encode(*request.call, request.write_body); request.has_response)
       awaited.push_back({sent, {}});
   const Promise<Response> response;
-  awaited.push_back({encode(call, write_body), response});
+  awaited.push_back({encode(call, write_body), response, std::move(admit)});
   connection_->in_flight.insert(connection_->in_flight.end(), awaited.begin(), awaited.end());
   connection_->is_writing = true;
   // A broker reads a request only when it has sent the previous response, so a long write needs a reader.
   if (awaited.size() > 1 && !std::exchange(connection_->is_reading, true)) connection_->spawn(connection_->read());
-  connection_->spawn(connection_->write(std::move(frames)));
+  connection_->spawn(connection_->write(std::move(chunks)));
   return response.get(endpoint_.loop);
 }
 

@@ -32,6 +32,8 @@ struct Endpoint {
 class Channel {
  public:
   using Response = std::shared_ptr<BrokerConnection::Response>;
+  // Waits for the memory that a response of this size takes. Until then the response stays in the socket.
+  using Admit = std::function<Async<Semaphore::Permit>(std::size_t)>;
   struct Request {
     const Call* call;
     BrokerConnection::WriteBody write_body;
@@ -48,7 +50,7 @@ class Channel {
   // Encodes the request before it returns. Must follow ready() without a suspension in between. The requests in
   // `before` go ahead of it, and their responses are dropped.
   Async<Response> send(const Call& call, const BrokerConnection::WriteBody& write_body,
-                       std::span<const Request> before = {});
+                       std::span<const Request> before = {}, Admit admit = {});
 
   // Whether the broker has one of the call's versions. Must follow ready() in the same way.
   bool offers(const Call& call) const;

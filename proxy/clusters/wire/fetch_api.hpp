@@ -1,9 +1,8 @@
 #pragma once
 #include "codec/messages.hpp"
-#include "proxy/base/scheduler.hpp"
 #include "proxy/clusters/wire/api.hpp"
 
-// The encoding of Fetch, and the limits that all fetches from a cluster share.
+// The encoding of Fetch.
 namespace proxy::kafka {
 
 inline constexpr Call fetch_call{"Fetch", {10, 13}, &codec::fetch::response};
@@ -39,39 +38,5 @@ Fetched read_fetched(const codec::MessageValue& partition, codec::Version versio
 bool names_read_replica(const codec::MessageValue& partition);
 // Whether the partition has more records, but the response has no whole batch of it.
 bool is_starved(const Fetched& fetched, const FetchRequest& request);
-
-class FetchBudget {
- public:
-  // `rate_max` is in bytes per second; 0: unlimited.
-  FetchBudget(Scheduler& scheduler, std::size_t memory_max, std::uint64_t rate_max)
-      : scheduler_(scheduler),
-        memory_(scheduler, memory_max),
-        records_(scheduler, memory_max / 4),
-        rate_max_(rate_max) {}
-
-  // Held while a broker has a backlog to fetch.
-  std::shared_ptr<const void> join() const { return brokers_; }
-  // Large enough to fill a long link, and small enough that a slow broker leaves memory for the others.
-  std::size_t response_size_max(std::size_t partitions) const;
-  // Waits for the rate limit and for memory.
-  Async<Semaphore::Permit> admit(std::size_t bytes);
-  void count_response(std::size_t bytes);
-  // Half of the memory. Nothing is fetched for a pool that is full.
-  Semaphore& pool(std::int32_t id);
-  // Makes `fetched` the owner of its records. It takes over `response` if given, and else copies them, so
-  // that a slow partition does not keep the others' records in memory.
-  void keep_records(Fetched& fetched, const FetchRequest& request, std::vector<std::byte>* response);
-
-  FetchPressure pressure() const;
-
- private:
-  Scheduler& scheduler_;
-  Semaphore memory_;   // records and reservations
-  Semaphore records_;  // full when waiting for memory means waiting for writes
-  std::shared_ptr<const void> brokers_ = std::make_shared<int>();  // shared with each broker that has a backlog
-  std::map<std::int32_t, Semaphore> pools_;
-  std::uint64_t rate_max_;
-  Scheduler::Time next_fetch_;
-};
 
 }  // namespace proxy::kafka

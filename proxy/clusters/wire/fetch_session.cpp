@@ -9,6 +9,7 @@ Async<Fetched> FetchSession::submit(FetchItem item) {
   if (slot.promise) slot.promise->fail(std::make_exception_ptr(Error(Code::no_response, "replaced by a later fetch")));
   if (slot.at_broker && slot.at_broker->leader.topic_id != item.leader.topic_id) is_valid_ = false;
   if (item.leader.topic_id == mapping::TopicId() && call_ == &fetch_call) call_ = &fetch_by_name_call;
+  if (!slot.at_broker) busy_at_ = channel_.scheduler().now();
   slot.item = std::move(item);
   slot.item.request.size_max = 1 << 20;
   auto result = slot.promise.emplace().get(channel_.scheduler());
@@ -42,7 +43,9 @@ Async<> FetchSession::exchange() {
   const auto newest = co_await channel_.ready(fetch_call);
   const auto version = std::min(newest, call_->versions.last);
   const auto message = next_message(version);
-  auto pending = channel_.send(*call_, std::bind_front(&FetchMessage::write, &message));
+  auto pending =
+      channel_.send(*call_, std::bind_front(&FetchMessage::write, &message), {},
+                    std::bind_front(&FetchBudget::admit_response, &budget_, FetchMode::tail, message.size_max));
   settle_changes(version);
   const auto response = co_await pending;
   budget_.count_response(response->bytes.size());
@@ -74,8 +77,9 @@ FetchMessage FetchSession::next_message(codec::Version version) {
   if (std::exchange(version_, version) != version || !is_valid_) begin_session();
   // A partition that joins waits for the request in flight, so the wait is long only while all are idle. Fetching by
   // name relies on frequent responses to notice that a topic is deleted.
-  const bool is_idle = channel_.scheduler().now() > records_at_ + 2s;
-  FetchMessage message{!is_idle ? 100 : version >= first_fetch_by_id ? 500 : 250, 1 << 20, id_, epoch_};
+  const auto idle_for = channel_.scheduler().now() - busy_at_;
+  const auto wait_ms = idle_for < 2s ? 100 : version < first_fetch_by_id ? 250 : idle_for < 10s ? 500 : 2000;
+  FetchMessage message{wait_ms, 1 << 20, id_, epoch_};
   for (auto* slot : changed_) {
     const auto& known = slot->at_broker;
     if (slot->promise && slot->promise->is_abandoned()) slot->promise.reset();
@@ -113,7 +117,7 @@ void FetchSession::complete(const codec::MessageValue& response, codec::Version 
       auto fetched = read_fetched(*fields, version);
       slot.offsets = Fetched{fetched.high_watermark, fetched.last_stable_offset, fetched.log_start_offset};
       slot.offsets->is_by_topic_id = fetched.is_by_topic_id;
-      if (!fetched.records.empty()) records_at_ = now;
+      if (!fetched.records.empty()) busy_at_ = now;
       finish(slot, std::move(fetched));
     } else if (!slot.is_changed) {
       std::exchange(slot.promise, std::nullopt)->fail(std::make_exception_ptr(broker_error(code_of(*fields))));

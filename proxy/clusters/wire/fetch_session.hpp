@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/clusters/wire/channel.hpp"
 #include "proxy/clusters/wire/fetch_api.hpp"
+#include "proxy/clusters/wire/fetch_budget.hpp"
 
 namespace proxy::kafka {
 
@@ -44,7 +45,8 @@ class FetchSession {
   std::map<TopicPartition, Slot> slots_;
   std::map<FetchKey, Slot*> by_key_;  // the slots in the session
   std::vector<Slot*> changed_;
-  Scheduler::Time records_at_, next_confirmation_;
+  Scheduler::Time busy_at_;  // when records last came, or a partition joined
+  Scheduler::Time next_confirmation_;
   Async<> task_;
 };
 

@@ -48,6 +48,7 @@ Async<> Fetcher::exchange() {
   const auto newest = co_await channel_.ready(fetch_call);
   take_entries();
   if (in_flight_.empty()) co_return;
+  message.size_max = budget_.fit_to_share(message.size_max, link_speed_);
   const auto pools = share_out(message.size_max);
   // A merge reads a whole run back with one request, and has reserved the memory for it.
   if (mode_ == FetchMode::uncommitted)
@@ -55,7 +56,14 @@ Async<> Fetcher::exchange() {
   for (const auto& entry : in_flight_) message.items.push_back(&entry.item);
   const auto& call = choose_call();
   const BrokerConnection::WriteBody write = std::bind_front(&FetchMessage::write, &message);
-  const auto response = co_await channel_.send(call, write);
+  const auto sent_at = channel_.scheduler().now();
+  const auto expected = std::min(
+      message.size_max, static_cast<std::size_t>(in_flight_.front().item.request.size_max) * in_flight_.size());
+  auto pending =
+      channel_.send(call, write, {}, std::bind_front(&FetchBudget::admit_response, &budget_, mode_, expected));
+  const auto response = co_await pending;
+  const auto seconds = static_cast<std::size_t>((channel_.scheduler().now() - sent_at) / 1s);
+  link_speed_ = seconds > 0 ? response->bytes.size() / seconds : INT32_MAX;
   if (mode_ == FetchMode::backlog) budget_.count_response(response->bytes.size());
   complete(*response, std::min(newest, call.versions.last), message.size_max);
 }

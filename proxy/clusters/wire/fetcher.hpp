@@ -3,6 +3,7 @@
 
 #include "proxy/clusters/wire/channel.hpp"
 #include "proxy/clusters/wire/fetch_api.hpp"
+#include "proxy/clusters/wire/fetch_budget.hpp"
 
 namespace proxy::kafka {
 
@@ -36,6 +37,7 @@ class Fetcher {
   FetchMode mode_;
   FetchBudget& budget_;
   bool redirects_to_followers_ = false;  // the broker has named a preferred read replica
+  std::size_t link_speed_ = INT32_MAX;   // bytes per second, of the last response if that was slow
   Entries queue_, in_flight_;
   Async<> sender_;
 };

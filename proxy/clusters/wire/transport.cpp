@@ -11,7 +11,7 @@ class WireTransport final : public Transport {
                 TransportOptions options)
       : loop_(loop),
         access_(std::move(access)),
-        budget_(loop, options.memory_max, options.rate_max),
+        budget_(loop, options.memory_max, options.rate_max, options.shared),
         expectation_(std::make_shared<Expectation>(
             Expectation{options.target, options.listener_of, ClusterPin::of(servers), servers})) {}
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "config/types/cluster.hpp"
 #include "proxy/clusters/client/client.hpp"
+#include "proxy/clusters/wire/fetch_budget.hpp"
 #include "proxy/net/event_loop.hpp"
 
 namespace proxy::kafka {
@@ -11,6 +12,7 @@ struct TransportOptions {
   Target target = Target::brokers;
   // The id of the source cluster whose listener that must be. It outlives the client.
   const std::string* listener_of = nullptr;
+  SharedMemory shared = {};
 };
 
 // Reaches brokers through sockets. Throws Error if the cluster's client properties are invalid.

@@ -30,6 +30,8 @@ class Job {
   virtual const char* activity() const = 0;
   // Whether the destination's addresses must be those of Kafka brokers, of a listener of the proxy, or may be either.
   virtual kafka::Target target() const { return kafka::Target::brokers; }
+  // How many bytes of the process's RecordBudget a byte from the source can come to need. 0: the job has no part in it.
+  virtual std::size_t copies_of_a_record() const { return 0; }
 
   // The `cluster_id` that such a listener must have. The reference follows the metadata.
   virtual const std::string& source_id(const kafka::Metadata& source) const { return source.cluster_id; }

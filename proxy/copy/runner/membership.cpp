@@ -100,7 +100,7 @@ void Membership::run() {
     next_commit = std::chrono::steady_clock::now() + commit_interval * (committed_.size() > 1000 ? 2 : 1);
     if (commits_in_flight_ > 0) continue;
     auto positions = calls_.positions();
-    const bool is_renewal_due = !lease_.holds() || Lease::now() - committed_at_ >= config_.session_timeout / 8;
+    const bool is_renewal_due = !lease_.holds() || Lease::now() - committed_at_ >= config_.session_timeout / 6;
     if (is_renewal_due || positions != committed_) commit(std::move(positions));
   }
   leave();

@@ -35,9 +35,14 @@ class Runner::Run {
         config_(job_.config()),
         lease_(config_.session_timeout),
         pins_{ClusterPin::of(config_.source.bootstrap_servers), ClusterPin::of(runner.destination_.bootstrap_servers)},
-        source_(loop_, config_.source, "source", {config_.memory_max, config_.rate_max}),
-        destination_(loop_, runner.destination_, "destination",
-                     {.target = job_.target(), .listener_of = &job_.source_id(source_.metadata())}) {}
+        source_(loop_, config_.source, "source",
+                {.memory_max = config_.memory_max,
+                 .rate_max = config_.rate_max,
+                 .shared = {account_.get(), job_.copies_of_a_record()}}),
+        destination_(
+            loop_, runner.destination_, "destination",
+            {.target = job_.target(), .listener_of = &job_.source_id(source_.metadata()), .shared = {account_.get()}}) {
+  }
 
   void run() {
     const log::Tag tag(config_.kind(), config_.name);
@@ -51,6 +56,13 @@ class Runner::Run {
   }
 
  private:
+  std::unique_ptr<RecordBudget::Account> open_account() {
+    if (job_.copies_of_a_record() == 0) return nullptr;
+    return std::make_unique<RecordBudget::Account>(
+        RecordBudget::of_process(), loop_,
+        [this](std::function<void()> work) { asio::post(loop_.io(), std::move(work)); });
+  }
+
   void end_work() {
     is_stopping_ = true;
     changed_.notify();
@@ -67,7 +79,8 @@ class Runner::Run {
       const auto interval =
           std::clamp<Scheduler::Duration>((loop_.now() - began_at) * (lease_.holds() ? 1000 : 100), 100ms, 1s);
       const bool is_idle = began_at > busy_at_ + 5s && job_.idle_status_interval() > interval;
-      co_await loop_.wait(changed_, is_idle ? loop_.next_tick(job_.idle_status_interval()) : loop_.now() + interval);
+      const auto due = is_idle ? loop_.next_tick(job_.idle_status_interval()) : loop_.now() + interval;
+      co_await loop_.wait(changed_, due);
     }
     task = {};
     tending = {};
@@ -218,6 +231,7 @@ class Runner::Run {
   Lease lease_;
   const std::array<std::shared_ptr<const ClusterPin>, 2> pins_;
   EventLoop loop_;
+  const std::unique_ptr<RecordBudget::Account> account_ = open_account();
   kafka::WireClient source_, destination_;
   std::optional<Membership> membership_;
   std::unique_ptr<Instance> instance_;

@@ -44,7 +44,10 @@ Async<> Checkpointer::await_commits() {
     }
     if (state_.is_announced && state_.writer.may_send()) co_return;
     const bool is_late = state_.scheduler.now() > usual_until;
-    if (is_late) state_.progress.retrying("commits to the group at the source do not succeed");
+    const auto* reason = "commits to the group at the source do not succeed";
+    // That releases the fetched records, whose memory other merges need.
+    if (state_.scheduler.now() > usual_until + 10s) throw RetriableError(reason);
+    if (is_late) state_.progress.retrying(reason);
     const auto pause = is_late ? 500ms : 50ms;
     co_await state_.scheduler.sleep_until(state_.scheduler.next_tick(pause));
   }

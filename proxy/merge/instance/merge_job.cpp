@@ -13,6 +13,12 @@ kafka::Target MergeJob::target() const {
   return config_.listener ? kafka::Target::listener : kafka::Target::brokers;
 }
 
+// The fetched batch, the rebuilt one, and either its Produce request or what is read back. All are reserved with the
+// fetch, so that a merge never waits for memory before it can release some.
+std::size_t MergeJob::copies_of_a_record() const {
+  return config_.origin_header.empty() && config_.batches == config::Batches::keep ? 2 : 3;
+}
+
 Async<> MergeJob::prepare(kafka::Client& source, kafka::Client& destination) {
   mapper_ = destination.cluster().is_listener() ? nullptr : make_mapper_(source_id(source.metadata()));
   if (!mapper_) co_return;

@@ -1,0 +1,84 @@
+#include "proxy/clusters/wire/fetch_budget.hpp"
+
+#include <algorithm>
+
+namespace proxy::kafka {
+
+std::size_t FetchBudget::response_size_max(std::size_t partitions) const {
+  // Under a rate limit, smaller responses keep the bursts short.
+  const std::size_t ceiling = rate_max_ > 0 ? std::clamp<std::size_t>(rate_max_ / 4, 1 << 20, 48 << 20) : 48 << 20;
+  const auto brokers = static_cast<std::size_t>(std::max(1L, brokers_.use_count() - 1));
+  // A lone partition gets one response per round trip, whose records are not copied. The one that is being written must
+  // leave its pool room for the next.
+  const auto share = brokers == 1 && partitions == 1 ? memory_.capacity() / 16 * 7
+                                                     : memory_.capacity() / std::max<std::size_t>(4, 2 * brokers);
+  return std::clamp<std::size_t>(std::min(share, memory_.available()), 1 << 20, ceiling);
+}
+
+Async<Semaphore::Permit> FetchBudget::admit(std::size_t bytes) {
+  // One wait only, or a broker with a backlog could keep the others waiting for ever.
+  const auto turn = next_fetch_;
+  if (scheduler_.now() < turn) co_await scheduler_.sleep_until(turn);
+  co_return co_await memory_.acquire(bytes);
+}
+
+// A lookup's caller may hold records that only its result can release, so it waits briefly, and only for a surprise.
+Async<Semaphore::Permit> FetchBudget::admit_response(FetchMode mode, std::size_t expected, std::size_t bytes) {
+  using namespace std::chrono_literals;
+  if (shared_.account == nullptr) co_return nullptr;
+  const bool is_lookup = mode != FetchMode::backlog && mode != FetchMode::tail;
+  if (is_lookup && bytes <= expected + (1 << 20)) co_return shared_.account->take(bytes * shared_.copies);
+  const auto deadline = is_lookup ? scheduler_.now() + 10s : Scheduler::Time::max();
+  co_return co_await shared_.account->acquire(bytes * shared_.copies, deadline);
+}
+
+std::size_t FetchBudget::fit_to_share(std::size_t size, std::size_t bytes_per_second) const {
+  constexpr std::size_t size_min = 256 << 10, seconds_max = 4;
+  if (shared_.account == nullptr) return size;
+  const auto fitting = std::min(shared_.account->share() / shared_.copies / 16 * 7, bytes_per_second * seconds_max);
+  return std::min(size, std::max(fitting, size_min));
+}
+
+void FetchBudget::count_response(std::size_t bytes) {
+  if (rate_max_ == 0) return;
+  // The round trip counts towards the pause.
+  constexpr std::chrono::milliseconds credit_max{250};
+  next_fetch_ =
+      std::max(next_fetch_, scheduler_.now() - credit_max) + std::chrono::microseconds(1'000'000 * bytes / rate_max_);
+}
+
+Semaphore& FetchBudget::pool(std::int32_t id) {
+  return pools_.try_emplace(id, scheduler_, memory_.capacity() / 2).first->second;
+}
+
+void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, std::vector<std::byte>* response) {
+  struct Buffer {
+    Semaphore::Permit memory, records, pool, shared;
+    std::vector<std::byte> bytes;  // freed before another thread gets their permit
+  };
+  if (fetched.records.empty()) return;
+  const auto buffer = std::make_shared<Buffer>();
+  if (response != nullptr) {
+    buffer->bytes = std::move(*response);
+  } else {
+    buffer->bytes.assign(fetched.records.begin(), fetched.records.end());
+    fetched.records = buffer->bytes;
+  }
+  if (request.mode == FetchMode::backlog || request.mode == FetchMode::tail) {
+    buffer->memory = memory_.take(buffer->bytes.size());
+    buffer->records = records_.take(buffer->bytes.size());
+    buffer->pool = pool(request.pool).take(buffer->bytes.size());
+  }
+  if (shared_.account != nullptr) buffer->shared = shared_.account->take(buffer->bytes.size() * shared_.copies);
+  fetched.owner = buffer;
+}
+
+FetchPressure FetchBudget::pressure() const {
+  // A limit that binds leaves no credit, apart from the round trip in progress.
+  if (scheduler_.now() < next_fetch_ + std::chrono::milliseconds(50)) return FetchPressure::rate;
+  if (records_.available() > 0) return FetchPressure::none;
+  const auto is_full = [](const auto& entry) { return entry.second.available() == 0; };
+  return memory_.is_contended() || std::ranges::any_of(pools_, is_full) ? FetchPressure::memory : FetchPressure::none;
+}
+
+}  // namespace proxy::kafka

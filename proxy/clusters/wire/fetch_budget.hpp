@@ -1,0 +1,55 @@
+#pragma once
+#include "proxy/base/record_budget.hpp"
+#include "proxy/clusters/client/types.hpp"
+
+namespace proxy::kafka {
+
+// A client's part in the memory of its process.
+struct SharedMemory {
+  RecordBudget::Account* account = nullptr;  // null: it has none
+  std::size_t copies = 1;                    // bytes that are reserved for each fetched one
+};
+
+// The limits that all fetches from a cluster share.
+class FetchBudget {
+ public:
+  // `rate_max` is in bytes per second; 0: unlimited.
+  FetchBudget(Scheduler& scheduler, std::size_t memory_max, std::uint64_t rate_max, SharedMemory shared)
+      : scheduler_(scheduler),
+        memory_(scheduler, memory_max),
+        records_(scheduler, memory_max / 4),
+        rate_max_(rate_max),
+        shared_(shared) {}
+
+  // Held while a broker has a backlog to fetch.
+  std::shared_ptr<const void> join() const { return brokers_; }
+  // Large enough to fill a long link, and small enough that a slow broker leaves memory for the others.
+  std::size_t response_size_max(std::size_t partitions) const;
+  // Waits for the rate limit and for memory.
+  Async<Semaphore::Permit> admit(std::size_t bytes);
+  // Waits until the process has room for a response that has begun to arrive. `expected` is what its request asked for,
+  // which a large batch exceeds.
+  Async<Semaphore::Permit> admit_response(FetchMode mode, std::size_t expected, std::size_t bytes);
+  // Lowers the size of a response so that two fit the client's share, and that it crosses a link of this speed soon.
+  std::size_t fit_to_share(std::size_t size, std::size_t bytes_per_second) const;
+  void count_response(std::size_t bytes);
+  // Half of the memory. Nothing is fetched for a pool that is full.
+  Semaphore& pool(std::int32_t id);
+  // Makes `fetched` the owner of its records. It takes over `response` if given, and else copies them, so
+  // that a slow partition does not keep the others' records in memory.
+  void keep_records(Fetched& fetched, const FetchRequest& request, std::vector<std::byte>* response);
+
+  FetchPressure pressure() const;
+
+ private:
+  Scheduler& scheduler_;
+  Semaphore memory_;   // records and reservations
+  Semaphore records_;  // full when waiting for memory means waiting for writes
+  std::shared_ptr<const void> brokers_ = std::make_shared<int>();  // shared with each broker that has a backlog
+  std::map<std::int32_t, Semaphore> pools_;
+  std::uint64_t rate_max_;
+  SharedMemory shared_;
+  Scheduler::Time next_fetch_;
+};
+
+}  // namespace proxy::kafka
