@@ -91,7 +91,10 @@ Async<bool> Merger::finish(MirrorOutcome) {
   // The next run would choose another start, unless that is the earliest offset.
   const bool has_fixed_start = clusters_.config.start.kind == config::Start::Kind::earliest;
   std::erase_if(uncommitted, [&](const auto& entry) {
-    return entry.second.position < 0 || (entry.second.offsets == 0 && has_fixed_start);
+    const auto& [partition, status] = entry;
+    // A loss can be confirmed only once the group has the position behind it.
+    return status.position < 0 || (status.offsets == 0 && has_fixed_start &&
+                                   std::ranges::none_of(slots_.at(partition).merger->findings(), is_loss));
   });
   const kafka::Group group{clusters_.group};
   std::string reason = "the group does not accept them";
@@ -165,6 +168,10 @@ Async<std::optional<std::int64_t>> Merger::position_of(TopicPartition partition,
     const auto log_end = co_await clusters_.source.offset(partition, kafka::OffsetSpec::log_end);
     if (position > log_end) throw beyond_log_end(clusters_.group, position, log_end);
     if (position >= target && commit->details) {
+      // If the owner was killed, nobody watches for its late requests until the group has noticed that.
+      if (!commit->details->watches.empty() &&
+          clusters_.scheduler.now() < began_at_ + 2 * clusters_.config.session_timeout)
+        co_return -1;
       const MergeRoute route{clusters_, partition, clusters_.destination_of(partition), *settings};
       if (const auto lost = source_deletion(route, commit->details->loss)) throw FatalError(lost->explanation());
     }

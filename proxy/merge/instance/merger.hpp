@@ -47,6 +47,7 @@ class Merger final : public Instance, private CatchUp::Subject {
   Async<std::optional<std::int64_t>> position_of(TopicPartition partition, std::int64_t target) override;
 
   MergeClusters clusters_;
+  const Scheduler::Time began_at_ = clusters_.scheduler.now();
   MergedTopics topics_;
   std::map<TopicPartition, Slot> slots_;  // the assigned partitions
   Copied retired_;                        // by the mergers that are gone
