@@ -29,7 +29,7 @@ service:
   loadBalancerSourceRanges: []  # empty: every address, which networkPolicy then admits too
   annotations: {}
 
-# The memory limit must exceed limits.memory_max (512 MiB) of a proxy, and memory_max (64 MiB) of each mirror or merge.
+# docs/deployment.md has the formula for the memory limit.
 resources:
   requests: {cpu: 500m, memory: 256Mi}
   limits: {memory: 896Mi}

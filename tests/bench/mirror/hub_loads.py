@@ -14,7 +14,7 @@ from tests.end_to_end import admin
 from tests.support import mirrorpid
 
 _SITES, _FEW_SITES = 50, 5
-_SECONDS_MIN, _IDLE_SECONDS = 5, 20
+_IDLE_SECONDS = 15
 _MEMORY_LIMIT = 512 << 20
 
 
@@ -38,7 +38,7 @@ def _measure(bench: Harness, topics: Topics, hub: mergers.OneFile, idle_seconds:
     ends = bench.source.end_offsets(topics)
     with hub.copying(bench.direct, topics):
         copy = bench.watch(hub, topics, ends)
-        time.sleep(max(0, _SECONDS_MIN - copy.seconds))
+        time.sleep(max(0, rounds.SECONDS_MIN - copy.seconds))
         figures = {"seconds": copy.seconds, "cpu": hub.cpu_seconds(), "memory": hub.peak_rss_bytes()}
         for name, folder in (("threads", "task"), ("files", "fd")):
             figures[name] = len(list(pathlib.Path(f"/proc/{hub.process.pid}/{folder}").iterdir()))

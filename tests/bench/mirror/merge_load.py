@@ -106,7 +106,8 @@ def _measure(bench: Harness, topics: Topics, program: _Program) -> rounds.Figure
     if bench.destination.end_offsets(topics, program.prefix) != ends:
         raise RuntimeError(f"the copy of {program.name} has other end offsets")
     stored = bench.destination.disk_bytes(topics, program.prefix)
-    return {"rate": copy.rate(sum(ends)), "seconds": copy.seconds, "cpu": copy.cpu, "memory": memory, "stored": stored}
+    times = {"seconds": copy.seconds, "copying": copy.seconds - copy.startup, "cpu": copy.cpu}
+    return {"rate": copy.rate(sum(ends)), "memory": memory, "stored": stored, **times}
 
 
 def _warm_up(bench: Harness, topics: Topics, program: _Program) -> rounds.Figures:
@@ -136,6 +137,7 @@ def merge(bench: Harness, load: str) -> None:
     for one in programs:
         rounds.once(bench, warm_up, one, partial(_warm_up, bench, warm_up))
     programs.insert(2, _BareSender(batches))
+    rounds.once(bench, topics, programs[2], partial(_measure, bench, topics))
     targets = {
         "mirrorpid": "4 times MirrorMaker 2 with none, or 0.9 of the sender",
         "mirrorpid, origin header": "1.5 times MirrorMaker 2 with zstd",

@@ -10,6 +10,7 @@ from tests.bench.mirror.cluster import Topics
 from tests.bench.mirror.harness import Harness
 
 Figures = dict[str, float]
+SECONDS_MIN = 5
 _serials = itertools.count()
 
 
@@ -33,6 +34,14 @@ def once(bench: Harness, topics: Topics, program: _Program, measure: Callable[[_
             connection.call("DeleteTopics", 5, {"topic_names": copies})
 
 
+def _mean(bench: Harness, topics: Topics, program: _Program, measure: Callable[[_Program], Figures]) -> Figures:
+    """A measurement with the figure `copying` is repeated until those seconds add up to five."""
+    runs = [once(bench, topics, program, measure)]
+    while sum(run.get("copying", SECONDS_MIN) for run in runs) < SECONDS_MIN:
+        runs.append(once(bench, topics, program, measure))
+    return {key: statistics.mean(run[key] for run in runs) for key in runs[0]}
+
+
 def medians(
     bench: Harness, topics: Topics, programs: Sequence[_Program], measure: Callable[[_Program], Figures]
 ) -> dict[str, Figures]:
@@ -40,7 +49,7 @@ def medians(
     samples: dict[str, list[Figures]] = {program.name: [] for program in programs}
     for number in range(bench.rounds):
         for program in programs[:: (-1) ** number]:
-            samples[program.name].append(once(bench, topics, program, measure))
+            samples[program.name].append(_mean(bench, topics, program, measure))
             print(f"round {number + 1}, {program.name}: {samples[program.name][-1]}", file=sys.stderr)
     return {
         name: {key: statistics.median(run[key] for run in runs) for key in runs[0]} for name, runs in samples.items()
