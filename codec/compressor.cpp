@@ -162,10 +162,9 @@ std::unique_ptr<Compressor::Encoder> begin_frame(Compression compression, Effort
 }  // namespace
 
 void Compressor::expect(std::size_t size) {
-  auto& out = output();
   // The margin is for the blocks' headers and for the block that is being compressed.
-  const auto needed = out.size() + size + size / 64 + 4 * block_size;
-  if (needed > out.capacity()) out.reserve(std::max(needed, 2 * out.size()));
+  expected_ = std::max(output_.size(), size) + output_.size() + size / 64 + 4 * block_size;
+  if (compression_ == Compression::none && output_.size() + size > output_.capacity()) output().reserve(expected_);
 }
 
 void Compressor::append_blocks(View bytes) {
@@ -187,7 +186,7 @@ void Compressor::append_blocks(View bytes) {
 Output Compressor::finish() {
   if (compression_ != Compression::none) encode_block(true);
   encoder_.reset();
-  size_ = 0;
+  size_ = expected_ = 0;
   // The output can wait long for its request, and is accounted for by its size.
   if (output_.capacity() > output_.size() + output_.size() / 4) output_.shrink_to_fit();
   return std::exchange(output(), {});
@@ -200,6 +199,9 @@ Output& Compressor::output() {
 
 void Compressor::encode_block(bool is_last) {
   if (!encoder_) encoder_ = begin_frame(compression_, effort_, output());
+  // Not at once, because the input may shrink to next to nothing.
+  if (output_.size() > expected_ / 8 && output_.size() + 4 * block_size > output_.capacity())
+    output_.reserve(expected_);
   const std::span block(block_.get(), block_ ? block_size : 0);
   encoder_->encode(block.first(block.size() - room_.size()), is_last, output_);
   room_ = block;

@@ -32,7 +32,7 @@ class Compressor {
     if (bytes.size() > room_.size()) return append_blocks(bytes);
     fill(bytes);
   }
-  // Makes room for so many more bytes, so that a large output is not copied while it grows.
+  // Announces so many more bytes, so that a large output is not copied while it grows.
   void expect(std::size_t size);
 
   // Returns the output and leaves the compressor empty.
@@ -54,6 +54,7 @@ class Compressor {
   Effort effort_;
   std::size_t prefix_size_;
   std::size_t size_ = 0;
+  std::size_t expected_ = 0;            // the output's size at most, after expect()
   std::unique_ptr<Encoder> encoder_;    // created for the first block
   std::unique_ptr<std::byte[]> block_;  // input that is not yet compressed
   std::span<std::byte> room_;           // the unused end of the block
