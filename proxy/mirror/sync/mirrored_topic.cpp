@@ -131,7 +131,9 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
     co_await require_right_to_copy(clusters_, topic_, keeper_.seen(), source_record_,
                                    topic_settings(topic_, std::nullopt, source, destination));
   const bool is_new = !keeper_.current() || keeper_.current()->destination_topic_id != topic_.destination_id;
-  if (!stored && is_new && !is_missing && !has_been_copy(keeper_.seen(), topic_, destination))
+  // Other records keep a topic from being adopted, and can expire while the mirror runs.
+  const bool is_unchecked = is_new || !keeper_.is_settled(keeper_.current());
+  if (!stored && is_unchecked && !is_missing && !has_been_copy(keeper_.seen(), topic_, destination))
     co_await refuse_written_topic(clusters_, topic_, topic_settings(topic_, std::nullopt, source, destination));
   if (stored)
     keeper_.settle(*stored);
