@@ -120,7 +120,9 @@ std::shared_ptr<SharedStore> Service::store_for(const config::Config& config) co
   if (!generations_.empty() && generations_.back().store &&
       this->config().destination.fingerprint_with_files == config.destination.fingerprint_with_files)
     return generations_.back().store;
-  return std::make_shared<SharedStore>(config.destination, *config.state, on_failure_);
+  auto state = *config.state;
+  if (config.sources.empty()) state.idle_fetch_wait = config::StateTopic::merges_fetch_wait;
+  return std::make_shared<SharedStore>(config.destination, std::move(state), on_failure_);
 }
 
 std::shared_ptr<const StateStore> Service::store() const {

@@ -39,7 +39,7 @@ Result<> StateOwner::open() {
                 "{}, and then restart mirrorpid",
                 config_.topic, advice_.restore_command()));
   };
-  auto reader = StateReader::make(destination_, config_.topic, config_.partitions, wake_, std::move(events));
+  auto reader = StateReader::make(destination_, config_, wake_, std::move(events));
   if (!reader) return reader.error();
   reader_ = std::move(*reader);
   policy_.emplace(reader_->client(), config_.topic);

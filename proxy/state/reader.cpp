@@ -12,8 +12,10 @@ mapping::ByteView view(const void* bytes, std::size_t size) {
 
 }  // namespace
 
-Result<std::unique_ptr<StateReader>> StateReader::make(const config::Destination& destination, const std::string& topic,
-                                                       std::int32_t partitions, Wake& wake, Events events) {
+Result<std::unique_ptr<StateReader>> StateReader::make(const config::Destination& destination,
+                                                       const config::StateTopic& config, Wake& wake, Events events) {
+  const auto& topic = config.topic;
+  const auto partitions = config.partitions;
   auto made = make_conf(destination);
   if (!made) return made.error();
   auto& conf = *made;
@@ -25,7 +27,7 @@ Result<std::unique_ptr<StateReader>> StateReader::make(const config::Destination
   set(conf, "enable.auto.commit", "false");
   set(conf, "enable.auto.offset.store", "false");
   set(conf, "fetch.error.backoff.ms", "100");
-  set(conf, "fetch.wait.max.ms", "5000");  // each request names all partitions, and a new record ends the wait
+  set(conf, "fetch.wait.max.ms", std::to_string(config.idle_fetch_wait.count()));
   rd_kafka_conf_set_opaque(conf.get(), reader.get());
   rd_kafka_conf_set_error_cb(conf.get(), [](rd_kafka_t*, int code, const char* text, void* self) {
     auto& that = *static_cast<StateReader*>(self);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/types/cluster.hpp"
+#include "config/types/state_topic.hpp"
 #include "mapping/state/records.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 #include "proxy/clusters/wake.hpp"
@@ -37,8 +38,8 @@ class StateReader {
   };
 
   // Fails where librdkafka does not want to. `wake` is notified when there is something to poll.
-  static Result<std::unique_ptr<StateReader>> make(const config::Destination& destination, const std::string& topic,
-                                                   std::int32_t partitions, Wake& wake, Events events);
+  static Result<std::unique_ptr<StateReader>> make(const config::Destination& destination,
+                                                   const config::StateTopic& config, Wake& wake, Events events);
   ~StateReader();
   StateReader(const StateReader&) = delete;
   StateReader& operator=(const StateReader&) = delete;
