@@ -26,7 +26,7 @@ class Moves {
   Moves(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table = std::make_shared<SharedTable>())
       : client_(client),
         topic_(records_topic(client, std::move(merge))),
-        table_(client.scheduler(), topic_, std::move(table)) {}
+        table_(client.scheduler(), topic_, std::move(table), TableView::IfRefused::stays) {}
 
   Async<> refresh() {
     const auto& topics = client_.metadata().topics;

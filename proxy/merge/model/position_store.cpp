@@ -122,7 +122,7 @@ PositionStore::PositionStore(kafka::Client& client, std::string merge, std::shar
       topic_(client, std::move(merge), positions_topic_name,
              {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}},
              "the merge's positions are only in its group at the source"),
-      table_(scheduler_, topic_, std::move(table)) {}
+      table_(scheduler_, topic_, std::move(table), TableView::IfRefused::becomes_empty) {}
 
 std::optional<StoredPosition> PositionStore::find(const PositionKey& key) const {
   const auto* found = table_->find(text_of(key));

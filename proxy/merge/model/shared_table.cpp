@@ -67,7 +67,8 @@ Async<> TableView::refresh(Scheduler::Time since) {
 }
 
 Async<kafka::Nothing> TableView::read() {
-  snapshot_ = co_await table_->read(topic_, scheduler_, since_);
+  auto snapshot = co_await table_->read(topic_, scheduler_, since_);
+  if (snapshot->refusal.empty() || if_refused_ == IfRefused::becomes_empty) snapshot_ = std::move(snapshot);
   co_return kafka::Nothing();
 }
 

@@ -54,10 +54,13 @@ struct DestinationTables {
 // One merge's snapshot of a shared table.
 class TableView {
  public:
-  TableView(Scheduler& scheduler, InternalTopic& topic, std::shared_ptr<SharedTable> table)
+  enum class IfRefused { becomes_empty, stays };
+
+  TableView(Scheduler& scheduler, InternalTopic& topic, std::shared_ptr<SharedTable> table, IfRefused if_refused)
       : scheduler_(scheduler),
         topic_(topic),
         table_(std::move(table)),
+        if_refused_(if_refused),
         refresh_(scheduler, [this] { return read(); }) {}
 
   // Afterwards the snapshot has all that was stored up to that time.
@@ -70,6 +73,7 @@ class TableView {
   Scheduler& scheduler_;
   InternalTopic& topic_;
   const std::shared_ptr<SharedTable> table_;
+  const IfRefused if_refused_;
   std::shared_ptr<const TableSnapshot> snapshot_ = std::make_shared<TableSnapshot>();
   Scheduler::Time since_ = Scheduler::Time::min();  // the latest that a caller needs
   Coalesced<kafka::Nothing> refresh_;
