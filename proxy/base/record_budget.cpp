@@ -7,7 +7,7 @@ namespace proxy {
 
 // A request for memory, and then its permit.
 struct RecordBudget::Claim {
-  enum class State { waiting, granted, of_allowance };
+  enum class State { waiting, overdue, granted, of_allowance };
 
   Claim(RecordBudget& its_budget, std::shared_ptr<Usage> its_usage, std::size_t size, bool may_wait)
       : budget(its_budget), usage(std::move(its_usage)), bytes(size) {
@@ -35,7 +35,7 @@ struct RecordBudget::Claim {
       usage->of_allowance -= bytes;
       return;
     }
-    if (state == State::waiting) {
+    if (state < State::granted) {
       budget.waiting_.remove(this);
     } else {
       usage->held -= bytes;
@@ -48,7 +48,14 @@ struct RecordBudget::Claim {
 
   bool is_waiting() const {
     const std::lock_guard lock(budget.mutex_);
-    return state == State::waiting;
+    return state < State::granted;
+  }
+
+  void become_overdue() {
+    const std::lock_guard lock(budget.mutex_);
+    if (state != State::waiting) return;
+    state = State::overdue;
+    budget.grant_waiting();
   }
 
   RecordBudget& budget;
@@ -60,6 +67,11 @@ struct RecordBudget::Claim {
 };
 
 RecordBudget& RecordBudget::of_process() {
+  static RecordBudget budget(SIZE_MAX / 2);
+  return budget;
+}
+
+RecordBudget& RecordBudget::of_searches() {
   static RecordBudget budget(SIZE_MAX / 2);
   return budget;
 }
@@ -95,7 +107,7 @@ void RecordBudget::grant_waiting() {
     if (std::ranges::count(passed, &usage) > 0) continue;
     passed.push_back(&usage);
     if (usage.held > 0 && usage.held + claim.bytes > share(usage)) continue;
-    if (fits(used_, claim.bytes)) {
+    if (fits(used_, claim.bytes) || (claim.state == Claim::State::overdue && used_ <= capacity_)) {
       passed.pop_back();
       grant(claim);
       waiting_.erase(place);
@@ -123,9 +135,10 @@ RecordBudget::Account::~Account() {
 
 Async<RecordBudget::Permit> RecordBudget::Account::acquire(std::size_t bytes, Scheduler::Time deadline) {
   const auto claim = std::make_shared<Claim>(budget_, usage_, bytes, true);
-  while (claim->is_waiting()) {
-    if (scheduler_.now() >= deadline) co_return take(bytes);
-    co_await scheduler_.wait(granted_, deadline);
+  for (const auto overdue_at = scheduler_.now() + wait_max; claim->is_waiting();) {
+    if (scheduler_.now() >= deadline && holds_records()) co_return take(bytes);
+    co_await scheduler_.wait(granted_, scheduler_.now() + std::chrono::seconds(1));
+    if (scheduler_.now() >= overdue_at) claim->become_overdue();
   }
   co_return claim;
 }
@@ -137,6 +150,16 @@ RecordBudget::Permit RecordBudget::Account::take(std::size_t bytes) {
 std::size_t RecordBudget::Account::share() const {
   const std::lock_guard lock(budget_.mutex_);
   return budget_.share(*usage_);
+}
+
+bool RecordBudget::Account::holds_records() const {
+  const std::lock_guard lock(budget_.mutex_);
+  return usage_->held > 0;
+}
+
+bool RecordBudget::Account::is_waiting() const {
+  const std::lock_guard lock(budget_.mutex_);
+  return std::ranges::count(budget_.waiting_, usage_, &Claim::usage) > 0;
 }
 
 }  // namespace proxy

@@ -13,6 +13,7 @@ namespace proxy {
 // - An account that has used up its share waits until it has released some, and delays nobody.
 // - A request that fits overtakes one that would have to wait anyway, so a slow site does not hold up the others.
 // - A request above the capacity is granted when nothing else is in use.
+// - A request that has waited for `wait_max` may exceed the capacity, unless another one does.
 // - Each account has a small allowance outside the budget, so that a trickle of records never waits.
 class RecordBudget {
  public:
@@ -21,7 +22,11 @@ class RecordBudget {
 
   static constexpr std::size_t allowance = 256 << 10;
 
+  static constexpr std::chrono::seconds wait_max{10};
+
   static RecordBudget& of_process();
+  // Limits how many searches run at a time. Their responses count in the other budget, but cannot wait for it.
+  static RecordBudget& of_searches();
 
   explicit RecordBudget(std::size_t capacity) : capacity_(capacity) {}
 
@@ -61,12 +66,14 @@ class RecordBudget::Account {
   Account& operator=(const Account&) = delete;
   ~Account();
 
-  // Waits until the bytes are granted. At the deadline they are taken anyway.
+  // Waits until the bytes are granted. From the deadline on, an account that holds records takes them anyway.
   Async<Permit> acquire(std::size_t bytes, Scheduler::Time deadline = Scheduler::Time::max());
   // Accounts for bytes that are in use already.
   Permit take(std::size_t bytes);
   // How much the account may hold beside the others that have records.
   std::size_t share() const;
+  bool holds_records() const;  // beyond its allowance
+  bool is_waiting() const;
 
  private:
   RecordBudget& budget_;

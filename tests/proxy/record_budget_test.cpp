@@ -17,6 +17,13 @@ namespace {
 constexpr std::size_t mib = 1 << 20;
 using Request = Async<RecordBudget::Permit>;
 
+struct ManualClock final : Scheduler {
+  Time now() const override { return time; }
+  std::int64_t timestamp() const override { return 0; }
+
+  Time time;
+};
+
 // Three merges with 96 MiB, on one thread.
 struct Hub {
   bool is_granted(const Request& request) {
@@ -24,7 +31,7 @@ struct Hub {
     return request.is_done();
   }
 
-  EventLoop loop;
+  ManualClock loop;
   RecordBudget budget{96 * mib};
   RecordBudget::Account::Post post = [](const auto& work) { work(); };
   RecordBudget::Account eu{budget, loop, post}, us{budget, loop, post}, asia{budget, loop, post};
@@ -70,11 +77,24 @@ TEST_CASE("small requests overtake a large one only while that waits for a slow 
   CHECK(hub.is_granted(large));
 }
 
-TEST_CASE("a request ends its wait at its deadline, or when the budget is raised") {
+TEST_CASE("requests that a slow site has kept waiting exceed the budget, one at a time") {
+  Hub hub;
+  const auto slow = hub.asia.acquire(40 * mib);
+  auto first = hub.eu.acquire(90 * mib);
+  const auto second = hub.us.acquire(90 * mib);
+  CHECK(hub.eu.is_waiting());
+  hub.loop.time += RecordBudget::wait_max;
+  CHECK(hub.is_granted(first));
+  CHECK_FALSE(hub.is_granted(second));
+  first = {};
+  CHECK(hub.is_granted(second));
+}
+
+TEST_CASE("a deadline ends only the wait of a merge that holds records, and a higher budget any") {
   Hub hub;
   const auto all = hub.eu.take(96 * mib);
-  CHECK(hub.is_granted(hub.us.acquire(mib, hub.loop.now())));
-  const auto waiting = hub.us.acquire(mib);
+  CHECK(hub.is_granted(hub.eu.acquire(mib, hub.loop.now())));
+  const auto waiting = hub.us.acquire(mib, hub.loop.now());
   CHECK_FALSE(hub.is_granted(waiting));
   hub.budget.set_capacity(97 * mib);
   CHECK(hub.is_granted(waiting));

@@ -99,8 +99,8 @@ struct FetchRequest {
 // About how long a `tail` fetch waits before it completes without records.
 inline constexpr std::chrono::seconds idle_fetch_interval{4};
 
-// The limit that replication fetches are waiting for.
-enum class FetchPressure { none, rate, memory };
+// The limit that replication fetches are waiting for. `budget` is the memory that other merges hold.
+enum class FetchPressure { none, rate, memory, budget };
 
 struct AbortedTransaction {
   std::int64_t producer_id;

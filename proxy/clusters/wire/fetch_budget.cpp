@@ -22,13 +22,15 @@ Async<Semaphore::Permit> FetchBudget::admit(std::size_t bytes) {
   co_return co_await memory_.acquire(bytes);
 }
 
-// A lookup's caller may hold records that only its result can release, so it waits briefly, and only for a surprise.
+// A lookup waits only for a surprise, because its caller has reserved what it expects. It may also hold records that
+// only the result can release, as it always does when it reads a run back.
 Async<Semaphore::Permit> FetchBudget::admit_response(FetchMode mode, std::size_t expected, std::size_t bytes) {
   using namespace std::chrono_literals;
   if (shared_.account == nullptr) co_return nullptr;
   const bool is_lookup = mode != FetchMode::backlog && mode != FetchMode::tail;
   if (is_lookup && bytes <= expected + (1 << 20)) co_return shared_.account->take(bytes * shared_.copies);
-  const auto deadline = is_lookup ? scheduler_.now() + 10s : Scheduler::Time::max();
+  const auto patience = mode == FetchMode::uncommitted ? 0s : 10s;
+  const auto deadline = is_lookup ? scheduler_.now() + patience : Scheduler::Time::max();
   co_return co_await shared_.account->acquire(bytes * shared_.copies, deadline);
 }
 
@@ -49,6 +51,13 @@ void FetchBudget::count_response(std::size_t bytes) {
 
 Semaphore& FetchBudget::pool(std::int32_t id) {
   return pools_.try_emplace(id, scheduler_, memory_.capacity() / 2).first->second;
+}
+
+bool FetchBudget::is_pool_full(std::int32_t id) {
+  const auto& own = pool(id);
+  if (own.available() == 0) return true;
+  return shared_.account != nullptr && pools_.size() > 1 &&
+         (own.capacity() - own.available()) * shared_.copies > shared_.account->share() / 2;
 }
 
 void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, std::vector<std::byte>* response) {
@@ -76,6 +85,8 @@ void FetchBudget::keep_records(Fetched& fetched, const FetchRequest& request, st
 FetchPressure FetchBudget::pressure() const {
   // A limit that binds leaves no credit, apart from the round trip in progress.
   if (scheduler_.now() < next_fetch_ + std::chrono::milliseconds(50)) return FetchPressure::rate;
+  if (shared_.account != nullptr && shared_.account->is_waiting())
+    return shared_.account->holds_records() ? FetchPressure::memory : FetchPressure::budget;
   if (records_.available() > 0) return FetchPressure::none;
   const auto is_full = [](const auto& entry) { return entry.second.available() == 0; };
   return memory_.is_contended() || std::ranges::any_of(pools_, is_full) ? FetchPressure::memory : FetchPressure::none;

@@ -35,6 +35,8 @@ class FetchBudget {
   void count_response(std::size_t bytes);
   // Half of the memory. Nothing is fetched for a pool that is full.
   Semaphore& pool(std::int32_t id);
+  // Also if it has half of the client's share of the process's memory.
+  bool is_pool_full(std::int32_t id);
   // Makes `fetched` the owner of its records. It takes over `response` if given, and else copies them, so
   // that a slow partition does not keep the others' records in memory.
   void keep_records(Fetched& fetched, const FetchRequest& request, std::vector<std::byte>* response);

@@ -57,8 +57,9 @@ Async<> Fetcher::exchange() {
   const auto& call = choose_call();
   const BrokerConnection::WriteBody write = std::bind_front(&FetchMessage::write, &message);
   const auto sent_at = channel_.scheduler().now();
-  const auto expected = std::min(
-      message.size_max, static_cast<std::size_t>(in_flight_.front().item.request.size_max) * in_flight_.size());
+  std::size_t expected = 0;
+  for (const auto& entry : in_flight_)
+    expected = std::min(message.size_max, expected + static_cast<std::size_t>(entry.item.request.size_max));
   auto pending =
       channel_.send(call, write, {}, std::bind_front(&FetchBudget::admit_response, &budget_, mode_, expected));
   const auto response = co_await pending;
@@ -69,7 +70,7 @@ Async<> Fetcher::exchange() {
 }
 
 bool Fetcher::is_admissible(const Entry& entry) const {
-  return mode_ != FetchMode::backlog || budget_.pool(entry.item.request.pool).available() > 0;
+  return mode_ != FetchMode::backlog || !budget_.is_pool_full(entry.item.request.pool);
 }
 
 void Fetcher::take_entries() {

@@ -1,5 +1,6 @@
 #pragma once
 #include "config/types/copy.hpp"
+#include "proxy/base/record_budget.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/instance.hpp"
 #include "proxy/copy/model/selection.hpp"
@@ -20,6 +21,7 @@ class Job {
     std::function<std::optional<std::uint64_t>()> lease;
     Instance::Subscribe subscribe;
     bool is_once;
+    RecordBudget::Account* searches = nullptr;  // of RecordBudget::of_searches()
   };
 
   virtual ~Job() = default;

@@ -12,8 +12,8 @@ namespace proxy {
 using kafka::TopicPartition;
 
 // The limit that a mirror with a backlog has hit.
-enum class Bottleneck { none, link, rate, markers, destination, cpu };
-inline constexpr const char* bottleneck_names[] = {"", "link", "rate", "markers", "destination", "cpu"};
+enum class Bottleneck { none, link, rate, markers, destination, cpu, memory };
+inline constexpr const char* bottleneck_names[] = {"", "link", "rate", "markers", "destination", "cpu", "memory"};
 
 struct Copied {
   std::uint64_t records = 0;

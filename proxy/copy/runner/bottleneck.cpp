@@ -34,6 +34,8 @@ Bottleneck BottleneckMonitor::sample(const MirrorStatus& status, kafka::FetchPre
       partitions.add(partition.waiting_for);
     else if (pressure == kafka::FetchPressure::rate)
       partitions.add(Bottleneck::rate);
+    else if (pressure == kafka::FetchPressure::budget)
+      partitions.add(Bottleneck::memory);
   }
   samples_.push_back({now, cpu_time, status.total.offsets + backlog, partitions.winner()});
   while (now - samples_.front().time > 6s) samples_.pop_front();

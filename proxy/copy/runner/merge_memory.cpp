@@ -18,8 +18,10 @@ void limit_merge_memory(std::span<const config::Merge> merges, std::uint64_t con
   if (merges.empty()) return;
   const auto bytes = configured > 0 ? configured : default_merge_memory(merges, container_memory());
   RecordBudget::of_process().set_capacity(bytes);
+  RecordBudget::of_searches().set_capacity(bytes);
   if (merges.front().is_from_file())
-    log::info("the merges' memory for records is limited", {{"bytes", std::to_string(bytes)}});
+    log::info(configured > 0 ? "`limits.merge_memory_max` is set" : "`limits.merge_memory_max` has its default",
+              {{"bytes", std::to_string(bytes)}});
   // With an arena for each thread, the memory that one merge has freed would be of no use to the next.
   mallopt(M_ARENA_MAX, 1);
   // In the heap, large batches of different sizes would leave holes of several times the budget. Setting that limit

@@ -56,11 +56,10 @@ class Runner::Run {
   }
 
  private:
-  std::unique_ptr<RecordBudget::Account> open_account() {
+  std::unique_ptr<RecordBudget::Account> open_account(RecordBudget& budget) {
     if (job_.copies_of_a_record() == 0) return nullptr;
     return std::make_unique<RecordBudget::Account>(
-        RecordBudget::of_process(), loop_,
-        [this](std::function<void()> work) { asio::post(loop_.io(), std::move(work)); });
+        budget, loop_, [this](std::function<void()> work) { asio::post(loop_.io(), std::move(work)); });
   }
 
   void end_work() {
@@ -153,7 +152,7 @@ class Runner::Run {
       if (!is_stopping_) membership_->subscribe(std::move(topics));
     };
     join(job_.group(destination_.metadata().cluster_id));
-    instance_ = job_.start({source_, destination_, lease, subscribe, runner_.is_once_});
+    instance_ = job_.start({source_, destination_, lease, subscribe, runner_.is_once_, searches_.get()});
   }
 
   void join(const std::string& group) {
@@ -231,7 +230,8 @@ class Runner::Run {
   Lease lease_;
   const std::array<std::shared_ptr<const ClusterPin>, 2> pins_;
   EventLoop loop_;
-  const std::unique_ptr<RecordBudget::Account> account_ = open_account();
+  const std::unique_ptr<RecordBudget::Account> account_ = open_account(RecordBudget::of_process());
+  const std::unique_ptr<RecordBudget::Account> searches_ = open_account(RecordBudget::of_searches());
   kafka::WireClient source_, destination_;
   std::optional<Membership> membership_;
   std::unique_ptr<Instance> instance_;

@@ -12,7 +12,8 @@ using namespace std::chrono_literals;
 
 Merger::Merger(const config::Merge& config, Job::Setting setting, std::unique_ptr<IdMapper> mapper,
                const DestinationTables& tables)
-    : clusters_(config, setting.source, setting.destination, std::move(mapper), std::move(setting.lease), tables),
+    : clusters_(config, setting.source, setting.destination, std::move(mapper), std::move(setting.lease), tables,
+                setting.searches),
       topics_(clusters_, kafka::AdminMode::apply),
       topic_task_(topics_.run([this] { return busy_topics(); },
                               [this, subscribe = std::move(setting.subscribe)] {

@@ -71,6 +71,7 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
       co_await state_.note_destination_end(logs.destination);
       next_look = state_.scheduler.next_tick(30s);
     }
+    if (state_.progress.source_end_age() > 2 * kafka::idle_fetch_interval) co_await state_.note_source_end(logs.source);
     if (queue.is_idle()) take_slice(reader, queue, logs.source);
     if (queue.is_idle())
       co_await state_.scheduler.wait(changed_, state_.scheduler.next_tick(kafka::idle_fetch_interval));

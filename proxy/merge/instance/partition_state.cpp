@@ -83,4 +83,14 @@ Async<> PartitionState::note_destination_end(LogView destination) {
   details.offset = end;
 }
 
+// For when no Fetch response tells it, because that waits for memory or crosses a slow link.
+Async<> PartitionState::note_source_end(LogView source) {
+  const auto began_at = scheduler.now();
+  auto pending = source.log.list_offset(source.leader, kafka::OffsetSpec::last_stable);
+  const auto end = co_await source.log.list_offset(source.leader, kafka::OffsetSpec::high_watermark);
+  const auto stable = co_await pending;
+  if (progress.source_end_age() > scheduler.now() - began_at)
+    progress.fetched({end, stable, progress.status().source_start});
+}
+
 }  // namespace proxy

@@ -20,7 +20,8 @@ std::string new_name(const config::Merge& config) {
 
 MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_client,
                              kafka::Client& destination_client, std::unique_ptr<IdMapper> id_mapper,
-                             std::function<std::optional<std::uint64_t>()> lease, const DestinationTables& tables)
+                             std::function<std::optional<std::uint64_t>()> lease, const DestinationTables& tables,
+                             RecordBudget::Account* searches)
     : config(merge),
       scheduler(source_client.scheduler()),
       source(source_client),
@@ -37,8 +38,19 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       source_moves(source, merge.name),
       destination_moves(destination, merge.name, tables.topic_records),
       may_pipeline(merge.pipelining),
+      searches_(searches),
       comparisons_(scheduler, merge.memory_max / 2),
       context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
+
+Async<std::array<Semaphore::Permit, 2>> MergeClusters::reserve_for_search(std::size_t bytes) {
+  constexpr std::size_t batches_size = 2 << 20;  // a fetch from either cluster can return one of Kafka's default limit
+  std::array<Semaphore::Permit, 2> permits;
+  // One at a time, so that thousands of partitions do not crowd the process's queue.
+  const auto turn = co_await search_turn_.acquire(1);
+  if (searches_ != nullptr) permits[0] = co_await searches_->acquire(std::max(bytes, batches_size));
+  permits[1] = co_await comparisons_.acquire(bytes);
+  co_return permits;
+}
 
 std::string MergeClusters::destination_of(const std::string& topic) const {
   if (renaming) return renaming->name_for(topic);

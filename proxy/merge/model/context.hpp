@@ -1,6 +1,7 @@
 #pragma once
 #include "config/topic_template.hpp"
 #include "config/types/merge.hpp"
+#include "proxy/base/record_budget.hpp"
 #include "proxy/clusters/client/client.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/context.hpp"
@@ -23,7 +24,7 @@ class MergeClusters {
   // Without `mapper`, the destination is a listener of the proxy. `lease`: see ReplicationContext.
   MergeClusters(const config::Merge& merge, kafka::Client& source_client, kafka::Client& destination_client,
                 std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease,
-                const DestinationTables& tables = {});
+                const DestinationTables& tables = {}, RecordBudget::Account* searches = nullptr);
 
   std::string destination_of(const std::string& topic) const;
   TopicPartition destination_of(const TopicPartition& partition) const;
@@ -59,8 +60,12 @@ class MergeClusters {
   bool may_pipeline;
 
   const ReplicationContext& context() const { return context_; }
+  // Waits until the merge and its process have room for a search that fetches so many bytes at a time.
+  Async<std::array<Semaphore::Permit, 2>> reserve_for_search(std::size_t bytes);
 
  private:
+  RecordBudget::Account* searches_;
+  Semaphore search_turn_{scheduler, 1};
   Semaphore comparisons_;
   ReplicationContext context_;
 };

@@ -84,7 +84,7 @@ Async<bool> announce_departure(const MergeRoute& route, FormerTopic former, std:
 // may have refilled it: their batches lack the mirror's producer ID, and begin with a new leader epoch.
 Async<std::int64_t> surviving_cutover(const MergeRoute& route, LogView view, std::int64_t cutover,
                                       std::int64_t mirrored_from) {
-  const auto memory = co_await route.clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+  const auto memory = co_await route.clusters.reserve_for_search(DestinationScan::usual_fetch_size);
   const auto log_end = co_await log_end_offset(view);
   for (cutover = std::min(cutover, log_end); cutover > std::max<std::int64_t>(mirrored_from, 0);) {
     const kafka::FetchRequest request{cutover - 1, kafka::FetchMode::uncommitted, DestinationScan::usual_fetch_size};

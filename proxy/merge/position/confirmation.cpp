@@ -62,7 +62,7 @@ Async<bool> is_truncated(const MergeRoute& route, MergeCommit copy) {
 Async<LastRecord> compare_last_record(const MergeRoute& route, MergeCommit copy) {
   const auto end = co_await route.clusters.source.offset(route.from, kafka::OffsetSpec::log_end);
   if (end < copy.position) co_return LastRecord::absent;
-  const auto memory = co_await route.clusters.context().comparisons.acquire(256 << 10);
+  const auto memory = co_await route.clusters.reserve_for_search(256 << 10);
   const auto last = copy.details->last;
   std::optional<BatchAt> batch;
   if (last.offset >= 0) batch = co_await batch_at(route.clusters.source, route.from, last.offset);

@@ -7,7 +7,7 @@
 namespace proxy {
 
 Async<SourceBatches> first_batches(const MergeRoute& route, LogPair logs, bool is_shifted, OffsetRange offsets) {
-  const auto memory = co_await route.clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+  const auto memory = co_await route.clusters.reserve_for_search(DestinationScan::usual_fetch_size);
   OutgoingBatches batches(route, is_shifted);
   Matcher matcher(route, logs.destination.leader);
   SourceBatches first{{offsets.from, offsets.from}};
@@ -58,7 +58,7 @@ Async<bool> LateBatches::look() {
   const bool is_last_look = clusters.scheduler.timestamp() > watch_.until;
   const auto end = co_await clusters.destination.offset(route_.to, kafka::OffsetSpec::high_watermark);
   while (offset_ < end && !is_over() && size_ < size_max) {
-    const auto memory = co_await clusters.context().comparisons.acquire(DestinationScan::usual_fetch_size);
+    const auto memory = co_await clusters.reserve_for_search(DestinationScan::usual_fetch_size);
     const kafka::FetchRequest request{offset_, kafka::FetchMode::uncommitted, DestinationScan::usual_fetch_size};
     kafka::Fetched fetched;
     try {

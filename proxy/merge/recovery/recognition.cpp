@@ -80,8 +80,7 @@ Async<LogSlice> Recognition::read_source(std::int64_t offset) {
 
 // Goes on up to the first record that is not there. Returns whether it has found any.
 Async<bool> Recognition::match(const Found& found) {
-  const auto memory =
-      co_await route_.clusters.context().comparisons.acquire(std::size_t{2} * DestinationScan::usual_fetch_size);
+  const auto memory = co_await route_.clusters.reserve_for_search(std::size_t{2} * DestinationScan::usual_fetch_size);
   const Finally release([this] { scan_.pause(); });
   bool has_found = false;
   while (rest_.from < rest_.to) {

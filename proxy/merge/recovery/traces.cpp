@@ -231,7 +231,7 @@ Async<bool> holds_records_in_partition(const MergeRoute& route, const std::set<s
   const auto end = co_await clusters.destination.offset(route.to, kafka::OffsetSpec::high_watermark);
   if (end == 0) co_return false;
   const auto authors = co_await Authors::read(route, source_ids);
-  const auto memory = co_await clusters.context().comparisons.acquire(std::size_t{8} * sample_size);
+  const auto memory = co_await clusters.reserve_for_search(std::size_t{8} * sample_size);
   KafkaLog<> source(clusters.source, route.from), destination(clusters.destination, route.to);
   const auto source_leader = co_await source.leader(kafka::Freshness::cached);
   const auto destination_leader = co_await destination.leader(kafka::Freshness::cached);
