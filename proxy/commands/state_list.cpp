@@ -96,7 +96,7 @@ Result<> Listing::read(const config::Destination& destination, const config::Sta
   };
   events.lost = [&](auto) { result = failure("the state topic was recreated while it was read"); };
   Wake wake;
-  const auto reader = StateReader::make(destination, topic_, partitions_, wake, std::move(events));
+  const auto reader = StateReader::make(destination, {topic_, partitions_}, wake, std::move(events));
   if (!reader) return reader.error();
   for (std::int32_t partition = 0; partition < partitions_; ++partition) {
     left.insert(partition);
