@@ -105,12 +105,7 @@ bool MergeAudit::merge_once() {
 }
 
 bool MergeAudit::merge_as_service() {
-  const auto size = [this] {
-    std::int64_t offsets = 0;
-    for (std::int32_t index = 0; index < hub_.folded_to; ++index) offsets += hub_.destination->log_end({merged, index});
-    return static_cast<double>(offsets);
-  };
-  const auto size_before = size();
+  const auto size_before = hub_.merged_size();
   const auto partitions = static_cast<double>(hub_.partitions_of(site_).size());
   site_.instances[0] = start_mirror(world_, hub_.in_some_form(site_.route));
   Metrics metrics;
@@ -130,7 +125,7 @@ bool MergeAudit::merge_as_service() {
                 (metrics.sum_if_any("merge_findings", "problem") > 0) == has_loss,
             "the metrics have the wrong verdict");
     const bool is_alone = hub_.happened.empty();
-    const auto unexplained = size() - size_before - metrics.sum("merge_records_total");
+    const auto unexplained = static_cast<double>(hub_.merged_size() - size_before) - metrics.sum("merge_records_total");
     require(is_alone ? unexplained == 0 : unexplained >= 0, "the metrics miscount the copied records");
     hub_.ledger.count(*hub_.destination);
     if (!has_loss) check_merged("the metrics show no lag");

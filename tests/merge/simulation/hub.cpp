@@ -277,4 +277,10 @@ std::string Hub::group() const {
   return proxy::merge_group(destination->id(), merged);
 }
 
+std::int64_t Hub::merged_size() const {
+  std::int64_t offsets = 0;
+  for (std::int32_t index = 0; index < folded_to; ++index) offsets += destination->log_end({merged, index});
+  return offsets;
+}
+
 }  // namespace standby

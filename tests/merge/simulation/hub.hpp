@@ -78,6 +78,7 @@ class Hub {
   void excuse_repetition(const Cause& cause, const Ledger::Filter& is_affected);
 
   std::vector<TopicPartition> partitions_of(const Site& site) const;
+  std::int64_t merged_size() const;  // in offsets
   std::string group() const;
   bool has(Event event) const { return happened.contains(event); }
   std::size_t moves() const { return happened.count(Event::source_moves) + happened.count(Event::destination_moves); }

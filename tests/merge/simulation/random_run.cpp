@@ -25,11 +25,18 @@ void merge_under_faults(Hub& hub) {
   }
 }
 
+// A quota delays each request of a run by up to 25 s, so a long run outlasts the ten minutes of a watch.
+void await_delayed_requests(Hub& hub) {
+  hub.world.run_for(9min);
+  for (std::int64_t before = -1; std::exchange(before, hub.merged_size()) != hub.merged_size();)
+    hub.world.run_for(1min);
+}
+
 void end_faults(Hub& hub) {
   hub.world.note("-- all faults end");
   hub.destination->end_transaction("other", true);
   hub.damaged_runs = 0;
-  if (hub.has(Event::quota)) hub.world.run_for(10min);
+  if (hub.has(Event::quota)) await_delayed_requests(hub);
   for (auto& site : hub.sites) hub.kill_instances(site);
   if (hub.world.has_logged("found records at the destination")) ++hub.world.counts["runs that recognized batches"];
 }
