@@ -144,8 +144,8 @@ class ModuleRun:
 
     def __init__(self, top, module, folder):
         self.module = module
-        self.results = Path(folder) / f"{module}.xml"
-        self.output = open(Path(folder) / f"{module}.log", "w+b")
+        self.results = Path(folder) / f"{module.partition(',')[0]}.xml"
+        self.output = open(Path(folder) / f"{module.partition(',')[0]}.log", "w+b")
         self.began = time.monotonic()
         self.process = subprocess.Popen(
             [sys.executable, Path(__file__).resolve(), "--top", top, "--module", module, "--results", self.results],
