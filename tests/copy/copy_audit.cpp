@@ -35,7 +35,8 @@ const char* CopyAudit::difference(const TopicPartition& partition, const Reached
 std::string CopyAudit::difference(const Snapshot& earlier) const {
   for (const auto& [partition, reached] : earlier)
     if (const auto* text = difference(partition, reached))
-      return fmt::format("{} at {} {}", to_string(partition), route_.to->id(), text);
+      return fmt::format("{} at {} {} (offsets {} to {} at {})", to_string(partition), route_.to->id(), text,
+                         route_.from->log_start(partition), reached.end, route_.from->id());
   return "";
 }
 

@@ -31,6 +31,24 @@ Async<bool> has_source(kafka::Client& source, const OwnedTopic& topic) {
   }
 }
 
+bool is_selected(const config::Mirror& config, const std::string& name, const TopicRecord& record) {
+  return name == config.topic_prefix + record.source_topic && matches(config.topics, record.source_topic) &&
+         !matches(config.exclude, record.source_topic, true);
+}
+
+bool was_source(const TopicRecord& record) {
+  return record.generation > 0 || record.reversed_at != Cutover();
+}
+
+// The mirror is about to create such a copy again, and its former writers must not get in meanwhile.
+bool must_stay_suspended(const MirrorClusters& clusters, const std::string& name) {
+  const auto found = clusters.records.all().find(name);
+  if (found == clusters.records.all().end()) return false;
+  const auto& record = found->second;
+  return record && was_source(*record) && !record->is_promoted() && is_selected(clusters.config, name, *record) &&
+         is_listed(clusters.source, record->source_topic, record->source_topic_id);
+}
+
 }  // namespace
 
 OwnedTopics owned_topics(const MirrorClusters& clusters) {
@@ -42,14 +60,13 @@ OwnedTopics owned_topics(const MirrorClusters& clusters) {
     const auto& source_name = record->source_topic;
     // `reverse` suspends the writers of a topic that it is about to create.
     const bool is_claimed = record->state == TopicRecord::State::reversing && clusters.records.may_change(name);
-    if (name != config.topic_prefix + source_name || !matches(config.topics, source_name) ||
-        matches(config.exclude, source_name, true) ||
+    if (!is_selected(config, name, *record) ||
         (!is_claimed && !is_listed(clusters.destination, name, record->destination_topic_id)))
       continue;
     auto groups = record->mirror.groups;
     groups.insert(groups.end(), config.groups.begin(), config.groups.end());
-    topics[name] = {source_name, record->destination_topic_id, std::move(groups),
-                    record->generation > 0 || record->reversed_at != Cutover(), record->source_topic_id};
+    topics[name] = {source_name, record->destination_topic_id, std::move(groups), was_source(*record),
+                    record->source_topic_id};
   }
   return topics;
 }
@@ -65,7 +82,7 @@ Async<std::set<std::string>> deleted_copies(MirrorClusters& clusters, const Ledg
   for (const auto& [name, topic] : ledger.topics)
     if (topic.source_cluster_id == clusters.source.metadata().cluster_id && !topic.is_released &&
         !owned.contains(name) && clusters.records.may_change(name) &&
-        !is_listed(clusters.destination, name, topic.topic_id))
+        !is_listed(clusters.destination, name, topic.topic_id) && !must_stay_suspended(clusters, name))
       pending.emplace(name, is_deleted(clusters.destination, name, topic.topic_id));
   std::set<std::string> names;
   for (auto& entry : pending) {
