@@ -23,8 +23,12 @@ class EventLoop final : public Scheduler {
   // Runs coroutines and sockets on the calling thread until `task` has finished.
   template <typename T>
   T run(Async<T> task) {
-    for (auto next = run_due(); !task.is_done(); next = run_due())
-      io_.run_one_until(std::max(next, now() + std::chrono::microseconds(100)));
+    for (auto next = run_due(); !task.is_done(); next = run_due()) {
+      if (next <= now())
+        io_.poll();
+      else
+        io_.run_one_until(std::max(next, now() + std::chrono::microseconds(100)));
+    }
     return task.result();
   }
 

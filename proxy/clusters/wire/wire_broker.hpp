@@ -147,8 +147,9 @@ class WireBroker final : public Broker {
   std::map<std::pair<Lane, std::size_t>, std::unique_ptr<Channel>> channels_;
   std::map<std::pair<const RequestQueue::Rules*, std::size_t>, RequestQueue> queues_;
   std::map<FetchMode, std::unique_ptr<Fetcher>> fetchers_;
-  std::size_t pipelined_turn_ = 0;  // the connection of the last pipelined write
-  std::size_t run_turn_ = 0;        // and of the last run
+  std::size_t pipelined_turn_ = 0;    // the connection of the last pipelined write
+  std::size_t run_turn_ = 0;          // and of the last run
+  std::size_t queued_run_bytes_ = 0;  // for that connection's next request
   FetchSession session_;
 };
 

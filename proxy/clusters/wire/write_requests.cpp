@@ -266,6 +266,14 @@ Async<Produced> WireBroker::produce_run(const TopicPartition& partition, Leader 
                                         SendGuard guard) {
   auto& turn = run_turn_;
   const auto& rules = Batcher<ProduceRun>::rules;
+  // A broker handles a connection's requests in turn, so runs that do not fit into one request take the next.
+  std::size_t bytes = 0;
+  for (const auto& batch : batches) bytes += batch.size();
+  if (!queue_for(rules, turn, turn).has_queue()) queued_run_bytes_ = 0;
+  if ((queued_run_bytes_ += bytes) > ProduceRun::capacity(0)) {
+    queued_run_bytes_ = bytes;
+    turn = (turn + 1) % ProduceRun::connections;
+  }
   for (std::size_t tried = 0; tried < ProduceRun::connections && queue_for(rules, turn, turn).is_busy(); ++tried)
     turn = (turn + 1) % ProduceRun::connections;
   const auto last = batches.back();

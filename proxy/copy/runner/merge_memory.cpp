@@ -26,8 +26,8 @@ void limit_merge_memory(std::span<const config::Merge> merges, std::uint64_t con
   mallopt(M_ARENA_MAX, 1);
   // In the heap, large batches of different sizes would leave holes of several times the budget. Setting that limit
   // also ends the automatic one for the heap's free end.
-  mallopt(M_MMAP_THRESHOLD, 5 << 20);
-  mallopt(M_TRIM_THRESHOLD, 16 << 20);
+  mallopt(M_MMAP_THRESHOLD, 17 << 20);  // just above the usual Fetch response
+  mallopt(M_TRIM_THRESHOLD, 64 << 20);
 }
 
 }  // namespace proxy

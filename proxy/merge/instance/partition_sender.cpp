@@ -58,7 +58,7 @@ std::size_t count_joinable(std::span<const Write> run) {
 Async<> PartitionSender::run(LogPair logs, Tail tail) {
   SourceReader reader(logs, state_.progress.status().position, tail, changed_,
                       [this](const kafka::Fetched& response) { state_.progress.fetched(response); });
-  BatchQueue queue(*state_.batches);
+  BatchQueue queue(*state_.batches, state_.clusters);
   LagCause lag;
   for (auto next_look = state_.scheduler.next_tick(30s);;) {
     // An idle partition gets no error from a deposed leader that is cut off.

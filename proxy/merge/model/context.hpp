@@ -58,6 +58,7 @@ class MergeClusters {
   Moves source_moves, destination_moves;
   // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
   bool may_pipeline;
+  Semaphore rebuilding{scheduler, 1};  // see BatchQueue::fill()
 
   const ReplicationContext& context() const { return context_; }
   // Waits until the merge and its process have room for a search that fetches so many bytes at a time.

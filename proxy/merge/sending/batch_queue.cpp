@@ -7,9 +7,19 @@ void BatchQueue::add(const LogSlice& slice, std::int32_t source_epoch) {
   end_ = End{slice.to, source_epoch};
 }
 
+// Rebuilding a run takes long enough to leave the sockets and the brokers idle. So it pauses for the sockets, and the
+// partitions do it one after another, so that one's run is stored while the next is rebuilt.
 Async<> BatchQueue::fill(RunLimit limit) {
+  constexpr auto work_max = std::chrono::milliseconds(1);
+  auto& scheduler = clusters_.scheduler;
+  Semaphore::Permit turn;
   try {
-    while (plan_ && has_room(limit)) {
+    for (auto pause_at = scheduler.now() + work_max; plan_ && has_room(limit);) {
+      if (!clusters_.config.origin_header.empty() && scheduler.now() > pause_at) {
+        if (!turn) turn = co_await clusters_.rebuilding.acquire(1);
+        co_await scheduler.sleep({});
+        pause_at = scheduler.now() + work_max;
+      }
       auto write = co_await batches_.next(*plan_);
       if (write)
         size_ += waiting_.emplace_back(std::move(*write)).batch.size();

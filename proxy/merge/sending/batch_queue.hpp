@@ -14,7 +14,7 @@ class BatchQueue {
     std::int32_t source_epoch;
   };
 
-  explicit BatchQueue(OutgoingBatches& batches) : batches_(batches) {}
+  BatchQueue(OutgoingBatches& batches, MergeClusters& clusters) : batches_(batches), clusters_(clusters) {}
 
   bool is_idle() const { return !end_; }
   // Whether another slice would make the next run longer.
@@ -33,6 +33,7 @@ class BatchQueue {
   bool has_room(RunLimit limit) const { return waiting_.size() < limit.length && size_ < limit.size; }
 
   OutgoingBatches& batches_;
+  MergeClusters& clusters_;
   std::optional<MergePlan> plan_;  // until all its batches are prepared
   std::optional<End> end_;
   std::vector<Write> waiting_;
