@@ -110,7 +110,7 @@ TEST_CASE("merges on their own threads all get their turns, and stay within the 
     for (std::size_t turn = 0; turn < 200; ++turn) {
       const auto size = (1 + (turn * 7 + number) % 20) * mib;
       const auto permit = loop.run(account.acquire(size));
-      if ((in_use += size) > std::max(capacity, size)) ++excesses;
+      if (in_use.fetch_add(size) + size > std::max(capacity, size)) ++excesses;
       std::this_thread::yield();
       in_use -= size;
     }

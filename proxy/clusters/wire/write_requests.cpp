@@ -270,7 +270,8 @@ Async<Produced> WireBroker::produce_run(const TopicPartition& partition, Leader 
   std::size_t bytes = 0;
   for (const auto& batch : batches) bytes += batch.size();
   if (!queue_for(rules, turn, turn).has_queue()) queued_run_bytes_ = 0;
-  if ((queued_run_bytes_ += bytes) > ProduceRun::capacity(0)) {
+  queued_run_bytes_ += bytes;
+  if (queued_run_bytes_ > ProduceRun::capacity(0)) {
     queued_run_bytes_ = bytes;
     turn = (turn + 1) % ProduceRun::connections;
   }

@@ -1,5 +1,7 @@
 #include "proxy/merge/recovery/traces.hpp"
 
+#include <ranges>
+
 #include "codec/frame.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/copy/reading/own_id.hpp"
