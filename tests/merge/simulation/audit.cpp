@@ -114,7 +114,8 @@ bool MergeAudit::merge_as_service() {
     return metrics.sum("merge_lag_offsets") == 0 && metrics.sum("merge_partitions", "copying") == partitions;
   };
   for (int seconds = 0; !is_level() && metrics.sum_if_any("merge_findings", "position_missing") == 0; ++seconds) {
-    require(seconds < 300, "the metrics show a lag for ever");
+    // Without pipelining, each batch takes a round trip.
+    require(seconds < (site_.route.merge->pipelining ? 300 : 1500), "the metrics show a lag for ever");
     world_.run_for(1s);
     site_.instances[0]->add_metrics(metrics = {});
   }
