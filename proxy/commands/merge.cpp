@@ -1,9 +1,9 @@
 #include <atomic>
 
 #include "proxy/commands/copy_run.hpp"
-#include "proxy/copy/runner/merge_memory.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
 #include "proxy/merge/sending/state_mapper.hpp"
+#include "proxy/server/merge_memory.hpp"
 
 namespace proxy {
 

@@ -13,10 +13,10 @@
 #include "proxy/base/log.hpp"
 #include "proxy/base/memory.hpp"
 #include "proxy/base/recent.hpp"
-#include "proxy/copy/runner/merge_memory.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
 #include "proxy/merge/sending/state_mapper.hpp"
 #include "proxy/mirror/instance/mirror_job.hpp"
+#include "proxy/server/merge_memory.hpp"
 #include "proxy/server/start_checks.hpp"
 
 namespace proxy {

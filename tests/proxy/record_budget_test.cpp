@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "proxy/base/container_memory.hpp"
-#include "proxy/copy/runner/merge_memory.hpp"
 #include "proxy/net/event_loop.hpp"
+#include "proxy/server/merge_memory.hpp"
 #include "tests/support/catch.hpp"
 
 namespace proxy::record_budget_test {

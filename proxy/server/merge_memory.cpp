@@ -1,4 +1,4 @@
-#include "proxy/copy/runner/merge_memory.hpp"
+#include "proxy/server/merge_memory.hpp"
 
 #include <malloc.h>
 
