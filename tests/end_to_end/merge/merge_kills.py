@@ -140,8 +140,10 @@ class _KilledMerge(abc.ABC):
         generator = random.Random(SEED)
         victims = list(itertools.islice(itertools.cycle([*self.processes, _BROKER]), kills))
         generator.shuffle(victims)
-        for name in victims:
+        for name in itertools.chain(victims, self._further_victims()):
             self._await(lambda name=name: self._measure(name) > self.progress[name], f"progress with {name}")
+            stored = self._stored()
+            self._await(lambda stored=stored: self._stored() > stored, "a write after that progress")
             time.sleep(generator.random() / 2)  # not always right after a commit
             if name == _BROKER:
                 self._kill_broker(next(self.brokers))
@@ -150,6 +152,10 @@ class _KilledMerge(abc.ABC):
             self.processes[name].kill()
             self.ended.append((name, self.processes[name]))
             self._launch(name)
+
+    def _further_victims(self):
+        """For kills beyond the planned ones."""
+        return ()
 
     def _kill_broker(self, node):
         """It then leads its partitions again, so that the next kill also hits a leader, and leaves two replicas."""
@@ -268,6 +274,10 @@ class KilledService(_KilledMerge):
     def _before_end(self, name):
         for merge in merge_service.wait_for_status(self.admin_port).values():
             self.counts.update({key: merge[key] for key in ("recognized_records", "doubts")})
+
+    def _further_victims(self):
+        """A kill can come right after a commit, and then leaves no record to recognize."""
+        return itertools.takewhile(lambda _: self.counts["recognized_records"] == 0, ["serve"] * 5)
 
     def _check(self):
         super()._check()
