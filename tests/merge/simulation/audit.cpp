@@ -113,9 +113,15 @@ bool MergeAudit::merge_as_service() {
   const auto is_level = [&] {
     return metrics.sum("merge_lag_offsets") == 0 && metrics.sum("merge_partitions", "copying") == partitions;
   };
+  // Without pipelining a distant backlog can take long, so the limit counts from the last time that the lag shrank.
+  auto least_lag = std::numeric_limits<double>::max();
   for (int seconds = 0; !is_level() && metrics.sum_if_any("merge_findings", "position_missing") == 0; ++seconds) {
-    // Without pipelining, each batch takes a round trip.
-    require(seconds < (site_.route.merge->pipelining ? 300 : 1500), "the metrics show a lag for ever");
+    if (const auto lag = metrics.sum("merge_lag_offsets");
+        metrics.sum("merge_partitions", "copying") == partitions && lag < least_lag) {
+      least_lag = lag;
+      seconds = 0;
+    }
+    require(seconds < 300, "the metrics show a lag for ever");
     world_.run_for(1s);
     site_.instances[0]->add_metrics(metrics = {});
   }
