@@ -268,14 +268,18 @@ class PartitionComparer {
 
 Async<ComparedTopic> describe_topic(kafka::Client& source, kafka::Client& destination, SelectedTopic topic,
                                     std::optional<TopicRecord> record, std::optional<TopicRecord> source_record) {
-  ComparedTopic result{std::move(topic), std::move(record)};
+  const bool is_its_copy = record && record->source_cluster_id == source.metadata().cluster_id;
+  ComparedTopic result{std::move(topic), is_its_copy ? record : std::nullopt};
   if (result.selected.destination_partitions == 0) co_return result;
   auto pending = destination.describe_config(result.selected.destination_name);
   const auto described = co_await source.describe_config(result.selected.name);
   const auto copy = co_await pending;
   const auto original = real_config(described, source_record);
   result.rules = {is_compacted(original), number_of(original, "delete.retention.ms", INT64_MAX),
-                  retention_rules(result.record, original, copy)};
+                  retention_rules(record, original, copy)};
+  // Since when a copy has had no retention is true whatever it is compared with. Its late start is about its own
+  // source.
+  if (!is_its_copy) result.rules.retention.start_offsets.clear();
   result.is_copy_compacted = is_compacted(copy);
   co_return result;
 }

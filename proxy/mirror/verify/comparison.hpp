@@ -16,7 +16,8 @@ struct ComparedTopic {
   bool is_promoted() const { return record && record->is_promoted(); }
 };
 
-// `source_record` is the source topic's own, if it is or was a copy.
+// `record` is the destination topic's, of whichever source. `source_record` is the source topic's own, if it is or was
+// a copy.
 Async<ComparedTopic> describe_topic(kafka::Client& source, kafka::Client& destination, SelectedTopic topic,
                                     std::optional<TopicRecord> record, std::optional<TopicRecord> source_record);
 

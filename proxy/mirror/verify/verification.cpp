@@ -24,13 +24,11 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
     return returns;
   });
   const auto recorded = select_recorded(config, records, destination.metadata());
-  const auto record_of = [&](const SelectedTopic& topic) {
-    const auto record = record_about(records, topic.destination_name, topic.destination_id);
-    return record && record->source_cluster_id == source.metadata().cluster_id ? record : std::nullopt;
-  };
   for (const auto& topic : recorded) {
-    const auto record = record_of(topic);
-    if (!record || !record->is_copied() || source.metadata().topics.contains(topic.name)) continue;
+    const auto record = record_about(records, topic.destination_name, topic.destination_id);
+    if (!record || record->source_cluster_id != source.metadata().cluster_id || !record->is_copied() ||
+        source.metadata().topics.contains(topic.name))
+      continue;
     const auto permissions = co_await source.topic_permissions(topic.name);
     if (permissions.is_hidden)
       throw std::runtime_error("topic " + topic.name +
@@ -38,7 +36,8 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
   }
   JobPool<ComparedTopic> descriptions(source.scheduler(), selected.size(), [&](std::size_t i) {
     const auto& topic = selected[i];
-    return describe_topic(source, destination, topic, record_of(topic),
+    return describe_topic(source, destination, topic,
+                          record_about(records, topic.destination_name, topic.destination_id),
                           record_about(source_records, topic.name, topic.id));
   });
   Topics topics;
