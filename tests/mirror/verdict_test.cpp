@@ -91,13 +91,14 @@ TEST_CASE_METHOD(Pair, "a topic that has been written to does not become a copy,
   CHECK(dry_run(forth).exit_code == 3);
 }
 
-TEST_CASE_METHOD(Pair, "a written topic is refused when its records expire after its partition has stopped") {
+TEST_CASE_METHOD(Pair, "a written topic does not become a copy when its records expire beside a running mirror") {
   create_orders({{"retention.ms", "3600000"}});
   a.delete_records(orders, 8);
   b.create_topic("orders", 1, 1);
   fill(b, orders, 5);
   mirror = start_mirror(*this, forth);
-  REQUIRE(run_until([&] { return has_logged("stopped orders-0"); }, 1min));
+  const std::string moment = GENERATE(as<std::string>(), "stay as they are", "stopped orders-0");
+  REQUIRE(run_until([&] { return has_logged(moment); }, 1min));
   b.delete_records(orders, 5);
   run_for(5min);
   CHECK(has_logged("never was a copy"));

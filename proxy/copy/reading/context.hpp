@@ -75,6 +75,7 @@ struct TopicSettings {
   Cutover reversed_at = {};  // the destination was the source up to there, so applications wrote that part
   std::set<std::int32_t> backfilled = {};          // the partitions that have one replica for a backfill
   std::vector<std::int64_t> upstream_starts = {};  // see TopicRecord
+  bool has_other_records = false;                  // at the last check, in a topic that never was a copy
 
   std::int64_t initial_offset(std::int32_t partition) const { return offset_of(initial_offsets, partition); }
   // Where the copy is to begin while its source begins at `source_start`.

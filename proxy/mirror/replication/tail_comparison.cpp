@@ -108,6 +108,8 @@ class TailComparison {
 
   // The records of a copy may have expired. An emptied topic that never was a copy would lack records.
   Async<> check_empty_copy() {
+    if (link_.settings->has_other_records)
+      throw DivergedError("the destination held other records than the source, which have been deleted since");
     if (first_offset() >= end_ || (checkpoint_ && checkpoint_->offset >= end_)) co_return;
     const auto producers = co_await link_.destination->producers(logs_.destination.leader);
     const auto own = [this](const kafka::ProducerState& state) { return is_own(state.producer_id); };

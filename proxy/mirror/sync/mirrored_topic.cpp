@@ -134,7 +134,10 @@ Async<MirroredTopic::State> MirroredTopic::synchronize() {
   // Other records keep a topic from being adopted, and can expire while the mirror runs.
   const bool is_unchecked = is_new || !keeper_.is_settled(keeper_.current());
   if (!stored && is_unchecked && !is_missing && !has_been_copy(keeper_.seen(), topic_, destination))
-    co_await refuse_written_topic(clusters_, topic_, topic_settings(topic_, std::nullopt, source, destination));
+    has_other_records_ =
+        co_await check_written_topic(clusters_, topic_, topic_settings(topic_, std::nullopt, source, destination));
+  else
+    has_other_records_ = false;
   if (stored)
     keeper_.settle(*stored);
   else if (is_new)
@@ -327,6 +330,7 @@ TopicSettings MirroredTopic::settings_for(const kafka::TopicConfig& source,
                                           const kafka::TopicConfig& destination) const {
   auto settings = topic_settings(topic_, keeper_.current(), source, destination);
   settings.backfilled = backfill_.open_partitions(*keeper_.current());
+  settings.has_other_records = has_other_records_ && !keeper_.is_settled(keeper_.current());
   settings.may_be_emptied = retention_ == Retention::none;
   settings.write_block = configs_.write_block(desired(source), destination, settings.seed_phase);
   // The source's retention may stand in for a refused -1, but means nothing where the source only compacts.

@@ -70,6 +70,7 @@ class MirroredTopic {
   TopicRecord::State phase_ = TopicRecord::State::mirroring;  // the record's state at the last check
   Scheduler::Time phase_began_at_;
   Retention retention_ = Retention::none;
+  bool has_other_records_ = false;     // see TopicSettings
   std::vector<std::string> disputes_;  // the last ones logged
   std::optional<TopicRecord> source_record_;
   RecordKeeper keeper_{clusters_, topic_};

@@ -74,7 +74,7 @@ Async<> require_right_to_copy(MirrorClusters& clusters, const SelectedTopic& top
                                stored->source_cluster_id, text_of(Remedy::leave_to_owner, clusters.config.origin)));
 }
 
-Async<> refuse_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings) {
+Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings) {
   using enum LogContents;
   const auto shared = std::make_shared<const TopicSettings>(std::move(settings));
   std::vector<Async<LogContents>> pending;
@@ -83,8 +83,8 @@ Async<> refuse_written_topic(MirrorClusters& clusters, const SelectedTopic& topi
     pending.push_back(contents_of(clusters, partition, shared));
   const auto all = co_await gather(std::move(pending));
   const std::set found(all.begin(), all.end());
-  // If all are foreign, each replicator stops by itself and says where the logs differ.
-  if (found.contains(copied) || (found.size() <= 1 && !found.contains(emptied))) co_return;
+  if (found.contains(copied)) co_return false;
+  if (found.size() <= 1 && !found.contains(emptied)) co_return found.contains(foreign);
   throw FatalError(fmt::format(
       "{}. {}",
       found.contains(foreign) ? "the topic at the destination has other records, and is not a copy" : emptied_reason,

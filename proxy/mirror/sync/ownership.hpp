@@ -15,6 +15,7 @@ void refuse_moved_topic(const MirrorClusters& clusters, const SelectedTopic& top
 
 // For a topic that shows no sign of a mirror. Throws FatalError if it has been written to, and has an empty partition
 // but none with the source's records: an empty one would pass for the copy of anything.
-Async<> refuse_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings);
+// Returns whether all partitions have other records. Each replicator then stops, and says where the logs differ.
+Async<bool> check_written_topic(MirrorClusters& clusters, const SelectedTopic& topic, TopicSettings settings);
 
 }  // namespace proxy
