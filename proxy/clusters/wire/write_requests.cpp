@@ -271,7 +271,7 @@ Async<Produced> WireBroker::produce_run(const TopicPartition& partition, Leader 
   for (const auto& batch : batches) bytes += batch.size();
   if (!queue_for(rules, turn, turn).has_queue()) queued_run_bytes_ = 0;
   queued_run_bytes_ += bytes;
-  if (queued_run_bytes_ > ProduceRun::capacity(0)) {
+  if (queued_run_bytes_ > std::max(bytes, ProduceRun::capacity(0))) {
     queued_run_bytes_ = bytes;
     turn = (turn + 1) % ProduceRun::connections;
   }
