@@ -6,9 +6,9 @@ namespace config {
 namespace {
 
 // One address, or several with commas between them as in Kafka's bootstrap.servers.
-Parsed<std::vector<HostPort>> parse_server_list(std::string_view text) {
+Parsed<std::vector<BootstrapServer>> parse_server_list(std::string_view text) {
   const bool is_list = text.find(',') != std::string_view::npos;
-  std::vector<HostPort> servers;
+  std::vector<BootstrapServer> servers;
   do {
     auto part = text.substr(0, text.find(','));
     text.remove_prefix(std::min(part.size() + 1, text.size()));
@@ -16,7 +16,7 @@ Parsed<std::vector<HostPort>> parse_server_list(std::string_view text) {
       part.remove_prefix(std::min(part.find_first_not_of(" \t\n"), part.size()));
       part = part.substr(0, part.find_last_not_of(" \t\n") + 1);
     }
-    auto server = parse_host_port(part);
+    auto server = parse_bootstrap_server(part);
     if (!server.value)
       return {{}, is_list ? fmt::format("(server {}) {}", servers.size() + 1, server.problem) : server.problem};
     servers.push_back(std::move(*server.value));
@@ -31,7 +31,7 @@ void read_servers(Reader& reader, const Section& section, Cluster& cluster) {
   if (!servers) return;
   const auto add = [&](const YamlNode& node) {
     if (const auto list = reader.read(node, parse_server_list))
-      cluster.bootstrap_servers.insert(cluster.bootstrap_servers.end(), list->value.begin(), list->value.end());
+      for (const auto& server : list->value) cluster.add(server);
   };
   if (servers->value->kind == YamlNode::Kind::text) return add(*servers->value);
   if (!reader.expect(*servers->value, YamlNode::Kind::list)) return;

@@ -14,6 +14,12 @@ struct HostPort {
   bool operator==(const HostPort&) const = default;
 };
 
+// A broker's address as it was typed.
+struct BootstrapServer {
+  HostPort address;
+  std::string scheme;  // a security protocol in upper case; empty: none
+};
+
 // `host:port`, with the brackets that an IPv6 address needs.
 std::string to_string(const HostPort& address);
 

@@ -90,7 +90,7 @@ std::optional<StateTopic> read_state(Reader& reader, const Entry* entry) {
   if (!entry) return state;
   if (entry->value->kind == YamlNode::Kind::text) {
     const auto text = reader.text(*entry->value);
-    if (text && (text->value == "off" || text->value == "false" || text->value == "no")) return std::nullopt;
+    if (text && parse_boolean(text->value).value == false) return std::nullopt;
     if (text) reader.complain(entry->value->place, in_quotes(text->written) + " is neither off nor a mapping");
     return state;
   }
@@ -124,6 +124,7 @@ Log read_log(Reader& reader, const Entry& entry) {
   Log log;
   const Section section(reader, *entry.value, entry.key->place, {"level", "format"});
   section.read("level", log.level, [](std::string_view text) {
+    if (is_same_word(text, "warning")) text = "warn";  // as the log prints it
     return parse_choice<LogLevel>(text, {{"trace", LogLevel::trace},
                                          {"debug", LogLevel::debug},
                                          {"info", LogLevel::info},

@@ -19,14 +19,6 @@ Parsed<std::vector<std::string>> parse_pattern_list(std::string_view text) {
   return {std::move(patterns), {}};
 }
 
-Parsed<bool> parse_switch(std::string_view text) {
-  for (const auto* word : {"on", "true", "yes"})
-    if (boost::iequals(text, word)) return {true, {}};
-  for (const auto* word : {"off", "false", "no"})
-    if (boost::iequals(text, word)) return {false, {}};
-  return {{}, "is not a boolean: use true or false"};
-}
-
 void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>& patterns) {
   if (!entry) return;
   const auto add = [&](const std::string& pattern, const Text& text) {
@@ -111,8 +103,8 @@ void read_mirror_settings(const Section& section, Mirror& mirror) {
   section.read("seeding", mirror.seeding, parse_seeding);
   section.read("backfill", mirror.backfill, parse_backfill);
   section.read("hold_offsets", mirror.offset_hold, parse_hold_offsets);
-  section.read("acls", mirror.acls, parse_switch);
-  section.read("quotas", mirror.quotas, parse_switch);
+  section.read("acls", mirror.acls, parse_boolean);
+  section.read("quotas", mirror.quotas, parse_boolean);
 }
 
 void read_copy(Reader& reader, const YamlNode& node, const Section& section, const Config& config,
@@ -157,6 +149,7 @@ Parsed<std::string> parse_pattern(std::string_view text) {
 }
 
 Parsed<std::uint64_t> parse_rate(std::string_view text) {
+  if (text.ends_with("B/s") || text.ends_with("i/s")) text.remove_suffix(2);  // mb/s could be bits
   return parse_size(text, std::uint64_t{64} << 10, std::uint64_t{1} << 40);
 }
 
@@ -169,24 +162,22 @@ Parsed<std::chrono::milliseconds> parse_session_timeout(std::string_view text) {
 }
 
 Parsed<bool> parse_follow_log_start(std::string_view text) {
-  if (auto parsed = parse_switch(text); parsed.value) return parsed;
+  if (auto parsed = parse_boolean(text); parsed.value) return parsed;
   return {{}, "is not a value of follow_log_start: use on or off"};
 }
 
 Parsed<bool> parse_pipelining(std::string_view text) {
-  if (auto parsed = parse_switch(text); parsed.value) return parsed;
+  if (auto parsed = parse_boolean(text); parsed.value) return parsed;
   return {{}, "is not a value of pipelining: use on or off"};
 }
 
 Parsed<std::chrono::milliseconds> parse_hold_offsets(std::string_view text) {
-  if (const auto is_on = parse_switch(text).value) return {*is_on ? unbounded_hold : std::chrono::milliseconds(0), {}};
+  if (const auto is_on = parse_boolean(text).value) return {*is_on ? unbounded_hold : std::chrono::milliseconds(0), {}};
   if (auto parsed = parse_duration(text, std::chrono::seconds(1), std::chrono::days(30)); parsed.value) return parsed;
-  return {{},
-          "is not a value of hold_offsets: use on, off, or a whole number with one unit from 1s to 30d, such as 90m"};
+  return {{}, "is not a value of hold_offsets: use on, off, or a duration from 1s to 30d, such as 90m"};
 }
 
 Parsed<std::chrono::milliseconds> parse_log_start_delay(std::string_view text) {
-  if (text == "0") return {std::chrono::milliseconds(0), {}};
   return parse_duration(text, std::chrono::seconds(0), std::chrono::days(30));
 }
 

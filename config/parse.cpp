@@ -5,6 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/predicate.hpp>
+#include <boost/regex.hpp>
 #include <cerrno>
 #include <charconv>
 #include <filesystem>
@@ -37,26 +40,48 @@ std::optional<T> whole_number(std::string_view text, int base = 10) {
 struct Unit {
   std::string_view name;
   std::uint64_t factor;
+  const char* spellings;  // a regular expression, in which case does not count
 };
 
 // Largest first, so that a bound is shown in the largest unit that it is a multiple of. The decimal sizes
 // follow the plain number, so they are read but never shown.
-constexpr Unit duration_units[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}};
-constexpr Unit size_units[] = {
-    {"GiB", 1U << 30U}, {"MiB", 1U << 20U}, {"KiB", 1U << 10U}, {"", 1}, {"GB", 1'000'000'000},
-    {"MB", 1'000'000},  {"KB", 1000},       {"kB", 1000},       {"B", 1}};
+constexpr Unit duration_units[] = {{"d", 86'400'000, "d|days?"},
+                                   {"h", 3'600'000, "h|hrs?|hours?"},
+                                   {"m", 60'000, "(?-i:m)|mins?|minutes?"},  // M could be months
+                                   {"s", 1000, "s|secs?|seconds?"},
+                                   {"ms", 1, "ms|msecs?|millis|milliseconds?"}};
+// 16M is decimal in Kubernetes and binary in Java, and 16Mb could be bits, so neither is read.
+constexpr Unit size_units[] = {{"GiB", 1U << 30U, "gib?"},           {"MiB", 1U << 20U, "mib?"},
+                               {"KiB", 1U << 10U, "kib?"},           {"", 1, ""},
+                               {"TiB", 1ULL << 40U, "tib?"},         {"TB", 1'000'000'000'000, "(?-i:TB|tb)"},
+                               {"GB", 1'000'000'000, "(?-i:GB|gb)"}, {"MB", 1'000'000, "(?-i:MB|mb)"},
+                               {"KB", 1000, "(?-i:KB|kB|kb)"},       {"B", 1, "b|bytes?"}};
 
+// One number with its unit, or several with descending units, as in 1h30m. A number has at most two decimals, because
+// 1.500 is 1500 to some.
 std::optional<std::uint64_t> quantity(std::string_view text, std::span<const Unit> units) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{}) return std::nullopt;
-  std::string_view name = text.substr(static_cast<std::size_t>(end - text.data()));
-  if (name.size() > 1 && name.front() == ' ') name.remove_prefix(1);
-  const auto unit = std::ranges::find(units, name, &Unit::name);
-  // An int64_t must hold it: durations are signed.
-  constexpr auto max = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-  if (unit == units.end() || number > max / unit->factor) return std::nullopt;
-  return number * unit->factor;
+  static const boost::regex term(R"((\d+)(?:\.(\d\d?))?(?: ?([a-zA-Z]+)(?: (?=\d))?|\z))");
+  constexpr std::uint64_t max = std::numeric_limits<std::int64_t>::max() / 2;  // durations are signed
+  if (text == "0") return 0;
+  std::uint64_t sum = 0, last_factor = max;
+  do {
+    boost::cmatch parts;
+    if (!boost::regex_search(text.data(), text.data() + text.size(), parts, term, boost::match_continuous))
+      return std::nullopt;
+    const auto name = parts[3].str();
+    const auto unit = std::ranges::find_if(units, [&](const Unit& one) {
+      return boost::regex_match(name, boost::regex(one.spellings, boost::regex::icase));
+    });
+    const auto number = whole_number<std::uint64_t>(parts[1].str());
+    if (unit == units.end() || unit->factor >= last_factor || (name.empty() && sum > 0)) return std::nullopt;
+    if (!number || *number >= (max - sum) / unit->factor || (parts[2].matched && unit->factor == 1))
+      return std::nullopt;
+    const auto hundredths = std::stoull((parts[2].str() + "00").substr(0, 2));
+    sum += *number * unit->factor + hundredths * unit->factor / 100;
+    last_factor = unit->factor;
+    text.remove_prefix(static_cast<std::size_t>(parts.length()));
+  } while (!text.empty());
+  return sum;
 }
 
 std::string shown(std::uint64_t value, std::span<const Unit> units) {
@@ -109,6 +134,18 @@ constexpr std::string_view wildcard_problem = "is a wildcard address: clients ca
 
 }  // namespace
 
+bool is_same_word(std::string_view one, std::string_view other) {
+  return boost::iequals(one, other);
+}
+
+Parsed<bool> parse_boolean(std::string_view text) {
+  for (const auto* word : {"on", "true", "yes"})
+    if (is_same_word(text, word)) return {true, {}};
+  for (const auto* word : {"off", "false", "no"})
+    if (is_same_word(text, word)) return {false, {}};
+  return {{}, "is not a boolean: use true or false"};
+}
+
 Parsed<std::int64_t> parse_number(std::string_view text, std::int64_t low, std::int64_t high) {
   const auto number = whole_number<std::int64_t>(text);
   if (!number || *number < low || *number > high) return {{}, fmt::format("is no number from {} to {}", low, high)};
@@ -146,9 +183,7 @@ Parsed<std::uint16_t> parse_port(std::string_view text) {
 }
 
 Parsed<HostPort> parse_host_port(std::string_view text) {
-  // Ignoring the scheme, as Kafka's clients do, would let SASL_SSL://host:port connect in plaintext.
-  if (text.find("://") != std::string_view::npos)
-    return {{}, "has a scheme: write only host:port; the client property security.protocol selects TLS and SASL"};
+  if (text.find("://") != std::string_view::npos) return {{}, "has a scheme: write only host:port"};
   const bool bracketed = text.starts_with('[');
   std::size_t host_end = text.find(bracketed ? ']' : ':');
   if (bracketed && host_end == std::string_view::npos) return {{}, "has no closing bracket"};
@@ -164,6 +199,19 @@ Parsed<HostPort> parse_host_port(std::string_view text) {
   const auto port = parse_port(text.substr(host_end + 1));
   if (!port.value) return {{}, "has no port from 1 to 65535 after its colon"};
   return {HostPort{std::move(*parsed_host.value), *port.value}, {}};
+}
+
+Parsed<BootstrapServer> parse_bootstrap_server(std::string_view text) {
+  std::string scheme;
+  if (const auto end = text.find("://"); end != std::string_view::npos) {
+    scheme = boost::to_upper_copy(std::string(text.substr(0, end)));
+    if (scheme != "PLAINTEXT" && scheme != "SSL" && scheme != "SASL_PLAINTEXT" && scheme != "SASL_SSL")
+      return {{}, "has a scheme that is no value of security.protocol: write only host:port"};
+    text.remove_prefix(end + 3);
+  }
+  auto address = parse_host_port(text);
+  if (!address.value) return {{}, std::move(address.problem)};
+  return {BootstrapServer{std::move(*address.value), std::move(scheme)}, {}};
 }
 
 Parsed<HostPort> parse_advertised_address(std::string_view text) {

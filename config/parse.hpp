@@ -28,6 +28,9 @@ struct Parsed {
 // not the one who wrote the file.
 std::string unreadable_file_problem(int error);
 
+bool is_same_word(std::string_view one, std::string_view other);  // in upper or lower case
+Parsed<bool> parse_boolean(std::string_view text);
+
 // Each refuses what lies outside its bounds, both included.
 Parsed<std::int64_t> parse_number(std::string_view text, std::int64_t low, std::int64_t high);
 Parsed<std::chrono::milliseconds> parse_duration(std::string_view text, std::chrono::milliseconds low,
@@ -39,6 +42,7 @@ Parsed<std::uint16_t> parse_port(std::string_view text);    // 1 to 65535
 
 // `host:port`; an IPv6 address stands in brackets.
 Parsed<HostPort> parse_host_port(std::string_view text);
+Parsed<BootstrapServer> parse_bootstrap_server(std::string_view text);  // also SASL_SSL://host:port
 
 // Those that clients are told: no wildcard address.
 Parsed<HostPort> parse_advertised_address(std::string_view text);
@@ -52,7 +56,7 @@ template <class T>
 Parsed<T> parse_choice(std::string_view text, std::initializer_list<std::pair<std::string_view, T>> choices) {
   std::string names;
   for (const auto& [name, value] : choices) {
-    if (name == text) return {value, {}};
+    if (is_same_word(name, text)) return {value, {}};
     names += names.empty() ? "" : ", ";
     names += name;
   }

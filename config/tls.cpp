@@ -33,6 +33,7 @@ void read_certificate(Reader& reader, const Section& section, Certificate& certi
 
 void read_terms(Reader& reader, const Section& section, TlsTerms& terms) {
   section.read("min_version", terms.min_version, [](std::string_view text) {
+    if (is_same_word(text.substr(0, 4), "TLSv")) text.remove_prefix(4);
     return parse_choice<TlsVersion>(text, {{"1.2", TlsVersion::v1_2}, {"1.3", TlsVersion::v1_3}});
   });
   const Entry* ciphers = section.find("ciphers");
@@ -65,8 +66,7 @@ DestinationTls read_destination_tls(Reader& reader, const Entry& entry) {
   read_certificate(reader, section, tls.certificate);
   read_terms(reader, section, tls.terms);
   section.read("server_name", tls.server_name, parse_not_empty);
-  section.read("lend_certificate", tls.lend_certificate,
-               [](std::string_view text) { return parse_choice<bool>(text, {{"true", true}, {"false", false}}); });
+  section.read("lend_certificate", tls.lend_certificate, parse_boolean);
 
   if (section.find("cert_file") && !section.find("key_file")) section.require("key_file");
   if (section.find("key_file") && !section.find("cert_file")) section.require("cert_file");

@@ -45,6 +45,12 @@ struct Cluster {
   std::vector<std::pair<std::string, std::string>> client = {};
   std::vector<Place> client_places = {};  // where client[i] stands
   std::string client_file = {};           // client properties that `client` overrides; empty: none
+  std::vector<std::string> schemes = {};  // of the addresses that have one; they must equal security.protocol
+
+  void add(const BootstrapServer& server) {
+    bootstrap_servers.push_back(server.address);
+    if (!server.scheme.empty()) schemes.push_back(server.scheme);
+  }
 };
 
 struct Destination : Cluster {

@@ -132,12 +132,12 @@ TEST_CASE("bad numbers, durations, sizes and words are shown at their place") {
                          "  drain_timeout: 30\n"
                          "  connect_timeout: 6s\n"
                          "  threads: 257\n"
-                         "log: {level: warning, format: xml}\n")) ==
+                         "log: {level: verbose, format: xml}\n")) ==
       Lines{"m.yaml:11:19: '16Mb' is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB",
             "m.yaml:12:18: '0' is no number from 1 to 100000",
             "m.yaml:13:18: '30' is no duration: a number with ms, s, m, h or d, as in 250ms or 10s",
             "m.yaml:14:20: '6s' is out of range: 100ms to 5s", "m.yaml:15:12: '257' is no number from 0 to 256",
-            "m.yaml:16:14: 'warning' is none of trace, debug, info, warn, error",
+            "m.yaml:16:14: 'verbose' is none of trace, debug, info, warn, error",
             "m.yaml:16:31: 'xml' is none of text, json"});
 }
 

@@ -16,15 +16,21 @@ Parsed<std::uint64_t> size(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("a duration is a whole number with its unit") {
+TEST_CASE("a duration is a number with its unit") {
   CHECK(duration("250ms").value == 250ms);
   CHECK(duration("10s").value == 10s);
   CHECK(duration("5m").value == 5min);
   CHECK(duration("1h").value == 1h);
   CHECK(parse_duration("7d", 0h, 200h).value == 168h);
   CHECK(duration("0s").value == 0s);
-  for (const char* text : {"", "10", "s", "-1s", "+1s", "1.5s", "10S", "10w", "0x1s", "18446744073709551616ms",
-                           "5124095576030h", "10s "}) {
+  CHECK(duration("0").value == 0s);
+  CHECK(duration("0.25S").value == 250ms);
+  for (const char* text : {"1.5h", "1h30m", "1h 30m", "90min", "90 minutes", "1 Hour 1800 sec"}) {
+    INFO(text);
+    CHECK(duration(text).value == 90min);
+  }
+  for (const char* text : {"", "10", "s", "-1s", "+1s", "1.500s", "1,5s", "1.5ms", "10M", "1h30", "30m1h", "1s1s",
+                           "10w", "0x1s", "18446744073709551616ms", "5124095576030h", "10s "}) {
     INFO(text);
     CHECK(duration(text).problem == "is no duration: a number with ms, s, m, h or d, as in 250ms or 10s");
   }
@@ -44,8 +50,12 @@ TEST_CASE("a size is a number of bytes, or of binary or decimal units") {
   CHECK(size("16MiB").value == 16777216);
   CHECK(size("16 MiB").value == 16777216);
   CHECK(size("10MB").value == 10'000'000);
+  CHECK(size("64Mi").value == 64 << 20);
+  CHECK(size("1.5gib").value == 1536 << 20);
+  CHECK(size("10mb").value == 10'000'000);
   CHECK(size("1GiB").value == 1073741824);
-  for (const char* text : {"", "16Mb", "16M", "16 ", "-1", "1.5GiB", "KiB", "99999999999GiB"}) {
+  for (const char* text :
+       {"", "16Mb", "16M", "16 ", "-1", "1.500GiB", "1.5", "1GiB5", "16m", "KiB", "99999999999GiB"}) {
     INFO(text);
     CHECK(size(text).problem == "is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB");
   }

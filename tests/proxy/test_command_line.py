@@ -112,10 +112,30 @@ class Mistakes(CommandCase):
             self.assert_accepted(f"{command} {self.clusters} 'orders*' --groups 'app*'", "'orders.*'", "'app.*'")
             self.assert_usage(f"{command} {self.clusters} '*'", "'.*'")
 
+    def test_values_are_accepted_as_people_type_them(self):
+        clusters = f"--from PLAINTEXT://{self.source} --to {self.destination}"
+        self.assert_accepted(f"merge {clusters} t --batches JOIN --memory 64Mi --start 2026/12/01 --log-level WARNING")
+
+    def test_a_scheme_must_equal_the_security_protocol(self):
+        for command in ("merge", "mirror", "status", "verify"):
+            self.assert_usage(f"{command} --from SASL_SSL://{self.source} --to {self.destination} t", "is PLAINTEXT")
+        listener = {"name": "eu", "cluster_id": CLUSTER_ID, "listen": "127.0.0.1:1", "nodes": {"map": {1: "a:2"}}}
+        for scheme, keys, exit_code in (
+            ("PLAINTEXT", {}, 0),
+            ("SSL", {"tls": {}}, 0),
+            ("SSL", {}, 2),
+            ("PLAINTEXT", {"client": {"security.protocol": "ssl"}}, 2),
+        ):
+            destination = {"bootstrap_servers": f"{scheme}://{self.destination}", **keys}
+            for job in ({"merges": [self.mirror("eu")]}, {"state": "off", "sources": [listener]}):
+                file = self.write(json.dumps({"version": 1, "destination": destination, **job}))
+                code, out, err = run("check", "--config", file)
+                self.assertEqual((code, "has the scheme" in out + err), (exit_code, exit_code != 0), out + err)
+
     def test_a_mistake_is_named_with_its_option(self):
         self.assert_usage("promot", "promot")
         self.assert_usage(f"promote --to {self.destination} t", "--from is required", "mirrorpid promote --help")
-        self.assert_usage(f"status --from SASL_SSL://{self.source} t", "--from", "scheme", "security.protocol")
+        self.assert_usage(f"status --from https://{self.source} t", "--from", "scheme", "security.protocol")
         for options, phrase in {
             "": "TOPIC",
             "''": "is empty",

@@ -118,6 +118,14 @@ Result<Security> read_security(const config::Cluster& cluster) {
   const auto protocol = boost::to_lower_copy(settings.get("security.protocol", cluster.tls ? "ssl" : "plaintext"));
   if (protocol != "plaintext" && protocol != "ssl" && protocol != "sasl_plaintext" && protocol != "sasl_ssl")
     return failure("{}: security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", cluster.client_key);
+  // Ignoring the scheme, as Kafka's clients do, would let SASL_SSL://host:port connect in plaintext.
+  for (const auto& scheme : cluster.schemes)
+    if (boost::to_lower_copy(scheme) != protocol)
+      return failure(
+          "{0}: an address has the scheme {1}://, but security.protocol is {2}{3}. Set security.protocol={1} in these "
+          "client properties, or remove the scheme",
+          cluster.client_key, scheme, boost::to_upper_copy(protocol),
+          settings.has("security.protocol") ? "" : " by default");
   Security security;
   security.librdkafka["security.protocol"] = protocol;
   Result<> read;

@@ -18,9 +18,10 @@ auto read_list(const std::string& name, const std::vector<std::string>& values, 
 
 }  // namespace
 
-std::vector<config::HostPort> read_servers(const Arguments& arguments, const std::string& name) {
+void read_servers(const Arguments& arguments, const std::string& name, config::Cluster& cluster) {
   arguments.required(name);
-  return read_list(name, arguments.values(name), config::parse_host_port);
+  for (const auto& server : read_list(name, arguments.values(name), config::parse_bootstrap_server))
+    cluster.add(server);
 }
 
 void read_output_options(const Arguments& arguments, CopyCommand& command) {
@@ -45,9 +46,8 @@ void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, 
                               SourceServers source) {
   copy.name = copy.kind();
   copy.topics = read_patterns("TOPIC", arguments.operands);
-  if (source == SourceServers::required || arguments.has("--from"))
-    copy.source.bootstrap_servers = read_servers(arguments, "--from");
-  command.destination.bootstrap_servers = read_servers(arguments, "--to");
+  if (source == SourceServers::required || arguments.has("--from")) read_servers(arguments, "--from", copy.source);
+  read_servers(arguments, "--to", command.destination);
   copy.source.client_key = "--source-config";
   command.destination.client_key = "--destination-config";
   arguments.read("--source-config", command.source_properties, config::parse_not_empty);

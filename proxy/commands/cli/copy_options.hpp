@@ -9,7 +9,7 @@ enum class SourceServers { required, optional };
 // Also configures the log.
 void read_output_options(const Arguments& arguments, CopyCommand& command);
 
-std::vector<config::HostPort> read_servers(const Arguments& arguments, const std::string& name);
+void read_servers(const Arguments& arguments, const std::string& name, config::Cluster& cluster);
 std::vector<std::string> read_patterns(const std::string& name, const std::vector<std::string>& values);
 void read_exclusions(const Arguments& arguments, config::Copy& copy);
 // --from, --to and their client files, --group, TOPIC and --exclude.

@@ -59,7 +59,7 @@ StateBackupOptions read_backup_options(const Arguments& arguments) {
     return options;
   }
   if (!arguments.has("--to")) throw UsageError("--config or --to is required");
-  options.destination.bootstrap_servers = read_servers(arguments, "--to");
+  read_servers(arguments, "--to", options.destination);
   options.destination.client_key = "--destination-config";
   std::string client_file;
   arguments.read("--destination-config", client_file, config::parse_not_empty);

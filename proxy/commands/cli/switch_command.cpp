@@ -5,6 +5,7 @@
 
 #include "config/parse.hpp"
 #include "config/patterns.hpp"
+#include "proxy/clusters/auth/settings.hpp"
 #include "proxy/commands/cli/syntax.hpp"
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/switch.hpp"
@@ -30,10 +31,16 @@ void read_switch_file(const Arguments& arguments, Peer peer, CutoverCommand& com
 
 std::size_t read_target(const Arguments& arguments, const config::Config& file) {
   const auto text = arguments.required("--to");
-  const auto address = Arguments::parsed("--to", text.substr(0, text.find(',')), config::parse_host_port);
+  const auto server = Arguments::parsed("--to", text.substr(0, text.find(',')), config::parse_bootstrap_server);
   const auto clusters = config::clusters_of(file);
-  for (std::size_t i = 0; i < clusters.size(); ++i)
-    if (std::ranges::count(clusters[i]->bootstrap_servers, address) > 0) return i;
+  for (std::size_t i = 0; i < clusters.size(); ++i) {
+    if (std::ranges::count(clusters[i]->bootstrap_servers, server.address) == 0) continue;
+    auto named = *clusters[i];
+    named.add(server);
+    if (const auto security = auth::read_security(named); !security)
+      throw UsageError("--to: " + security.error().reason);
+    return i;
+  }
   throw UsageError(fmt::format("--to: '{}' is not a bootstrap server of the file: use {} or {}", text,
                                to_string(clusters.front()->bootstrap_servers.front()),
                                to_string(clusters.back()->bootstrap_servers.front())));

@@ -71,9 +71,12 @@ Option log_level_option() {
 log::Level Arguments::log_level() const {
   using log::Level;
   if (!has("--log-level")) return Level::info;
-  return choose<Level>(
-      log_level_option(), value("--log-level"),
-      {{"debug", Level::debug}, {"info", Level::info}, {"warn", Level::warn}, {"error", Level::error}});
+  return choose<Level>(log_level_option(), value("--log-level"),
+                       {{"debug", Level::debug},
+                        {"info", Level::info},
+                        {"warn", Level::warn},
+                        {"warning", Level::warn},
+                        {"error", Level::error}});
 }
 
 std::string help_text(const Command& command, const std::string& path) {
