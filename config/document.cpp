@@ -47,7 +47,11 @@ class Builder final : public YAML::EventHandler {
     add(node);
   }
 
-  void OnScalar(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor, const std::string& value) override {
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                const std::string& value) override {
+    // The password !secret would be read as an empty one.
+    if (value.empty() && tag.size() > 1 && tag.starts_with('!'))
+      throw YAML::ParserException(mark, "a tag without a value");
     expect_closing_quote(mark);
     auto node = make(YamlNode::Kind::text, mark, anchor);
     node->text = value;
@@ -179,7 +183,10 @@ std::vector<Problem> syntax_problems(std::string_view yaml, const std::string& f
   if (auto stray = find_stray_text(yaml, file_name)) problems.push_back(std::move(*stray));
   const bool explained = !missing_quotes.empty() && missing_quotes.front().offset <= offset;
   // After a colon yaml-cpp cites the file, and what it cites may be secret.
-  if (!explained) problems.push_back({place, fmt::format("YAML syntax: {}", reason.substr(0, reason.find(':')))});
+  reason = reason.substr(0, reason.find(':'));
+  const auto advice = quoting_advice(reason);
+  if (!explained)
+    problems.push_back({place, fmt::format("YAML syntax: {}{}{}", reason, advice.empty() ? "" : "; ", advice)});
   for (const MissingQuotes& missing : missing_quotes) {
     problems.push_back({place_of(yaml, missing.offset, file_name), fmt::format("YAML syntax: {}", missing.advice)});
   }

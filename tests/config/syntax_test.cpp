@@ -8,13 +8,28 @@ namespace {
 
 const std::string braces = "YAML syntax: '${' inside [...] or {...} must be quoted, as in \"${NAME}\"";
 const std::string address = "YAML syntax: an address in brackets must be quoted, as in \"[::]:19092\"";
+const std::string colon = "YAML syntax: illegal map value; check the indentation, and quote a value that contains ': '";
 
 }  // namespace
 
 TEST_CASE("a syntax error has its place") {
-  CHECK(problems(with("name: eu", "name: eu: x")) == Lines{"m.yaml:6:13: YAML syntax: illegal map value"});
+  CHECK(problems(with("name: eu", "name: eu: x")) == Lines{"m.yaml:6:13: " + colon});
   CHECK(problems(with_more("log: {level: info\n")) == Lines{"m.yaml:11:1: YAML syntax: end of map flow not found"});
-  CHECK(problems(with("name: eu", "name: @eu")) == Lines{"m.yaml:6:11: YAML syntax: unknown token"});
+  CHECK(problems(with("name: eu", "name: @eu")) ==
+        Lines{"m.yaml:6:11: YAML syntax: unknown token; quote a value that begins with a sign such as @, % or `"});
+}
+
+TEST_CASE("a value that YAML misreads gets one error, which says to quote it") {
+  for (const std::string value :
+       {"{into: eu.{topic}, a: b}", "{topic}.eu", "{into: {topic}.eu}", "[orders-[0-9]{1,3}]", "[a-z]+", "[orders?, b]",
+        "*", "[*]", "[*.eu]", "*orders", "!secret", "%a", ">a", R"("orders\.eu")"}) {
+    const auto found = problems(with("name: eu", "name: " + value));
+    CAPTURE(value, found);
+    CHECK(found.size() == 1);
+    CHECK(found.at(0).starts_with("m.yaml:6:"));
+    CHECK_THAT(found.at(0), mentions("quote"));
+  }
+  CHECK(find_missing_quotes(R"({"a":{"b":[1],"c":[[2],{}]}, d: &e [f]})").empty());
 }
 
 TEST_CASE("every unquoted variable inside of brackets is pointed at") {
@@ -36,7 +51,7 @@ TEST_CASE("where YAML finds a list in an unquoted address, the error says so too
 
 TEST_CASE("an error before the first missing quotes has another cause, and is reported as well") {
   CHECK(problems(with("name: eu", "name: eu: x") + "admin: {listen: [::]:9190}\n") ==
-        Lines{"m.yaml:6:13: YAML syntax: illegal map value", "m.yaml:10:17: " + address});
+        Lines{"m.yaml:6:13: " + colon, "m.yaml:10:17: " + address});
 }
 
 TEST_CASE("missing quotes are not seen in comments, in quotes and outside of brackets") {
