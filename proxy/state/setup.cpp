@@ -143,10 +143,12 @@ Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
 
 // At each start: a cluster that was small, or half down, when the topic was made may have more brokers now.
 void StateTopicSetup::warn_of_few_copies(int brokers) const {
-  if (config_.replication_factor || copies_ >= state_topic::replicas_wanted) return;
+  if (config_.replication_factor || copies_ >= state_topic::replicas_wanted || brokers == 1) return;
   log::warn(
-      "the state topic has few copies: if they are lost, nobody knows any more which producer ids are in use. With "
-      "three brokers, give it three with kafka-reassign-partitions.sh. To keep fewer, set `state.replication_factor`",
+      fmt::format(
+          "the state topic has few copies: if they are lost, nobody knows any more which producer ids are in use. With "
+          "three brokers, give it three with kafka-reassign-partitions.sh{}",
+          config_.is_assumed ? "" : ". To keep fewer, set `state.replication_factor`"),
       {{"topic", location_.name}, {"copies", std::to_string(copies_)}, {"brokers", std::to_string(brokers)}});
 }
 
