@@ -15,7 +15,7 @@ install(FILES ${librdkafka_prefix}/LICENSES.txt DESTINATION ${CMAKE_INSTALL_DOCD
 set(CPACK_GENERATOR DEB)  # scripts/package/tarball.py creates the tarball
 set(CPACK_PACKAGE_VENDOR mirrorpid)
 set(CPACK_PACKAGE_CONTACT "mirrorpid maintainers")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "offset-preserving replication and a producer ID proxy for Apache Kafka")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "merges, mirrors and moves Apache Kafka clusters, with a producer ID proxy")
 set(CPACK_STRIP_FILES ON)
 
 # Only the .deb has a file outside the prefix.

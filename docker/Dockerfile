@@ -25,7 +25,7 @@ FROM scratch
 ARG VERSION=0.6.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="mirrorpid" \
-      org.opencontainers.image.description="Offset-preserving replication and a producer ID proxy for Apache Kafka" \
+      org.opencontainers.image.description="Merges, mirrors and moves Apache Kafka clusters, with a producer ID proxy" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.base.name="scratch"

@@ -16,7 +16,7 @@ int main(int argc, char** argv) {
     if (opened > STDERR_FILENO) close(opened);
   }
   cli::Command program{.name = "mirrorpid",
-                       .summary = "Offset-preserving replication and a producer ID proxy for Apache Kafka",
+                       .summary = "Merges, mirrors and moves Apache Kafka clusters, with a producer ID proxy",
                        .usages = {"SUBCOMMAND [OPTIONS]"},
                        .options = {{"--version", "", "Print the version"}},
                        .examples = {"merge --from eu:9092 --to destination:9092 orders --into all-orders",

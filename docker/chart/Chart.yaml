@@ -1,6 +1,6 @@
 apiVersion: v2
 name: mirrorpid
-description: Replicates Apache Kafka clusters, and moves applications between them
+description: Merges and mirrors Apache Kafka clusters, and moves applications between them
 type: application
 version: 0.6.0
 appVersion: 0.6.0
