@@ -50,7 +50,8 @@ struct MergeCommand : CopyCommand {
   config::Merge merge;
 };
 // Merges topics until it is told to stop. The destination is a cluster, or the source's listener of the proxy.
-int merge(MergeCommand command);
+// The summary of `--once` suggests `verify_command`.
+int merge(MergeCommand command, const std::string& verify_command);
 
 // `status` and `verify`, for the merges of a file or one that flags describe. Not empty.
 int status(std::vector<MergeCommand> commands);

@@ -175,17 +175,17 @@ class Display {
 
 }  // namespace
 
-int run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::unique_ptr<Job>()>& make_job,
-             const std::function<bool()>& has_failed) {
+CopyResult run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::unique_ptr<Job>()>& make_job,
+                    const std::function<bool()>& has_failed) {
   signal(SIGPIPE, SIG_IGN);
   sigset_t signals = block_signals({SIGTERM, SIGINT, SIGHUP});  // before any thread starts
   const log::Tag tag(copy.kind(), copy.name);
-  if (!prepare(command, copy)) return exit_usage;
+  if (!prepare(command, copy)) return {exit_usage};
 
   Runner runner(make_job(), command.destination, checks_of(copy), command.is_once);
   if (const auto started = runner.start(); !started) {
     complain(started.error().reason);
-    return exit_usage;
+    return {exit_usage};
   }
   bool is_asked_to_end = false;
   {
@@ -213,7 +213,7 @@ int run_copy(CopyCommand& command, config::Copy& copy, const std::function<std::
                   {"records", std::to_string(status.total.records)},
                   {"stopped_partitions", std::to_string(status.stopped_partitions())},
                   {"refused_topics", std::to_string(status.refused_topics)}});
-  return is_well && !was_interrupted ? exit_done : exit_failed;
+  return {is_well && !was_interrupted ? exit_done : exit_failed, status};
 }
 
 }  // namespace proxy

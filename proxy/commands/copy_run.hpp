@@ -4,9 +4,14 @@
 
 namespace proxy {
 
-// Runs `mirror` or `merge` in the foreground, shows its progress, and returns the exit code. `make_job` is called once
+struct CopyResult {
+  int exit_code;
+  MirrorStatus status = {};
+};
+
+// Runs `mirror` or `merge` in the foreground, and shows its progress. `make_job` is called once
 // the client files are applied to `command` and `copy`. `has_failed` ends the run for a cause outside the job.
-int run_copy(
+CopyResult run_copy(
     CopyCommand& command, config::Copy& copy, const std::function<std::unique_ptr<Job>()>& make_job,
     const std::function<bool()>& has_failed = [] { return false; });
 

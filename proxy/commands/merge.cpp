@@ -1,13 +1,59 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
 #include <atomic>
 
+#include "config/topic_template.hpp"
 #include "proxy/commands/copy_run.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/commands/presentation.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
 #include "proxy/merge/sending/state_mapper.hpp"
 #include "proxy/server/merge_memory.hpp"
 
 namespace proxy {
+namespace {
 
-int merge(MergeCommand command) {
+std::string amount(std::uint64_t count, const char* noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+// The topics with a problem come first, so that the limit does not hide them.
+std::string topic_lines(const MirrorStatus& status, const std::string& into) {
+  constexpr std::size_t lines_max = 10;
+  std::map<std::string, std::string> notes;
+  for (const auto& problem : status.topic_problems) notes[problem.topic] = fmt::format(" ({})", problem.state_name());
+  auto topics = status.topics;
+  std::ranges::stable_partition(topics, [&](const TopicStatus& topic) { return notes.contains(topic.name); });
+  const auto renaming = config::TopicTemplate::parse(into.empty() ? config::topic_placeholder : into);
+  std::string text;
+  for (const auto& topic : std::span(topics).first(std::min(topics.size(), lines_max))) {
+    const auto merged = renaming ? renaming->name_for(topic.name) : into;
+    text += fmt::format("  {} -> {}{}\n", log::printable(topic.name), log::printable(merged), notes[topic.name]);
+  }
+  if (topics.size() > lines_max) text += fmt::format("  and {} more\n", topics.size() - lines_max);
+  return text;
+}
+
+std::string summary(const CopyResult& result, const std::string& into, double seconds,
+                    const std::string& verify_command) {
+  const auto& status = result.status;
+  const auto copied = fmt::format("This run copied {} in {}.\n{}", amount(status.total.records, "record"),
+                                  duration_text(seconds), topic_lines(status, into));
+  if (result.exit_code != exit_done)
+    return fmt::format("\nThe merge is not complete. {}{}", copied,
+                       status.has_failed() ? "The log above has the cause. Remove it, and repeat the command."
+                                           : "Repeat the command to continue.");
+  const bool has_left_out = status.outcome == MirrorOutcome::copied_committed || status.total.returning > 0;
+  return fmt::format("\nMerged {}{} {}To keep merging, leave out --once. To check the result:\n  {}",
+                     amount(status.topics.size(), "topic"), has_left_out ? ", except what the log names." : ".", copied,
+                     log::printable(verify_command));
+}
+
+}  // namespace
+
+int merge(MergeCommand command, const std::string& verify_command) {
+  const auto began_at = std::chrono::steady_clock::now();
   limit_merge_memory({&command.merge, 1});
   std::atomic<bool> has_lost_state = false;
   const auto make_job = [&] {
@@ -18,7 +64,11 @@ int merge(MergeCommand command) {
         [&] { has_lost_state = true; });
     return std::make_unique<MergeJob>(command.merge, state_mapper(std::move(store), std::nullopt));
   };
-  return run_copy(command, command.merge, make_job, [&] { return has_lost_state.load(); });
+  const auto result = run_copy(command, command.merge, make_job, [&] { return has_lost_state.load(); });
+  const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - began_at;
+  if (command.is_once && command.format == Format::text && result.exit_code != exit_usage && isatty(STDOUT_FILENO) == 1)
+    print(summary(result, command.merge.into, taken.count(), verify_command));
+  return result.exit_code;
 }
 
 }  // namespace proxy

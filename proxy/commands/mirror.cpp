@@ -8,7 +8,7 @@ namespace proxy {
 
 int mirror(MirrorCommand command) {
   if (!command.is_dry_run)
-    return run_copy(command, command.mirror, [&] { return std::make_unique<MirrorJob>(command.mirror); });
+    return run_copy(command, command.mirror, [&] { return std::make_unique<MirrorJob>(command.mirror); }).exit_code;
   signal(SIGPIPE, SIG_IGN);
   return prepare(command) ? dry_run(command) : exit_usage;
 }

@@ -37,7 +37,7 @@ int run_merge(const Arguments& arguments) {
   read_merge_options(arguments, command.merge);
   arguments.read("--batches", command.merge.batches, config::parse_batches);
   arguments.read("--origin-header", command.merge.origin_header, config::parse_header_name);
-  return merge(std::move(command));
+  return merge(std::move(command), verify_command_for(arguments));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "config/merges.hpp"
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
+#include "proxy/base/shell.hpp"
 #include "proxy/copy/model/selection.hpp"
 
 namespace proxy::cli {
@@ -89,6 +90,20 @@ std::vector<MergeCommand> read_merges(const Arguments& arguments, const std::opt
   if (!is_merge) return {};
   refuse_mirror_options(arguments);
   return file ? merges_of_file(arguments, *file) : std::vector{merge_of_flags(arguments)};
+}
+
+std::string verify_command_for(const Arguments& arguments) {
+  const auto looks_like_option = [](const std::string& word) { return word.starts_with('-'); };
+  std::vector names{"--from", "--source-config", "--to", "--destination-config", "--instance-group", "--exclude"};
+  std::ranges::copy(settings_of_merges, std::back_inserter(names));
+  std::string command = "mirrorpid verify";
+  for (const auto* name : names)
+    for (const auto& value : arguments.values(name))
+      command += fmt::format(" {}{}{}", name, looks_like_option(value) ? "=" : " ", shell_word(value));
+  if (!arguments.has("--into")) command += " --merged";
+  if (std::ranges::any_of(arguments.operands, looks_like_option)) command += " --";
+  for (const auto& topic : arguments.operands) command += " " + shell_word(topic);
+  return command;
 }
 
 }  // namespace proxy::cli

@@ -12,4 +12,7 @@ std::vector<Option> merge_selection_options();
 // Empty: the arguments are about a mirror.
 std::vector<MergeCommand> read_merges(const Arguments& arguments, const std::optional<config::Config>& file);
 
+// The command line that verifies what `merge` has copied with these arguments.
+std::string verify_command_for(const Arguments& arguments);
+
 }  // namespace proxy::cli
