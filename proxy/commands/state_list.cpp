@@ -17,9 +17,7 @@
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/producer_ids.hpp"
 #include "proxy/server/server.hpp"
-#include "proxy/state/reader.hpp"
-#include "proxy/state/refusal.hpp"
-#include "proxy/state/setup.hpp"
+#include "proxy/state/listing.hpp"
 
 namespace proxy {
 namespace {
@@ -27,8 +25,6 @@ namespace {
 namespace json = boost::json;
 using mapping::State;
 using Seconds = std::chrono::seconds;
-
-constexpr Seconds patience{60};  // without anything being read
 
 // The two largest units of how long ago something was.
 std::string in_words(Seconds age) {
@@ -41,74 +37,6 @@ std::string in_words(Seconds age) {
 
 Seconds age_of(mapping::Time time, mapping::Time at) {
   return std::chrono::floor<Seconds>(at - time);
-}
-
-// What is in the topic, judged as a proxy judges it: by a State, which has no sources of its own and so nothing to
-// write.
-class Listing {
- public:
-  Result<> read(const config::Destination& destination, const config::StateTopic& config);
-
-  std::vector<State::ListedSalt> salted() const { return state_->list(); }
-  std::vector<State::RegisteredSource> registrations() const { return state_->registrations(); }
-  std::int32_t partitions() const { return partitions_; }
-  const std::string& topic() const { return topic_; }
-
- private:
-  std::optional<State> state_;
-  std::int32_t partitions_ = 0;
-  std::string topic_;
-};
-
-Result<> Listing::read(const config::Destination& destination, const config::StateTopic& config) {
-  const std::atomic<bool> never = false;
-  StateTopicSetup topic(destination, config, config.producer_id_expiration);
-  if (const auto found = topic.prepare(StateTopicSetup::Use::read, never);
-      found.kind != StateTopicSetup::Attempt::Kind::done)
-    return failure("the state topic cannot be read: {}", found.reason);
-  partitions_ = topic.partitions();
-  topic_ = topic.location().name;
-  mapping::StateSettings settings;
-  settings.partitions = partitions_;
-  settings.expiration = config.producer_id_expiration;
-  state_.emplace(settings, std::vector<mapping::Source>{});
-
-  Result<> result;
-  auto last_read = std::chrono::steady_clock::now();
-  std::set<std::int32_t> left;
-  StateReader::Events events;
-  events.record = [&](auto partition, auto offset, auto key, auto value) {
-    last_read = std::chrono::steady_clock::now();
-    const auto applied = state_->apply(partition, offset, key, value, now());
-    if (applied.kind == mapping::Applied::Kind::undecodable || applied.kind == mapping::Applied::Kind::refused)
-      complain(
-          fmt::format("the record at offset {} of partition {} is left out: {}", offset, partition, applied.reason));
-  };
-  events.end = [&](auto partition) { left.erase(partition); };
-  events.error = [&](auto partition, auto, auto error, const auto& text) {
-    if (auto refused = partition < 0 ? std::nullopt : refusal_of(StateOperation::read, error, topic_))
-      result = std::move(*refused);
-    log::debug("consumer of the state topic", {{"reason", text}});
-  };
-  events.gone = [&] { result = failure("the state topic was deleted while it was read"); };
-  events.deleted = [&](auto partition, auto first) {
-    complain(fmt::format("partition {} begins at offset {}: records were deleted from it", partition, first));
-  };
-  events.lost = [&](auto) { result = failure("the state topic was recreated while it was read"); };
-  Wake wake;
-  const auto reader = StateReader::make(destination, {topic_, partitions_}, wake, std::move(events));
-  if (!reader) return reader.error();
-  for (std::int32_t partition = 0; partition < partitions_; ++partition) {
-    left.insert(partition);
-    (*reader)->read_to_end(partition);
-  }
-  while (!left.empty() && result) {
-    constexpr int records_at_a_time = 1000;
-    if (!(*reader)->poll(records_at_a_time)) wake.wait(Seconds(1));
-    if (std::chrono::steady_clock::now() - last_read > patience)
-      result = failure("{} partitions of the state topic do not answer", left.size());
-  }
-  return result;
 }
 
 // Who is who: names where the configuration has them, cluster ids always.
@@ -139,7 +67,7 @@ struct RegionOfMany {
   std::set<std::string> others;               // who take salts in some log partition
 };
 
-std::map<std::uint32_t, RegionOfMany> regions_of(const Listing& listing) {
+std::map<std::uint32_t, RegionOfMany> regions_of(const StateListing& listing) {
   std::map<std::uint32_t, RegionOfMany> regions;
   for (const auto& registered : listing.registrations()) {
     auto& region = regions[registered.region.value];
@@ -151,7 +79,7 @@ std::map<std::uint32_t, RegionOfMany> regions_of(const Listing& listing) {
   return regions;
 }
 
-void print_text(const std::vector<State::ListedSalt>& salted, const Listing& listing, const SourceNames& names) {
+void print_text(const std::vector<State::ListedSalt>& salted, const StateListing& listing, const SourceNames& names) {
   for (const auto& [key, value, region] : salted) {
     const auto pid = mapping::layout::pack(region, key.original_pid);
     std::printf("%s\n",
@@ -173,7 +101,7 @@ void print_text(const std::vector<State::ListedSalt>& salted, const Listing& lis
   std::fprintf(stderr, "%zu salted producer%s\n", salted.size(), salted.size() == 1 ? "" : "s");
 }
 
-void print_json(const std::vector<State::ListedSalt>& salted, const Listing& listing, const SourceNames& names) {
+void print_json(const std::vector<State::ListedSalt>& salted, const StateListing& listing, const SourceNames& names) {
   json::array all;
   for (const auto& [key, value, region] : salted) {
     const auto pid = mapping::layout::pack(region, key.original_pid);
@@ -223,8 +151,9 @@ int state_list(const StateListOptions& options) {
     return exit_usage;
   }
   log::configure(log::Level::warn, false);
-  Listing listing;
-  if (const auto read = listing.read(config->destination, *config->state); !read) {
+  StateListing listing;
+  const auto warn = [](const std::string& line) { complain(line); };
+  if (const auto read = listing.read(config->destination, *config->state, warn); !read) {
     complain(read.error().reason);
     return exit_failed;
   }
