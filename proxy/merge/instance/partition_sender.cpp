@@ -124,7 +124,7 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
   co_await send(candidates.first(length), logs.destination);
   const auto& status = state_.progress.status();
   lag.note_run({candidates.size(), joinable, status.position - position, state_.scheduler.now() - began_at,
-                state_.writer.was_throttled()},
+                state_.writer.was_throttled(), (length > 1 ? 2 : 1) * state_.writer.pace().round_trip()},
                status.source_stable - status.position, state_.scheduler.now());
   queue.remove(length);
   reader.fetch_at_least(state_.writer.pace().fetch_size());

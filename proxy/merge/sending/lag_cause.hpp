@@ -14,6 +14,7 @@ class LagCause {
     std::int64_t offsets;  // by which it has advanced the position
     Duration duration;
     bool is_throttled;
+    Duration round_trips;  // the part of the duration that the distance explains
   };
 
   // Judges after each period in which the partition has never caught up: the writes have taken most of it, and the lag
@@ -23,14 +24,18 @@ class LagCause {
     // A broker averages a quota over several seconds, so not every period has a throttled response.
     if (run.is_throttled) throttled_until_ = now + 6 * period;
     if (sum_.batches == 0) began_at_ = now - run.duration;
-    sum_ = {sum_.batches + run.batches, sum_.joinable + run.joinable, sum_.offsets + run.offsets,
-            sum_.duration + run.duration, false};
+    sum_ = {sum_.batches + run.batches,
+            sum_.joinable + run.joinable,
+            sum_.offsets + run.offsets,
+            sum_.duration + run.duration,
+            false,
+            sum_.round_trips + run.round_trips};
     if (lag > 0 && now - began_at_ < period) return;
     if (2 * sum_.duration <= now - began_at_ || lag <= (cause_ != nullptr ? 0 : sum_.offsets))
       cause_ = nullptr;
     else if (now < throttled_until_)
       cause_ = &merge_found::throttled;
-    else if (!probe_until_ && run.batches > 1 && sum_.duration > sum_.batches * std::chrono::milliseconds(1))
+    else if (!probe_until_ && run.batches > 1 && may_be_throttled())
       probe_until_ = now + period / 2;
     else
       cause_ = 5 * sum_.joinable >= 4 * sum_.batches ? &merge_found::small_batches : nullptr;
@@ -44,6 +49,11 @@ class LagCause {
   const FindingType* cause() const { return cause_; }
 
  private:
+  // Single batches cost a distant merge most of its throughput, so runs that mainly wait for round trips do not count.
+  bool may_be_throttled() const {
+    return sum_.duration > sum_.batches * std::chrono::milliseconds(1) && sum_.duration > 2 * sum_.round_trips;
+  }
+
   Run sum_{};
   Scheduler::Time began_at_;
   Scheduler::Time throttled_until_ = Scheduler::Time::min();

@@ -28,6 +28,9 @@ class RunPace {
   // How many bytes of the source fill a run to a distant destination. 0: it is near, and short runs cost little.
   std::size_t fetch_size() const;
 
+  // One slow response does not make a destination distant.
+  Duration round_trip() const { return std::min(round_trips_[0], round_trips_[1]); }
+
   // Of a request that is no work for the broker.
   void note_round_trip(Duration duration) { round_trips_ = {round_trips_[1], duration}; }
   void restart() { length_max_ = 1; }
@@ -37,8 +40,6 @@ class RunPace {
  private:
   static constexpr std::size_t near_length_max = 2000, near_size_max = 1 << 20;
 
-  // One slow response does not make a destination distant.
-  Duration round_trip() const { return std::min(round_trips_[0], round_trips_[1]); }
   std::size_t scale() const;
 
   std::array<Duration, 2> round_trips_{};
