@@ -130,7 +130,7 @@ class TopicRules {
     }
   }
 
-  // See refuse_written_topic().
+  // See check_written_topic().
   bool is_emptied_original() const {
     const auto existing = topic_.partitions | std::views::take(topic_.topic.destination_partitions);
     return !has_been_copy(topic_.stored, topic_.topic, topic_.destination.config) &&

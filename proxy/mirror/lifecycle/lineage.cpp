@@ -62,7 +62,7 @@ bool returns_to(const MirrorTarget& target, const config::Mirror& mirror, const 
       (stored->destination_topic_id == topic.destination_id ||
        (is_a_copy(stored) && stored->source_topic_id == topic.id) || stored->phase() == TopicRecord::Phase::reversing))
     return false;
-  // A topic that has only the former source's name is like any other: see refuse_written_topic().
+  // A topic that has only the former source's name is like any other: see check_written_topic().
   const bool is_former_source = is_live_after_move(source_record) &&
                                 source_record->source_cluster_id == target.cluster_id &&
                                 source_record->source_topic_id != mapping::TopicId();
