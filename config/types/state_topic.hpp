@@ -18,8 +18,9 @@ struct StateTopic {
   std::chrono::milliseconds producer_id_expiration = std::chrono::hours(24);  // 4 h to 365 d
   // No key sets this. A longer wait saves traffic, and delays a new salt by twice as much after a change of leader.
   std::chrono::milliseconds idle_fetch_wait{500};
-  bool is_assumed = false;  // these are the defaults of a command that has no file
-  std::string file = {};    // the configuration's path, for suggested commands
+  bool is_assumed = false;     // these are the defaults of a command that has no file
+  std::string file = {};       // the configuration's path, for suggested commands
+  bool checks_configs = true;  // false only in the demo, whose mock brokers have no DescribeConfigs
 
   bool operator==(const StateTopic&) const = default;
 };

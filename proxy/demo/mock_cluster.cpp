@@ -37,7 +37,7 @@ Async<MockCluster::Batches> read_batches(kafka::Client& client, kafka::TopicPart
 
 }  // namespace
 
-MockCluster::MockCluster(int brokers) : brokers_(brokers) {
+MockCluster::MockCluster(int brokers) {
   auto* conf = rd_kafka_conf_new();
   rd_kafka_conf_set_log_cb(conf, [](const rd_kafka_t*, int, const char*, const char*) {});
   client_.reset(rd_kafka_new(RD_KAFKA_PRODUCER, conf, nullptr, 0));

@@ -18,12 +18,11 @@ class MockCluster {
  public:
   using Batches = std::vector<std::vector<std::byte>>;
 
+  // The brokers are numbered from 1.
   explicit MockCluster(int brokers);
 
   // Of its first broker.
   const config::HostPort& address() const { return address_; }
-  // The brokers are numbered from 1.
-  int brokers() const { return brokers_; }
   void create_topic(const std::string& topic, int partitions);
   // Whether a broker accepts connections; they end where not.
   void set_up(int broker, bool is_up);
@@ -39,7 +38,6 @@ class MockCluster {
     void operator()(rd_kafka_mock_cluster_t* cluster) const { rd_kafka_mock_cluster_destroy(cluster); }
   };
 
-  int brokers_;
   std::unique_ptr<rd_kafka_t, Destroy> client_;
   std::unique_ptr<rd_kafka_mock_cluster_t, Destroy> cluster_;
   config::HostPort address_;

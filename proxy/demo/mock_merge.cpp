@@ -18,8 +18,12 @@ Async<> copy_batches(kafka::Client& source, kafka::Client& destination, TopicPar
     const auto slice = co_await read_slice(view, request);
     if (slice.to == slice.from) throw std::runtime_error("the source's log ends early");
     MergePlan plan(slice, {});
-    for (auto write = plan.next(); write; write = plan.next())
-      co_await destination.produce(to, leader, write->batch, none);
+    for (auto write = plan.next(); write; write = plan.next()) {
+      // A listener refuses a producer's first batch until it has stored its salt.
+      auto pending =
+          destination.retry([&](kafka::Freshness) { return destination.produce(to, leader, write->batch, none); });
+      co_await pending;
+    }
     request.offset = slice.to;
   }
 }

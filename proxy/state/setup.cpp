@@ -132,7 +132,7 @@ Attempt StateTopicSetup::look(Use use, const std::atomic<bool>& is_stopping) {
         fmt::format("the state topic '{}' has {} partitions and `state.partitions` says {}: the number must never "
                     "change. If partitions were added, use another `state.topic`; if not, set `state.partitions: {}`",
                     location_.name, partitions_, config_.partitions, partitions_)};
-  if (use == Use::serve)
+  if (use == Use::serve && config_.checks_configs)
     if (auto checked = check_configs(is_stopping); checked.kind != Attempt::Kind::done) return checked;
   for (int i = 0; i < found.partition_cnt; ++i)
     if (found.partitions[i].leader < 0)
