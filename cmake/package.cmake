@@ -9,6 +9,7 @@ install(FILES README.md CHANGELOG.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOC
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(FILES config/first.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME example.yaml)
+install(FILES config/schema.json DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES ${package}/sysusers.conf DESTINATION lib/sysusers.d RENAME mirrorpid.conf)
 install(FILES ${librdkafka_prefix}/LICENSES.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses RENAME librdkafka.txt)
 
