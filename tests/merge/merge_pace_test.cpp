@@ -1,4 +1,5 @@
 // What distance, small batches and idle topics cost a merge, on the simulated clock.
+#include "proxy/merge/sending/lag_cause.hpp"
 #include "proxy/merge/sending/run_pace.hpp"
 #include "tests/merge/merging.hpp"
 
@@ -70,6 +71,15 @@ TEST_CASE("idle topics are judged in turns, and one with records at once") {
   REQUIRE(pair.run_until([&] { return have_followed("t42"); }, 12s));
   CHECK(std::ranges::count_if(pair.a.topics(), have_followed) < 50);
   CHECK(pair.run_until([&] { return std::ranges::count_if(pair.a.topics(), have_followed) == 100; }, 2min));
+}
+
+TEST_CASE("slow runs are followed by single batches, unless the distance explains them") {
+  const bool is_distant = GENERATE(false, true);
+  proxy::LagCause lag;
+  proxy::Scheduler::Time now;
+  for (int run = 0; run < 15; ++run)
+    lag.note_run({160, 0, 16'000, 700ms, false, is_distant ? 600ms : 2ms}, 1'000'000, now += 700ms);
+  CHECK(lag.wants_responses(now) == !is_distant);
 }
 
 }  // namespace standby
