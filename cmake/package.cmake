@@ -7,11 +7,12 @@ configure_file(cmake/install_generated.cmake.in install_generated.cmake @ONLY)
 install(SCRIPT ${PROJECT_BINARY_DIR}/install_generated.cmake)
 install(FILES README.md CHANGELOG.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
+install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT licenses)
 install(FILES config/first.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME example.yaml)
 install(FILES config/schema.json DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES ${package}/sysusers.conf DESTINATION lib/sysusers.d RENAME mirrorpid.conf)
-install(FILES ${librdkafka_prefix}/LICENSES.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses RENAME librdkafka.txt)
+install(FILES ${librdkafka_prefix}/LICENSES.txt DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses RENAME librdkafka.txt
+        COMPONENT licenses)
 
 set(CPACK_GENERATOR DEB)  # scripts/package/tarball.py creates the tarball
 set(CPACK_PACKAGE_VENDOR mirrorpid)

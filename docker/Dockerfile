@@ -10,15 +10,7 @@ COPY cmake/hardening.cmake cmake/librdkafka* cmake/
 RUN cmake -P cmake/librdkafka.cmake
 COPY . .
 RUN CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh) cmake --workflow --preset demo
-SHELL ["/bin/bash", "-o", "pipefail", "-c"]
-# The loader finds each library at the path that ldd prints, in the image as here; the last line proves it. ldd also
-# prints the paths of the two plugins, which are for Kerberos and for old PKCS12 stores.
-RUN mkdir -p /image/usr/local/bin /image/usr/lib/ssl /image/etc/mirrorpid \
- && strip -o /image/usr/local/bin/mirrorpid build/release/mirrorpid \
- && ldd build/release/mirrorpid /usr/lib/*/sasl2/libgssapiv2.so /usr/lib/*/ossl-modules/legacy.so \
-    | grep -oP '(^|\s)\K/[^ :]+' | sort -u | xargs -d '\n' cp -L --parents -t /image \
- && cp -L --parents /etc/ssl/certs/ca-certificates.crt /image \
- && ln -s /etc/ssl/certs/ca-certificates.crt /image/usr/lib/ssl/cert.pem \
+RUN python3 -B -m scripts.package.image_root build/release /image \
  && chroot /image /usr/local/bin/mirrorpid version
 
 FROM scratch
@@ -26,6 +18,7 @@ ARG VERSION=0.6.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="mirrorpid" \
       org.opencontainers.image.description="Merges, mirrors and moves Apache Kafka clusters, with a producer ID proxy" \
+      org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION" \
       org.opencontainers.image.base.name="scratch"

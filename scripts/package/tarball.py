@@ -52,10 +52,14 @@ def files_to_bundle(program: Path) -> dict[str, Path]:
     return plugins | {path.name: path for path in libraries if path.name not in glibc}
 
 
-def copy_licenses(files: list[Path], target: Path) -> None:
+def packages_of(files: list[Path]) -> set[str]:
     # dpkg knows some files by their path from before /lib was merged into /usr.
     patterns = ["*" + str(path.resolve()).removeprefix("/usr") for path in files]
-    packages = {line.partition(":")[0] for line in run("dpkg-query", "--search", *patterns).splitlines()}
+    lines = run("dpkg-query", "--search", *patterns).splitlines()
+    return {line.partition(":")[0] for line in lines if not line.startswith("diversion ")}
+
+
+def copy_licenses(packages: set[str], target: Path) -> None:
     # Debian's copyright files refer to these for the full texts.
     shutil.copytree("/usr/share/common-licenses", target / "common-licenses")
     for package in packages:
@@ -71,7 +75,7 @@ def bundle(root: Path) -> None:
     for path in (program, *(libraries / name for name in files)):
         # RPATH, unlike RUNPATH, takes precedence over a user's LD_LIBRARY_PATH.
         run("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/{os.path.relpath(libraries, path.parent)}", path)
-    copy_licenses([*files.values(), *HEADER_ONLY_LIBRARIES], documents / "licenses")
+    copy_licenses(packages_of([*files.values(), *HEADER_ONLY_LIBRARIES]), documents / "licenses")
     sbom = Path(__file__).with_name("sbom.py")
     output = documents / "mirrorpid.spdx.json"
     run(sys.executable, sbom, program, version_of(root), output, "--bundled", *files.values())

@@ -1,5 +1,6 @@
 """Merges in the container image while the container and brokers are killed."""
 
+import json
 import pathlib
 import subprocess
 import unittest
@@ -32,6 +33,22 @@ class Container(Process):
 
 
 class Image(unittest.TestCase):
+    def test_each_library_has_its_license_and_its_package_record(self):
+        image.build()
+        root = pathlib.Path(subprocess.check_output(["podman", "image", "mount", image.NAME], text=True).strip())
+        self.addCleanup(image.run, "podman", "image", "unmount", image.NAME)
+        documents = root / "usr/share/doc/mirrorpid"
+        self.assertIn("Apache License", (documents / "copyright").read_text())
+        _, *packages = json.loads((documents / "mirrorpid.spdx.json").read_text())["packages"]
+        licensed = {path.stem for path in documents.glob("licenses/*.txt")}
+        self.assertEqual({package["name"] for package in packages} | {"ca-certificates"}, licensed)
+        libraries = {path.name.partition(".so")[0] for path in root.rglob("*.so*")}
+        self.assertLess({"libc", "libgssapiv2", "legacy"}, libraries)
+        for library in libraries:
+            (package,) = (one for one in packages if f" {library}.so" in one["sourceInfo"])
+            record = (root / "var/lib/dpkg/status.d" / package["name"]).read_text()
+            self.assertIn(f"Version: {package['versionInfo']}\n", record)
+
     def test_one_file_merges_two_sources_exactly_once_under_kills(self):
         programs.check_built()
         image.build()
