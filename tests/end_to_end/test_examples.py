@@ -102,7 +102,9 @@ class Examples(unittest.TestCase):
         self.write_file_of("docs/merge-guide.md", "mirrorpid.yaml")
         self.run_opening("permissions.md")
 
-        self.shell.expect(*pages.opening_commands("README.md", self.replacements)[0])
+        merge, summary = pages.opening_commands("README.md", self.replacements)[0]
+        screen = self.shell.expect(f"script -qec '{merge}' /dev/null", summary)  # on a terminal
+        self.shell.expect(screen.splitlines()[-1], "...\n1000 records once and in order")
         self.hub.delete_topic("all-orders")  # each page begins without it
         self.run_opening("merge.md")
         self.shell.follow(self.page("docs/merge.md"), "Checking a merge")
