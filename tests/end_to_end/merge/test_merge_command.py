@@ -1,5 +1,7 @@
 """`mirrorpid merge --once` through the proxy: positions, partitions, loops, and unusual topics and producers."""
 
+import shlex
+import subprocess
 import time
 import unittest
 
@@ -8,6 +10,7 @@ from tests.end_to_end.merge import merge_case, merging
 from tests.end_to_end.merge.merge_case import BIT_62, DESTINATION, SOURCE, numbered, values, write
 from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import long_only
+from tests.support.mirrorpid import program
 from tests.support.process import wait_until
 
 SHARES = "two nodes"
@@ -22,6 +25,22 @@ class Command(merge_case.MergeCase):
 
     def merge(self, *arguments):
         return merging.once(SOURCE, self.proxy.address("source"), *arguments)
+
+    def merge_on_terminal(self, *arguments):
+        words = merging.arguments(SOURCE, self.proxy.address("source"), "--once", *arguments)
+        command = ["script", "-qec", shlex.join([str(program()), *words]), "/dev/null"]
+        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300).stdout
+
+    def test_on_a_terminal_a_summary_names_a_command_that_verifies_or_says_that_the_merge_is_incomplete(self):
+        SOURCE.create_topic("summed")
+        write(SOURCE, "summed", numbered("a", 3), producer_id=1)
+        screen = self.merge_on_terminal("summe.", "--into", "eu.{topic}", "--group", "it's mine")
+        self.assertRegex(screen, r"all is copied .* records=3 .*\n\nMerged 1 topic.* 3 records .*\n  summed -> eu.summed")
+        verify = merging.start(*shlex.split(screen.splitlines()[-1])[1:])
+        self.addCleanup(verify.kill)
+        self.assertEqual(verify.wait(merging.TIMEOUT), 0, verify.log_tail())
+        self.assertIn("3 records once and in order", verify.log())
+        self.assertIn("The merge is not complete", self.merge_on_terminal("no-such-topic"))
 
     def test_a_producer_id_with_bit_62_is_mapped_like_any_other(self):
         self.write_bit_62("bit-62")
