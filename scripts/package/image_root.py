@@ -1,4 +1,4 @@
-"""Creates the file system of the container image: the program, what it loads, and their licenses and package records."""
+"""Collects the files of the container image: the program, what it loads, and their licenses and package records."""
 
 import argparse
 import re

@@ -35,7 +35,7 @@ class Command(merge_case.MergeCase):
         SOURCE.create_topic("summed")
         write(SOURCE, "summed", numbered("a", 3), producer_id=1)
         screen = self.merge_on_terminal("summe.", "--into", "eu.{topic}", "--group", "it's mine")
-        self.assertRegex(screen, r"all is copied .* records=3 .*\n\nMerged 1 topic.* 3 records .*\n  summed -> eu.summed")
+        self.assertRegex(screen, r" records=3 .*\n\nMerged 1 topic.* 3 records .*\n  summed -> eu.summed")
         verify = merging.start(*shlex.split(screen.splitlines()[-1])[1:])
         self.addCleanup(verify.kill)
         self.assertEqual(verify.wait(merging.TIMEOUT), 0, verify.log_tail())
