@@ -363,13 +363,15 @@ class RandomRun {
     oracle_->unfenced = source;
     if (!is_ready || down == 0) run_badly({{Verb::failover, source, standby}});
     const auto outcome = run(Verb::failover, *source, *standby);
-    // The pipeline has started after Ready, so its group's first offsets may be held back.
-    const bool is_group_named = has_words(outcome.error, "pipe: the group has no offset");
-    const auto lacks_offset = [&](const char* topic) {
-      return source->committed(Pipeline::group, {topic, 0}) >= 0 && standby->committed(Pipeline::group, {topic, 0}) < 0;
+    // A group's first commit for a partition can come after Ready, and be held back.
+    const auto is_rightly_named = [&](const std::string& name) {
+      if (!has_words(outcome.error, name + ": the group has no offset")) return false;
+      for (const auto& topic : source->topics())
+        for (TopicPartition partition{topic, 0}; partition.partition < source->partitions(topic); ++partition.partition)
+          if (source->committed(name, partition) >= 0 && standby->committed(name, partition) < 0) return true;
+      return false;
     };
-    require_exit(outcome, is_group_named && std::ranges::any_of(Pipeline::topics, lacks_offset) ? 1 : 0,
-                 "failover after ready");
+    require_exit(outcome, is_rightly_named(group) || is_rightly_named(Pipeline::group) ? 1 : 0, "failover after ready");
     ++counts_["failovers"];
     require(!pipeline_ || Pipeline::skipped_inputs(*standby) == 0, "the failover has skipped input");
     if (pipeline_) resume_pipeline(*standby);
