@@ -50,6 +50,15 @@ void MockCluster::create_topic(const std::string& topic, int partitions) {
   rd_kafka_mock_topic_create(cluster_.get(), topic.c_str(), partitions, 1);
 }
 
+void MockCluster::set_leader(const std::string& topic, int partition, int broker) {
+  rd_kafka_mock_partition_set_leader(cluster_.get(), topic.c_str(), partition, broker);
+}
+
+void MockCluster::refuse_next_produce(int broker) const {
+  constexpr std::int16_t produce = 0;
+  rd_kafka_mock_broker_push_request_error_rtts(cluster_.get(), broker, produce, 1, RD_KAFKA_RESP_ERR_INVALID_RECORD, 0);
+}
+
 void MockCluster::set_up(int broker, bool is_up) {
   (is_up ? rd_kafka_mock_broker_set_up : rd_kafka_mock_broker_set_down)(cluster_.get(), broker);
 }

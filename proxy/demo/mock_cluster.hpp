@@ -24,6 +24,9 @@ class MockCluster {
   // Of its first broker.
   const config::HostPort& address() const { return address_; }
   void create_topic(const std::string& topic, int partitions);
+  void set_leader(const std::string& topic, int partition, int broker);
+  // The broker responds to its next Produce request with INVALID_RECORD.
+  void refuse_next_produce(int broker) const;
   // Whether a broker accepts connections; they end where not.
   void set_up(int broker, bool is_up);
 

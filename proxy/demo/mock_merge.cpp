@@ -1,5 +1,6 @@
 #include "proxy/demo/mock_merge.hpp"
 
+#include "codec/frame.hpp"
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/merge/sending/merge_plan.hpp"
@@ -7,7 +8,32 @@
 namespace proxy {
 namespace {
 
-Async<> copy_batches(kafka::Client& source, kafka::Client& destination, TopicPartition from, TopicPartition to) {
+// Until it has stored a producer's salt, a listener makes its batches invalid, so that the broker refuses them and the
+// client retries. The mock checks no batch, so it has to be told.
+Async<> send_until_mapped(kafka::Client& listener, const MockCluster& cluster, TopicPartition to, kafka::Leader leader,
+                          std::span<const std::byte> batch) {
+  using namespace std::chrono_literals;
+  const std::int64_t id = codec::load<codec::RecordBatchHeader>(batch).producer_id;
+  if (id < 0) co_return;
+  const kafka::SendGuard none;
+  for (const auto deadline = listener.scheduler().now() + 1min; listener.scheduler().now() < deadline;) {
+    const auto mapped = co_await listener.stored_id(to, leader, id);
+    if (mapped) co_return;
+    cluster.refuse_next_produce(leader.node);
+    try {
+      co_await listener.produce(to, leader, batch, none);
+    } catch (const kafka::Error& error) {
+      // If the salt has just arrived, the listener passes the refusal on.
+      if (!error.is_retriable() && error.code() != kafka::Code::invalid_record) throw;
+    }
+    co_await listener.scheduler().sleep(50ms);
+  }
+  throw std::runtime_error("the proxy has stored no salt within a minute");
+}
+
+// `behind_listener` is null if the destination is a broker.
+Async<> copy_batches(kafka::Client& source, kafka::Client& destination, TopicPartition from, TopicPartition to,
+                     const MockCluster* behind_listener) {
   KafkaLog<> log(source, from);
   const auto source_leader = co_await log.leader(kafka::Freshness::refreshed);
   const auto leader = co_await destination.leader(to, kafka::Freshness::refreshed);
@@ -19,10 +45,9 @@ Async<> copy_batches(kafka::Client& source, kafka::Client& destination, TopicPar
     if (slice.to == slice.from) throw std::runtime_error("the source's log ends early");
     MergePlan plan(slice, {});
     for (auto write = plan.next(); write; write = plan.next()) {
-      // A listener refuses a producer's first batch until it has stored its salt.
-      auto pending =
-          destination.retry([&](kafka::Freshness) { return destination.produce(to, leader, write->batch, none); });
-      co_await pending;
+      if (behind_listener != nullptr)
+        co_await send_until_mapped(destination, *behind_listener, to, leader, write->batch);
+      co_await destination.produce(to, leader, write->batch, none);
     }
     request.offset = slice.to;
   }
@@ -30,14 +55,16 @@ Async<> copy_batches(kafka::Client& source, kafka::Client& destination, TopicPar
 
 }  // namespace
 
-void merge_partition(const config::HostPort& from, const config::HostPort& to, const std::string& topic,
-                     const std::string& into, const std::string* listener_of) {
+void merge_partition(const MockCluster& from, const MockCluster& to, const std::string& topic, const std::string& into,
+                     const config::Source* listener) {
+  const bool is_direct = listener == nullptr;
   EventLoop loop;
-  kafka::WireClient source(loop, {.bootstrap_servers = {from}}, "source");
-  kafka::WireClient destination(loop, {.bootstrap_servers = {to}}, "destination",
-                                {.target = listener_of != nullptr ? kafka::Target::listener : kafka::Target::brokers,
-                                 .listener_of = listener_of});
-  loop.run(copy_batches(source, destination, {topic, 0}, {into, 0}));
+  kafka::WireClient source(loop, {.bootstrap_servers = {from.address()}}, "source");
+  kafka::WireClient destination(loop, {.bootstrap_servers = {is_direct ? to.address() : listener->listen}},
+                                "destination",
+                                {.target = is_direct ? kafka::Target::brokers : kafka::Target::listener,
+                                 .listener_of = is_direct ? nullptr : &listener->cluster_id});
+  loop.run(copy_batches(source, destination, {topic, 0}, {into, 0}, is_direct ? nullptr : &to));
 }
 
 }  // namespace proxy

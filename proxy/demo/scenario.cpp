@@ -26,23 +26,30 @@ struct MockHub {
     config.state = config::StateTopic{.partitions = 1, .checks_configs = false};
     cluster.create_topic(config.state->topic, 1);
     cluster.create_topic(Scenario::topic, 1);
+    // Two leaders, so that the refusal of a batch cannot hit the write of its salt.
+    cluster.set_leader(Scenario::topic, 0, 1);
+    cluster.set_leader(config.state->topic, 0, 2);
   }
 
-  MockCluster cluster{1};
+  static constexpr int brokers = 2;
+  MockCluster cluster{brokers};
   config::Config config;
 };
 
 // A running proxy with a listener for each source, as `mirrorpid serve` has it.
 class DemoProxy {
  public:
-  DemoProxy(const MockHub& hub, std::span<const Scenario::Source> sources) : config_(hub.config) {
+  DemoProxy(const MockHub& hub, std::span<const Scenario::Source> sources)
+      : destination_(hub.cluster), config_(hub.config) {
     for (const auto& source : sources) {
       auto& listener = config_.sources.emplace_back();
       listener.name = source.name;
       listener.cluster_id = source.cluster_id;
       listener.listen = {"127.0.0.1", ports_.take()};
-      const auto port = ports_.take();
-      listener.nodes.map[1] = {{"127.0.0.1", port}, port};
+      for (int node = 1; node <= MockHub::brokers; ++node) {
+        const auto port = ports_.take();
+        listener.nodes.map[node] = {{"127.0.0.1", port}, port};
+      }
     }
     server_.emplace(config_, std::make_shared<SharedStore>(config_.destination, *config_.state, [] {}));
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
@@ -51,11 +58,11 @@ class DemoProxy {
   }
 
   void copy(const MockCluster& from, std::size_t source) const {
-    const auto& listener = config_.sources[source];
-    merge_partition(from.address(), listener.listen, Scenario::topic, Scenario::topic, &listener.cluster_id);
+    merge_partition(from, destination_, Scenario::topic, Scenario::topic, &config_.sources[source]);
   }
 
  private:
+  const MockCluster& destination_;
   LoopbackPorts ports_;
   config::Config config_;
   std::optional<Server> server_;
@@ -123,8 +130,7 @@ class ScenarioRun {
   void copy_directly() {
     const std::string into = "orders-without-mirrorpid";
     hub_.cluster.create_topic(into, 1);
-    for (const auto& cluster : clusters_)
-      merge_partition(cluster.address(), hub_.cluster.address(), Scenario::topic, into);
+    for (const auto& cluster : clusters_) merge_partition(cluster, hub_.cluster, Scenario::topic, into);
     note_ids(hub_.cluster, into, &Scenario::Source::pid_without);
   }
 
