@@ -30,6 +30,19 @@ TEST_CASE("cancelling one promotion does not lift the fence of another") {
   triple.expect(3, Verb::promote, triple.to_c);
 }
 
+TEST_CASE("a cancellation admits no transaction while the promotion could still refuse its markers") {
+  Pair pair(secured, secured);
+  pair.create_orders();
+  const auto acls = pair.a.acls();
+  pair.start();
+  pair.interrupt(Verb::promote, pair.forth, [&] { return !pair.a.accepts_writes(app, orders); });
+  const auto cancel = start_command(pair, Verb::cancel, pair.forth);
+  REQUIRE(pair.run_until([&] { return pair.state(pair.b, "orders") == State::cancelling; }));
+  const auto claimed_at = pair.clock.now();
+  REQUIRE(pair.run_until([&] { return pair.a.acls() == acls; }));
+  CHECK(pair.clock.now() - claimed_at >= proxy::TopicRecords::lease);
+}
+
 TEST_CASE("a fence is committed only by its owner") {
   Triple triple(GENERATE(memory::Options(), secured));
   triple.expect(0, Verb::prepare, triple.to_c);

@@ -59,6 +59,9 @@ class Rollback {
 
   Async<> finish() {
     Fence fence(source_, [this](const std::string& record) { return records_.guard(record); });
+    // Without the ACL transactions begin again, and would hang if a previous owner then refused their markers.
+    const auto has_acl = [](const FenceTarget& target) { return target.original && target.original->has_acl; };
+    if (std::ranges::any_of(fence_targets(destination_, claim_, owned()), has_acl)) co_await claim_.await_exclusive();
     auto lifting = fence.lift(fence_targets(destination_, claim_, owned()));
     co_await lifting;
     co_await claim_.await_exclusive();  // until then a previous owner may set the fence again
