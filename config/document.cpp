@@ -49,12 +49,12 @@ class Builder final : public YAML::EventHandler {
 
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
-    // The password !secret would be read as an empty one.
-    if (value.empty() && tag.size() > 1 && tag.starts_with('!'))
-      throw YAML::ParserException(mark, "a tag without a value");
     expect_closing_quote(mark);
     auto node = make(YamlNode::Kind::text, mark, anchor);
     node->text = value;
+    node->has_local_tag = tag.size() > 1 && tag.starts_with('!');
+    // The password !secret would be read as an empty one.
+    if (value.empty() && node->has_local_tag) throw YAML::ParserException(mark, "a tag without a value");
     add(node);
   }
 
@@ -184,7 +184,7 @@ std::vector<Problem> syntax_problems(std::string_view yaml, const std::string& f
   const bool explained = !missing_quotes.empty() && missing_quotes.front().offset <= offset;
   // After a colon yaml-cpp cites the file, and what it cites may be secret.
   reason = reason.substr(0, reason.find(':'));
-  const auto advice = quoting_advice(reason);
+  const auto advice = problems.empty() ? quoting_advice(reason) : "";
   if (!explained)
     problems.push_back({place, fmt::format("YAML syntax: {}{}{}", reason, advice.empty() ? "" : "; ", advice)});
   for (const MissingQuotes& missing : missing_quotes) {

@@ -24,8 +24,9 @@ struct YamlNode {
   enum class Kind { nothing, text, list, mapping };
 
   Kind kind = Kind::nothing;
-  bool flow = false;  // a list or mapping written with brackets
-  Place place;        // of an absent value: of its key
+  bool flow = false;           // a list or mapping written with brackets
+  bool has_local_tag = false;  // such as !name, which is not part of the text
+  Place place;                 // of an absent value: of its key
   std::string text;
   std::vector<YamlNodePtr> items;
   std::vector<Entry> entries;

@@ -43,7 +43,12 @@ auto duration_between(std::chrono::milliseconds low, std::chrono::milliseconds h
 
 // Its own connections take their TLS from `client`, the forwarded ones from `tls`: one without the other is legal (a
 // cluster has several listeners), and nearly always an oversight.
-void warn_of_half_tls(Reader& reader, const Destination& destination, const std::string& key) {
+void check_half_tls(Reader& reader, const Destination& destination, const std::string& key, const Place& listeners) {
+  for (const auto& scheme : destination.schemes)
+    if (scheme.ends_with("SSL") != destination.tls.has_value())
+      reader.complain(listeners, fmt::format("an address of '{0}' has the scheme {1}://, but forwarded connections go "
+                                             "by '{0}.tls': {2}, or remove the scheme",
+                                             key, scheme, destination.tls ? "remove that" : "add 'tls: {}'"));
   for (std::size_t i = 0; i < destination.client.size(); ++i) {
     const auto& [name, value] = destination.client[i];
     if (name != "security.protocol") continue;
@@ -218,8 +223,9 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
     config.sources =
         read_sources(reader, *sources, ports, config.switching ? ClusterIds::optional : ClusterIds::required);
   if (sources && (passes_logins_through(config) || config.sources.empty())) {
-    warn_of_half_tls(reader, config.destination, "destination");
-    if (config.switching && config.switching->peer) warn_of_half_tls(reader, *config.switching->peer, "switch.peer");
+    check_half_tls(reader, config.destination, "destination", sources->key->place);
+    if (config.switching && config.switching->peer)
+      check_half_tls(reader, *config.switching->peer, "switch.peer", sources->key->place);
   }
   check_logins(reader, config);
   config.fingerprint_without_users = config.fingerprint;

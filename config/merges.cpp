@@ -13,7 +13,7 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
   using namespace std::chrono;
   static const boost::regex form(R"((\d{4})[-/.](\d\d?)[-/.](\d\d?))"
                                  R"((?:[T ]([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:\.(\d{1,9}))?)?)"
-                                 R"( ?(?:Z|UTC|GMT|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?))?)",
+                                 R"( ?(?:Z|UTC|GMT|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)| UTC)?)",
                                  boost::regex::icase);
   boost::smatch parts;
   if (!boost::regex_match(text, parts, form)) return std::nullopt;

@@ -50,12 +50,17 @@ constexpr Unit duration_units[] = {{"d", 86'400'000, "d|days?"},
                                    {"m", 60'000, "(?-i:m)|mins?|minutes?"},  // M could be months
                                    {"s", 1000, "s|secs?|seconds?"},
                                    {"ms", 1, "ms|msecs?|millis|milliseconds?"}};
-// 16M is decimal in Kubernetes and binary in Java, and 16Mb could be bits, so neither is read.
-constexpr Unit size_units[] = {{"GiB", 1U << 30U, "gib?"},           {"MiB", 1U << 20U, "mib?"},
-                               {"KiB", 1U << 10U, "kib?"},           {"", 1, ""},
-                               {"TiB", 1ULL << 40U, "tib?"},         {"TB", 1'000'000'000'000, "(?-i:TB|tb)"},
-                               {"GB", 1'000'000'000, "(?-i:GB|gb)"}, {"MB", 1'000'000, "(?-i:MB|mb)"},
-                               {"KB", 1000, "(?-i:KB|kB|kb)"},       {"B", 1, "b|bytes?"}};
+// 16M is decimal in Kubernetes and binary in Java, and 16Mb and 16Mib could be bits, so none is read.
+constexpr Unit size_units[] = {{"GiB", 1U << 30U, "gi|gi(?-i:B)|(?-i:gib)"},
+                               {"MiB", 1U << 20U, "mi|mi(?-i:B)|(?-i:mib)"},
+                               {"KiB", 1U << 10U, "ki|ki(?-i:B)|(?-i:kib)"},
+                               {"", 1, ""},
+                               {"TiB", 1ULL << 40U, "ti|ti(?-i:B)|(?-i:tib)"},
+                               {"TB", 1'000'000'000'000, "(?-i:TB|tb)"},
+                               {"GB", 1'000'000'000, "(?-i:GB|gb)"},
+                               {"MB", 1'000'000, "(?-i:MB|mb)"},
+                               {"KB", 1000, "(?-i:KB|kB|kb)"},
+                               {"B", 1, "(?-i:B)|bytes?"}};
 
 // One number with its unit, or several with descending units, as in 1h30m. A number has at most two decimals, because
 // 1.500 is 1500 to some.

@@ -77,6 +77,8 @@ bool Reader::expect(const YamlNode& node, YamlNode::Kind kind) {
 
 std::optional<Text> Reader::text(const YamlNode& node) {
   if (!expect(node, YamlNode::Kind::text)) return std::nullopt;
+  if (node.has_local_tag)
+    warn(node.place, "YAML leaves out a first word that begins with !: quote the value to keep it");
   Text text = {{}, node.text, false, node.place};
   bool good = true;
   const auto fail = [&](std::string message) {

@@ -55,7 +55,7 @@ TEST_CASE("a size is a number of bytes, or of binary or decimal units") {
   CHECK(size("10mb").value == 10'000'000);
   CHECK(size("1GiB").value == 1073741824);
   for (const char* text :
-       {"", "16Mb", "16M", "16 ", "-1", "1.500GiB", "1.5", "1GiB5", "16m", "KiB", "99999999999GiB"}) {
+       {"", "16Mb", "16M", "16 ", "-1", "1.500GiB", "1.5", "1GiB5", "16m", "16Mib", "16b", "KiB", "99999999999GiB"}) {
     INFO(text);
     CHECK(size(text).problem == "is no size: a number of bytes, or one with KiB, MiB, GiB, KB, MB or GB, as in 16MiB");
   }
