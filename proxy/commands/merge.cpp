@@ -8,6 +8,7 @@
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
+#include "proxy/merge/model/findings.hpp"
 #include "proxy/merge/sending/state_mapper.hpp"
 #include "proxy/server/merge_memory.hpp"
 
@@ -42,9 +43,12 @@ std::string summary(const CopyResult& result, const std::string& into, double se
                                   duration_text(seconds), topic_lines(status, into));
   if (result.exit_code != exit_done)
     return fmt::format("\nThe merge is not complete. {}{}", copied,
-                       status.has_failed() ? "The log above has the cause. Remove it, and repeat the command."
-                                           : "Repeat the command to continue.");
-  const bool has_left_out = status.outcome == MirrorOutcome::copied_committed || status.total.returning > 0;
+                       status.has_failed() || !status.problem.empty() || !status.topic_problems.empty()
+                           ? "The log above has the cause. Remove it, and repeat the command."
+                           : "Repeat the command to continue.");
+  const auto is_skip = [](const Finding& finding) { return finding.is(merge_found::records_skipped); };
+  const bool has_left_out = std::ranges::any_of(status.findings, is_skip) ||
+                            status.outcome == MirrorOutcome::copied_committed || status.total.returning > 0;
   return fmt::format("\nMerged {}{} {}To keep merging, leave out --once. To check the result:\n  {}",
                      amount(status.topics.size(), "topic"), has_left_out ? ", except what the log names." : ".", copied,
                      log::printable(verify_command));
