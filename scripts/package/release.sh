@@ -42,8 +42,8 @@ publish() {
 version=$(sed -n 's/^project(mirrorpid VERSION \([0-9.]*\) .*/\1/p' CMakeLists.txt)
 [ "$2" = "v$version" ] || fail "the tag is $2, but CMakeLists.txt has version $version: correct one of them"
 [ -n "$(notes)" ] || fail "CHANGELOG.md has no section '## $version': add it"
-[[ ${IMAGE:-} =~ ^[a-z0-9.:-]+/[a-z0-9._/-]+$ ]] ||
-  fail "set the variable IMAGE to a name in lower case without a tag, such as registry.example/team/mirrorpid"
+[[ ${IMAGE:-} =~ ^[a-z0-9-]+[.:][a-z0-9.:-]+/[a-z0-9._/-]+$ ]] ||
+  fail "set the variable IMAGE to a registry and a name in lower case, such as registry.example/team/mirrorpid"
 
 case $1 in
   image) build_image ;;

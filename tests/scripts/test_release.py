@@ -37,7 +37,7 @@ class Release(unittest.TestCase):
     def test_nothing_is_published_under_another_version_without_notes_or_without_an_image_s_name(self):
         self.assertEqual(self.release("check", "v1.2.3").returncode, 0)
         self.assert_refused(self.release("publish", "v1.2.4"), "has version 1.2.3")
-        self.assert_refused(self.release("publish", "v1.2.3", image=""), "IMAGE")
+        self.assert_refused(self.release("publish", "v1.2.3", image="team/mirrorpid"), "IMAGE")
         (self.root / "CHANGELOG.md").write_text("## 1.2.2\nolder\n")
         self.assert_refused(self.release("publish", "v1.2.3"), "no section")
 
