@@ -84,7 +84,8 @@ class Display {
     const std::string limit = bottleneck_names[static_cast<std::size_t>(status.bottleneck)];
     const auto problem = status.trouble().empty() ? status.topic_summary() : status.trouble();
     if (is_terminal_) {
-      draw(topics, problem, limit + excess_text(status), at);
+      const bool is_starting = !status.has_begun && status.problem.empty();
+      draw(topics, is_starting ? "starting: " : "retrying: ", problem, limit + excess_text(status), at);
       return;
     }
     speeds_.try_emplace("", interval).first->second.add(all.sample(at));
@@ -131,8 +132,8 @@ class Display {
   }
 
   // Those that are furthest behind, as many as there is room for.
-  void draw(const std::map<std::string, Progress>& topics, const std::string& problem, const std::string& limit,
-            Clock::time_point at) {
+  void draw(const std::map<std::string, Progress>& topics, const char* label, const std::string& problem,
+            const std::string& limit, Clock::time_point at) {
     constexpr std::chrono::seconds over{5};
     winsize window{};
     const bool is_known = ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0;
@@ -162,7 +163,7 @@ class Display {
                                      : left(progress, speed));
     }
     if (sorted.size() > rows) lines += fmt::format("and {} more topics\n", sorted.size() - rows);
-    lines += wrap_text("limited by: ", limit, width) + wrap_text("retrying: ", problem, width);
+    lines += wrap_text("limited by: ", limit, width) + wrap_text(label, problem, width);
     log::show_below(lines);
   }
 

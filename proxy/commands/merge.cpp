@@ -41,11 +41,13 @@ std::string summary(const CopyResult& result, const std::string& into, double se
   const auto& status = result.status;
   const auto copied = fmt::format("This run copied {} in {}.\n{}", amount(status.total.records, "record"),
                                   duration_text(seconds), topic_lines(status, into));
-  if (result.exit_code != exit_done)
+  if (result.exit_code != exit_done) {
+    const auto cause = status.topic_problems.empty() ? status.problem : status.topic_summary();
     return fmt::format("\nThe merge is not complete. {}{}", copied,
-                       status.has_failed() || !status.problem.empty() || !status.topic_problems.empty()
-                           ? "The log above has the cause. Remove it, and repeat the command."
-                           : "Repeat the command to continue.");
+                       !cause.empty()        ? "Cause: " + log::printable(cause)
+                       : status.has_failed() ? "The log says why."
+                                             : "Repeat the command to continue.");
+  }
   const auto is_skip = [](const Finding& finding) { return finding.is(merge_found::records_skipped); };
   const bool has_left_out = std::ranges::any_of(status.findings, is_skip) ||
                             status.outcome == MirrorOutcome::copied_committed || status.total.returning > 0;

@@ -64,7 +64,8 @@ std::optional<config::Config> read_configuration(const Arguments& arguments) {
     if (arguments.has(name)) throw UsageError(name + " cannot be combined with --config, which sets it");
   log::configure(arguments.log_level(), arguments.format() == Format::json);
   auto file = load_configuration(arguments.value("--config"));
-  if (!file) throw UsageError("--config: " + arguments.value("--config") + " is not a valid configuration");
+  if (!file)
+    throw UsageError("--config: " + arguments.value("--config") + " is unreadable or not a valid configuration");
   return file;
 }
 

@@ -165,7 +165,7 @@ std::vector<Command> mirror_commands() {
        .instead_of_config = "`mirrorpid serve --config FILE` runs the mirrors of a file, and `mirrorpid check --config "
                             "FILE --connect` is their dry run"},
       {.name = "verify",
-       .summary = "Compare topics record by record, and group offsets with --groups",
+       .summary = "Compare a mirror or a merge with its source, record by record",
        .task = Task::mirror,
        .usages = {direct, from_file},
        .options = options_with({file_options(), merge_selection_options()}),
@@ -174,7 +174,7 @@ std::vector<Command> mirror_commands() {
                     "verify --from eu:9092 --to destination:9092 orders --into all-orders"},
        .run = run_verify},
       {.name = "status",
-       .summary = "Show lag and problems, and whether copies are ready for a move",
+       .summary = "Show lag and problems of mirrors and merges, and readiness to move",
        .task = Task::mirror,
        .usages = {direct, from_file},
        .options = options_with({sync_options(), file_options(), merge_selection_options()}),

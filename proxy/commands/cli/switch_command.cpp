@@ -23,7 +23,7 @@ void read_switch_file(const Arguments& arguments, Peer peer, CutoverCommand& com
   command.is_confirmed = arguments.has("--yes");
   const auto path = arguments.required("--config");
   auto file = load_configuration(path);
-  if (!file) throw UsageError("--config: " + path + " is not a valid configuration");
+  if (!file) throw UsageError("--config: " + path + " is unreadable or not a valid configuration");
   if (!file->switching || (peer == Peer::required && !file->switching->peer))
     throw UsageError(path + " has no `switch.peer`: add it, and start the instances with that file");
   command.switch_file = std::make_shared<const config::Config>(std::move(*file));
