@@ -1,5 +1,6 @@
 #include "proxy/merge/inspect/verify.hpp"
 
+#include "proxy/base/log.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/inspect/comparison.hpp"
 #include "proxy/merge/inspect/remedies.hpp"
@@ -175,6 +176,15 @@ Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client
   waiting.reserve(surveyed.size());
   for (const auto& partition : surveyed) waiting.push_back(await_merge(*clusters, partition));
   const auto partitions = co_await gather(std::move(waiting));
+
+  const auto has_rest = [](const SurveyedPartition& one) { return one.stable_end < one.end; };
+  if (const auto first = std::ranges::find_if(partitions, has_rest); first != partitions.end())
+    log::warn(
+        "the source's last offsets are not compared, because they are newer than this command or follow an open "
+        "transaction",
+        {{"partitions", std::to_string(std::ranges::count_if(partitions, has_rest))},
+         {"first", to_string(first->from)},
+         {"offset", std::to_string(first->stable_end)}});
 
   std::map<std::string, Partitions> by_destination;
   for (const auto& partition : partitions) by_destination[partition.to.topic].push_back(partition);
