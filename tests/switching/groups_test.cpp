@@ -183,4 +183,21 @@ TEST_CASE_METHOD(GroupDeployment, "the instances end the groups' rebalance if th
   expect_undisturbed_at(phase == SwitchPhase::open ? 1 : 0);
 }
 
+TEST_CASE_METHOD(GroupDeployment, "a killed command's placeholders are removed although a listing of groups fails") {
+  auto moving = begin(SwitchVerb::move, 1);
+  const auto has_placeholder = [this] { return std::ranges::any_of(b.members("billing"), kafka::is_placeholder); };
+  REQUIRE(run_until(has_placeholder));
+  moving.reset();
+  expose_groups(because::command_fault);
+  for (const auto& instance : instances)
+    instance->faults->decide = [](const auto&, std::string_view api) {
+      return api == "ListGroups" ? memory::Fault::unreachable : memory::Fault::none;
+    };
+  REQUIRE(reach(SwitchPhase::cleanup));
+  run_for(3s);
+  REQUIRE(has_placeholder());
+  for (const auto& instance : instances) instance->cut_off({});
+  CHECK(run_until([&] { return !has_placeholder(); }, 20s));
+}
+
 }  // namespace switch_simulation

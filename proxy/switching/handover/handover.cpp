@@ -17,6 +17,19 @@ Async<> release_group(kafka::Client& cluster, PreparedGroup prepared_group) {
   if (std::ranges::any_of(there.members, kafka::is_placeholder)) co_await cluster.remove_placeholder(group.id, ids);
 }
 
+// A command that is killed early leaves placeholders that only the brokers' listing shows.
+Async<> release_listed(kafka::Client& cluster, PreparedGroups groups, kafka::Freshness age) {
+  if (age == kafka::Freshness::refreshed) co_await cluster.refresh_metadata();
+  const auto listing = co_await cluster.list_groups();
+  std::map<std::string, PreparedGroup> by_id;
+  for (const auto& group : listing.groups)
+    if (!group.is_empty && group.type == kafka::GroupType::classic) by_id[group.id] = {group.id};
+  for (auto& group : groups) by_id[group.id] = std::move(group);
+  auto releasing = cutover::for_each(by_id, [&](const auto& entry) { return release_group(cluster, entry.second); });
+  co_await releasing;
+  if (!listing.errors.empty()) throw kafka::Error(listing.errors.front());
+}
+
 }  // namespace
 
 Async<> Handover::begin(Settings settings) {
@@ -256,13 +269,8 @@ Async<> Handover::await_return(MovingGroup& group, Rejoining& rejoining) {
 }
 
 Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups) {
-  const auto listing = co_await cluster.list_groups();
-  std::map<std::string, PreparedGroup> by_id;
-  for (const auto& group : listing.groups)
-    if (!group.is_empty && group.type == kafka::GroupType::classic) by_id[group.id] = {group.id};
-  for (auto& group : groups) by_id[group.id] = std::move(group);
-  auto releasing = cutover::for_each(by_id, [&](const auto& entry) { return release_group(cluster, entry.second); });
-  co_await releasing;
+  return cluster.retry(
+      [&cluster, groups = std::move(groups)](kafka::Freshness age) { return release_listed(cluster, groups, age); });
 }
 
 }  // namespace proxy::switching
