@@ -26,6 +26,22 @@ TEST_CASE("a failover needs only the standby, and the former cluster is fenced w
   expect_clients_at(world, 0);
 }
 
+TEST_CASE("a failover does not fail for an instance's problem that has ended while it ran") {
+  Deployment world;
+  world.instances[0]->faults->decide = [&world](const config::HostPort& to, std::string_view) {
+    return to == world.b.address(world.b.nodes().back()) ? memory::Fault::unreachable : memory::Fault::none;
+  };
+  world.run_for(40s);
+  expect_problem(world, "replica_problem", SwitchVerb::status);
+  world.a.stop();
+  const auto command = world.begin(SwitchVerb::failover, 1);
+  REQUIRE(world.run_until([&] { return world.has_logged("making the topics writable"); }));
+  world.instances[0]->cut_off({});
+  const auto outcome = world.finish(*command);
+  INFO(outcome.text());
+  CHECK(outcome.exit_code == 0);
+}
+
 TEST_CASE("a failover takes the clients back if the new cluster dies after the decision") {
   Deployment world;
   auto command = world.begin(SwitchVerb::move, 1);

@@ -65,6 +65,7 @@ class ForcedSwitch final : public cutover::Operation {
     report_.advice = "Repeat the command to finish the failover.";
     auto step = run_.final_step("promote", "making the topics writable", [&] { return promote(conclusion); });
     co_await step;
+    renew_instances();
     step = run_.final_step("open", "sending the clients to " + target_.address(), [this] { return open(); });
     co_await step;
     step = run_.final_step("rejoin", "waiting for the groups to rejoin", [&] { return finish(conclusion); });
@@ -86,6 +87,15 @@ class ForcedSwitch final : public cutover::Operation {
 
  private:
   bool is_repeat() const { return state_.active == target_.cluster_id() && !is_retreat(state_, target_.cluster_id()); }
+
+  // An instance checks the target only while that is the standby, and a problem of the plan's time may have ended
+  // since.
+  void renew_instances() {
+    for (const auto& member : target_.members(lease))
+      if (const auto known = std::ranges::find(instances_, member.id, &Member::id);
+          known != instances_.end() && member.standby == target_.cluster_id())
+        *known = member;
+  }
 
   Async<> plan_retreat() {
     const auto left = co_await find_left_fences(journals_, target_, state_);
