@@ -106,4 +106,16 @@ TEST_CASE_METHOD(Pair, "a written topic does not become a copy when its records 
   CHECK(b.topic_config("orders").overrides.empty());
 }
 
+TEST_CASE_METHOD(Pair, "a written topic that has only aborted records left does not become a copy") {
+  create_orders({{"retention.ms", "3600000"}});
+  a.delete_records(orders, 8);
+  b.create_topic("orders", 1, 1);
+  b.append_aborted(orders, 3);
+  const auto end = b.log_end(orders);
+  CHECK(copy_once(forth) == 1);
+  CHECK(has_logged("never was a copy"));
+  CHECK(b.log_end(orders) == end);
+  CHECK_FALSE(status(forth).is_ready());
+}
+
 }  // namespace standby

@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "codec/frame.hpp"
+#include "codec/record_batch.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/copy/reading/own_id.hpp"
 #include "proxy/copy/topics/fence_marks.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/model/remedies.hpp"
@@ -32,11 +35,17 @@ Async<LogContents> contents_of(MirrorClusters& clusters, TopicPartition partitio
   const auto end = co_await clusters.destination.offset(copy, kafka::OffsetSpec::high_watermark);
   if (start >= end) co_return end == 0 ? LogContents::unwritten : LogContents::emptied;
   try {
-    co_await shares_offsets(clusters, partition, settings);
+    const bool overlaps = co_await shares_offsets(clusters, partition, settings);
+    if (overlaps) co_return LogContents::copied;
   } catch (const DivergedError&) {
     co_return LogContents::foreign;
   }
-  co_return LogContents::copied;
+  // An application's aborted records and markers differ from nothing, and do not make a copy either.
+  const kafka::FetchRequest request{end - 1};
+  auto fetched = co_await clusters.destination.read(copy, request);
+  const auto last = codec::take_batch(fetched.records);
+  const bool is_of_mirror = !last.empty() && OwnId::is_one(codec::load<codec::RecordBatchHeader>(last).producer_id);
+  co_return is_of_mirror ? LogContents::copied : LogContents::emptied;
 }
 
 }  // namespace
