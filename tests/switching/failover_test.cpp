@@ -28,8 +28,10 @@ TEST_CASE("a failover needs only the standby, and the former cluster is fenced w
 
 TEST_CASE("a failover does not fail for an instance's problem that has ended while it ran") {
   Deployment world;
-  world.instances[0]->faults->decide = [&world](const config::HostPort& to, std::string_view) {
-    return to == world.b.address(world.b.nodes().back()) ? memory::Fault::unreachable : memory::Fault::none;
+  world.instances[0]->faults->decide = [&world](const config::HostPort& to, std::string_view api) {
+    const auto is_asked = [&](std::int32_t node) { return to == world.b.address(node); };
+    const bool fails = api == "Metadata" && std::ranges::any_of(world.b.nodes(), is_asked);
+    return fails ? memory::Fault::unreachable : memory::Fault::none;
   };
   world.run_for(40s);
   expect_problem(world, "replica_problem", SwitchVerb::status);
