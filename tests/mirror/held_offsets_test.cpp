@@ -241,6 +241,21 @@ TEST_CASE_METHOD(Billing, "an overtaken topic that keeps lagging by less than th
   CHECK(mirror->status().overtaken_topics.empty());
 }
 
+TEST_CASE_METHOD(Billing, "a failover names a topic that offsets have overtaken since its plan") {
+  forth.config.offset_hold = 20s;
+  a.commit("billing", orders, 5);
+  start();
+  hold();
+  const auto command = start_command(*this, Verb::failover, forth);
+  command->faults->decide = [this](const config::HostPort&, std::string_view api) {
+    return api == "Produce" && synced() < 10 ? memory::Fault::unreachable : memory::Fault::none;
+  };
+  REQUIRE(run_until([&] { return has_logged("ending the mirroring"); }));
+  REQUIRE(synced() == 5);
+  REQUIRE(run_until([&] { return command->outcome().has_value(); }));
+  CHECK_THAT(command->outcome()->error, mentions("output: group offsets have overtaken"));
+}
+
 TEST_CASE_METHOD(Billing, "a limit that expires after the source is lost has overtaken nothing") {
   forth.config.offset_hold = 20s;
   a.commit("billing", orders, 5);

@@ -1,7 +1,9 @@
 // `failover` and `release`: promote copies as they are, without their source.
 #include "proxy/base/finally.hpp"
+#include "proxy/base/log.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
 #include "proxy/mirror/cutover/group_starts.hpp"
@@ -79,6 +81,7 @@ class Failover final : public Operation {
     auto step = context_.run.final_step("commit", "ending the mirroring", [&] { return claim.take(changes); });
     co_await step;
     co_await claim.await_exclusive();
+    if (live_ == Live::copy && facts_.holds_offsets()) co_await report_late_overtaking();
     co_await move_groups_to_starts(destination_, group_patterns(), pending_, kafka::AdminMode::apply, report_);
     const auto applications = context_.config.is_of_switch() ? Applications::held : Applications::running;
     co_await activate(context_.run, destination_, records_, claim, pending_, applications);
@@ -92,6 +95,26 @@ class Failover final : public Operation {
   }
 
  private:
+  // The plan may be minutes old, and the mirrors could let offsets overtake a topic until their leases ended.
+  Async<> report_late_overtaking() {
+    bool is_read = false;
+    try {
+      is_read = co_await finishes_within(destination_.scheduler(), std::chrono::seconds(5), reread_gaps());
+    } catch (const std::runtime_error& error) {
+      log::debug(error.what());
+    }
+    if (!is_read)
+      report_.warn(found::data_loss, {},
+                   "__mirrorpid_progress cannot be read, so group offsets may have overtaken records since the plan");
+    for (const auto findings = assess(facts_); const auto& finding : findings.all())
+      if (finding.is(type_of(assessment::Kind::overtaken))) report_.findings.add(finding);
+  }
+
+  Async<> reread_gaps() {
+    const auto values = co_await load_reports(destination_);
+    select_gaps(facts_, parse_gaps(values), records_.all());
+  }
+
   // A switch reports these itself, once its clients have moved.
   void fail_if_lacking() {
     const auto& findings = report_.findings.all();

@@ -92,6 +92,12 @@ GapEntries GapStore::entries() const {
 Async<> GapStore::replace(GapEntries before, Gaps gaps) {
   const auto& config = clusters_.config;
   auto& scheduler = clusters_.scheduler;
+  // A failover that has committed a topic has yet to read its gap.
+  const auto& records = clusters_.records.all();
+  for (const auto& [name, gap] : selected_gaps(before, config))
+    if (const auto found = records.find(config.topic_prefix + name);
+        found != records.end() && found->second && found->second->state == TopicRecord::State::committed)
+      gaps[name] = std::max(gaps[name], gap);
   std::vector<std::pair<std::string, std::string>> writes;  // the additions first
   while (!gaps.empty()) {
     GapEntry entry{clusters_.source.metadata().cluster_id, config.topic_prefix, clusters_.group, scheduler.timestamp()};
