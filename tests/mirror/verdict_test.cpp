@@ -108,12 +108,16 @@ TEST_CASE_METHOD(Pair, "a written topic does not become a copy when its records 
 
 TEST_CASE_METHOD(Pair, "a written topic that has only aborted records left does not become a copy") {
   create_orders({{"retention.ms", "3600000"}});
-  a.delete_records(orders, 8);
+  a.append_aborted(orders, 3);
+  fill(a, orders, 10);
+  if (GENERATE(false, true)) a.delete_records(orders, 20);  // otherwise the logs overlap, and do not differ
   b.create_topic("orders", 1, 1);
+  fill(b, orders, 10);
   b.append_aborted(orders, 3);
+  b.delete_records(orders, GENERATE(10, 13));
   const auto end = b.log_end(orders);
   CHECK(copy_once(forth) == 1);
-  CHECK(has_logged("never was a copy"));
+  CHECK(b.topic_config("orders").overrides.empty());
   CHECK(b.log_end(orders) == end);
   CHECK_FALSE(status(forth).is_ready());
 }

@@ -2,13 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "codec/frame.hpp"
-#include "codec/record_batch.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/own_id.hpp"
 #include "proxy/copy/topics/fence_marks.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/model/remedies.hpp"
+#include "proxy/mirror/replication/log_cursor.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
 
 namespace proxy {
@@ -26,6 +25,22 @@ Async<bool> shares_offsets(MirrorClusters& clusters, TopicPartition partition,
   co_return end > std::max(source_start, copy_start);
 }
 
+// For a log that does not differ from the source. That proves nothing if it has only an application's aborted records
+// and markers, so it needs a committed record or a mirror's batch.
+Async<bool> shows_copy(const PartitionLink& link, OffsetRange log, kafka::Freshness metadata_age) {
+  constexpr std::int64_t compared_offsets = 20'000;  // as far as compare_tails() looks back
+  const auto leader = co_await link.destination->leader(metadata_age);
+  const LogView view{link.context.scheduler, *link.destination, leader, link.settings->is_destination_compacted,
+                     "destination"};
+  const auto memory = co_await link.context.comparisons.acquire(1 << 20);
+  for (LogCursor cursor(view, std::max(log.from, log.to - compared_offsets), log.to);;) {
+    co_await cursor.advance();
+    if (!cursor.entry()) co_return false;
+    if (cursor.entry()->kind == LogCursor::Entry::Kind::record || OwnId::is_one(cursor.batch()->producer_id))
+      co_return true;
+  }
+}
+
 enum class LogContents { unwritten, emptied, foreign, copied };
 
 Async<LogContents> contents_of(MirrorClusters& clusters, TopicPartition partition,
@@ -35,17 +50,14 @@ Async<LogContents> contents_of(MirrorClusters& clusters, TopicPartition partitio
   const auto end = co_await clusters.destination.offset(copy, kafka::OffsetSpec::high_watermark);
   if (start >= end) co_return end == 0 ? LogContents::unwritten : LogContents::emptied;
   try {
-    const bool overlaps = co_await shares_offsets(clusters, partition, settings);
-    if (overlaps) co_return LogContents::copied;
+    co_await shares_offsets(clusters, partition, settings);
   } catch (const DivergedError&) {
     co_return LogContents::foreign;
   }
-  // An application's aborted records and markers differ from nothing, and do not make a copy either.
-  const kafka::FetchRequest request{end - 1};
-  auto fetched = co_await clusters.destination.read(copy, request);
-  const auto last = codec::take_batch(fetched.records);
-  const bool is_of_mirror = !last.empty() && OwnId::is_one(codec::load<codec::RecordBatchHeader>(last).producer_id);
-  co_return is_of_mirror ? LogContents::copied : LogContents::emptied;
+  const auto link = clusters.link(partition, settings);
+  auto pending = clusters.destination.retry([&](kafka::Freshness age) { return shows_copy(link, {start, end}, age); });
+  const bool is_copy = co_await pending;
+  co_return is_copy ? LogContents::copied : LogContents::emptied;
 }
 
 }  // namespace
