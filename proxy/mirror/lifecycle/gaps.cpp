@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <boost/json.hpp>
 
+#include "proxy/copy/model/errors.hpp"
+
 namespace proxy {
 namespace {
 
