@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")"
 
 [[ -x build/release/mirrorpid || (${1:-} = --kafka && -n ${MIRRORPID:-}) ]] ||
-  echo "Installing and building take about 8 minutes on two cores." >&2
+  echo "Installing and building take 6 to 8 minutes on two cores." >&2
 
 demo=(build/release/mirrorpid demo "$@")
 if [ "${1:-}" = --kafka ]; then
