@@ -17,7 +17,7 @@ using Entry = LogCursor::Entry;
 
 constexpr std::size_t cursor_size = 1 << 20;  // bytes
 constexpr std::int64_t unconfirmed_offsets_max = 100'000;
-constexpr std::array<std::int64_t, 3> look_backs{1, 100, 20'000};  // the last exceeds one request's markers
+constexpr std::array<std::int64_t, 3> look_backs{1, 100, tail_look_back_max};
 
 DivergedError foreign_write(std::int64_t offset, std::int64_t producer_id) {
   return DivergedError(
@@ -47,16 +47,12 @@ class TailComparison {
     tail_.source_stable_offset = co_await stable;
     if (end_ == 0) co_return tail_;
     if (tail_.source_stable_offset < end_) co_await explain_short_source();
-    // `reverse` has checked the log below the cutover, which has the applications' producer ids and aborted records.
-    const auto& reversed = link_.settings->reversed_at;
-    const auto cutover = offset_of(reversed.offsets, link_.name.partition);
-    tail_.timestamp = reversed.timestamp;
-    if (end_ <= cutover) co_return tail_;
-    copy_start_ = std::max(copy_start_, cutover);
-    if (copy_start_ >= end_)
-      co_await check_empty_copy();
-    else
+    tail_.timestamp = link_.settings->reversed_at.timestamp;
+    copy_start_ = std::max(copy_start_, std::min(cutover(), tail_.source_start));
+    if (copy_start_ < end_)
       co_await compare();
+    else if (end_ > cutover())
+      co_await check_empty_copy();
     if (checkpoint_ && !checkpoint_->is_copy && !is_last_record_same_)
       throw DivergedError(
           "the destination was found to differ from the source before, and its last record is not at "
@@ -71,8 +67,16 @@ class TailComparison {
     return OwnId::is_one(producer_id) && OwnId::region_of(producer_id) == link_.context.region;
   }
 
+  // Up to this offset a reversed copy was the source, and has the applications' producer ids. `reverse` has compared
+  // that part, but the new source can be truncated into it afterwards.
+  std::int64_t cutover() const { return offset_of(link_.settings->reversed_at.offsets, link_.name.partition); }
+
+  bool is_foreign(std::int64_t offset, std::int64_t producer_id) const {
+    return offset >= cutover() && !is_own(producer_id);
+  }
+
   DivergedError difference(std::int64_t offset, std::int64_t producer_id) const {
-    if (!is_own(producer_id)) return foreign_write(offset, producer_id);
+    if (is_foreign(offset, producer_id)) return foreign_write(offset, producer_id);
     return DivergedError(
         fmt::format("the destination holds other records than the source at offset {}: a log was "
                     "truncated, the source topic was recreated, or another producer wrote to the copy",
@@ -98,7 +102,8 @@ class TailComparison {
     if (copy_start_ < end_) {
       LogCursor copy(logs_.destination, end_ - 1, end_);
       co_await copy.advance();
-      if (copy.batch() && !is_own(copy.batch()->producer_id)) throw foreign_write(end_ - 1, copy.batch()->producer_id);
+      if (copy.batch() && is_foreign(end_ - 1, copy.batch()->producer_id))
+        throw foreign_write(end_ - 1, copy.batch()->producer_id);
     }
     co_await confirm_source_leader();
     throw DivergedError(fmt::format(
@@ -121,7 +126,8 @@ class TailComparison {
   }
 
   Async<> compare() {
-    const auto confirmed = checkpoint_ ? std::clamp(checkpoint_->offset, end_ - unconfirmed_offsets_max, end_) : end_;
+    const auto confirmed =
+        checkpoint_ ? std::clamp(std::max(checkpoint_->offset, cutover()), end_ - unconfirmed_offsets_max, end_) : end_;
     for (const auto look_back : look_backs) {
       const auto from = std::max(copy_start_, confirmed - look_back);
       co_await compare_from(from);
@@ -165,10 +171,11 @@ class TailComparison {
   }
 
   void note_copied(const Entry& copied, std::int64_t producer_id) {
+    if (copied.kind == Entry::Kind::record) is_last_record_same_ = false;
+    if (copied.to <= cutover()) return;
     tail_.ends_with_padding = copied.kind == Entry::Kind::padding && end_ <= first_offset();
     if (is_own(producer_id) && !checkpoint_) forget_inherited_record();
     if (copied.kind != Entry::Kind::record) return;
-    is_last_record_same_ = false;
     tail_.timestamp = std::max(tail_.timestamp, copied.record.timestamp);
     // A checkpoint beyond the end predates a truncation of the destination, and confirms nothing.
     const bool is_confirmed = checkpoint_ && copied.from < checkpoint_->offset && checkpoint_->offset <= end_;
@@ -202,7 +209,7 @@ class TailComparison {
     } else if (copied.kind == marker && logs_.source.is_compacted && !uncompacted_.contains(original.from)) {
       if (original.record.has_key) skipped_keys_[original.record.key] = original.record;
     } else {
-      if (!is_own(producer_id)) throw foreign_write(original.from, producer_id);
+      if (is_foreign(original.from, producer_id)) throw foreign_write(original.from, producer_id);
       if (!missing_record_) missing_record_ = original.from;
     }
   }

@@ -3,6 +3,8 @@
 
 namespace proxy {
 
+inline constexpr std::int64_t tail_look_back_max = 20'000;  // offsets; more than one request's markers
+
 // Checks that the destination's log, which ends at `end`, is a copy of the source's; throws DivergedError if not.
 //
 // It compares everything after the checkpoint, and goes further back until a record is the same on both sides. If

@@ -9,6 +9,7 @@
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/replication/log_cursor.hpp"
 #include "proxy/mirror/replication/recovery.hpp"
+#include "proxy/mirror/replication/tail_comparison.hpp"
 
 namespace proxy {
 namespace {
@@ -28,12 +29,11 @@ Async<bool> shares_offsets(MirrorClusters& clusters, TopicPartition partition,
 // For a log that does not differ from the source. That proves nothing if it has only an application's aborted records
 // and markers, so it needs a committed record or a mirror's batch.
 Async<bool> shows_copy(const PartitionLink& link, OffsetRange log, kafka::Freshness metadata_age) {
-  constexpr std::int64_t compared_offsets = 20'000;  // as far as compare_tails() looks back
   const auto leader = co_await link.destination->leader(metadata_age);
   const LogView view{link.context.scheduler, *link.destination, leader, link.settings->is_destination_compacted,
                      "destination"};
   const auto memory = co_await link.context.comparisons.acquire(1 << 20);
-  for (LogCursor cursor(view, std::max(log.from, log.to - compared_offsets), log.to);;) {
+  for (LogCursor cursor(view, std::max(log.from, log.to - tail_look_back_max), log.to);;) {
     co_await cursor.advance();
     if (!cursor.entry()) co_return false;
     if (cursor.entry()->kind == LogCursor::Entry::Kind::record || OwnId::is_one(cursor.batch()->producer_id))
