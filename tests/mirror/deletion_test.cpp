@@ -190,6 +190,49 @@ TEST_CASE("log_start_delay leaves time to fail over after a mistake") {
   }
 }
 
+TEST_CASE("a copy that gets another source keeps its options for deletion") {
+  Pair pair;
+  pair.create_orders();
+  pair.start();
+  auto& c = pair.add(named("c", {}));
+  auto onward = route(pair.b, c);
+  onward.config.log_start_delay = 10min;
+  const bool follows = GENERATE(true, false);
+  if (!follows) onward.config.follow_log_start = false;
+  REQUIRE(pair.copy_once(onward) == 0);
+  const auto direct = start_mirror(pair, route(pair.a, c));
+  pair.run_for(1min);
+  CHECK(c.topic_config("orders").value("retention.ms") == (follows ? "-1" : "604800000"));
+  CHECK_FALSE(pair.has_logged("began without a topic record"));
+  pair.a.delete_records(orders, 5);
+  pair.run_for(9min);
+  CHECK(c.log_start(orders) == 0);
+  pair.run_for(3min);
+  CHECK(c.log_start(orders) == (follows ? 5 : 0));
+}
+
+TEST_CASE("a reversed copy keeps the records from before the cutover that its source has lost") {
+  Pair pair;
+  pair.create_orders();
+  pair.fill(pair.a, orders, 10);
+  pair.start();
+  pair.expect(0, Verb::promote, pair.forth);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.mirror.reset();
+  const auto end = pair.a.log_end(orders);
+  pair.b.elect_unclean(orders, 10);
+  pair.fill(pair.b, orders, 30);
+  for (const auto log_start : {15, 30}) {  // the second leaves nothing to compare
+    pair.b.delete_records(orders, log_start);
+    const auto mirror = start_mirror(pair, pair.back);
+    pair.run_for(2min);
+    CHECK(pair.a.log_end(orders) == end);
+    CHECK(pair.a.read(orders).size() == 20);
+    CHECK_FALSE(pair.status(pair.back).is_ready());
+  }
+  CHECK(pair.has_logged("a log was truncated"));
+}
+
 TEST_CASE("a copy whose source is deleted is listed, and failover lets it expire") {
   Pair pair;
   pair.create_orders({{"retention.ms", "120000"}});

@@ -12,7 +12,6 @@
 namespace proxy {
 namespace {
 
-using namespace std::chrono_literals;
 using kafka::OffsetSpec;
 
 // A one-off run with fewer options must not make a later promotion skip groups or ACLs.
@@ -101,7 +100,7 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   else
     co_await plan_start(record, source, source_record);
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
-  record.log_start_delay = clusters_.config.log_start_delay.value_or(0ms);
+  record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
   if (is_compacted(source) && !record.initial_offsets.empty()) {
     const bool can_pad = co_await can_pad_compacted(clusters_, topic_);
@@ -160,6 +159,11 @@ void RecordKeeper::plan_adoption(TopicRecord& record, const std::optional<TopicR
   if (source_record) record.history_ends = beginnings_of(*source_record);
   if (!seen_record_ || seen_record_->destination_topic_id != topic_.destination_id) return;
   record.history_ends = later_offsets(later_offsets(record.history_ends, seen_record_->history_ends), source_starts);
+  // With the defaults of an adopted copy, it would get the new source's retention, which deletes those records.
+  if (!record.follow_log_start)
+    record.follow_log_start =
+        seen_record_->is_adopted ? seen_record_->follow_log_start : seen_record_->follows_log_start();
+  record.log_start_delay = seen_record_->log_start_delay;
   // The new source may have records from before the copy's beginning, as the first cluster of a chain does.
   record.start_offsets = seen_record_->is_chained ? beginnings_of(*seen_record_) : seen_record_->start_offsets;
 }
