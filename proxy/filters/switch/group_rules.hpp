@@ -52,10 +52,12 @@ constexpr bool is_stale(Code code) {
   return code == Code::unknown_member_id || code == Code::illegal_generation || code == Code::fenced_instance_id;
 }
 
-// A late static member may have joined without getting the response. It has to join again, and would give up at
-// FENCED_INSTANCE_ID.
+// A static member gives up at FENCED_INSTANCE_ID. A late one may have joined without getting the response, and has to
+// join again. A carried one joins without a member id, so a delayed JoinGroup of its own can fence its retry.
 constexpr Code join_error(Standing standing, Code code) {
-  return standing == Standing::late && code == Code::fenced_instance_id ? Code::unknown_member_id : code;
+  if (code != Code::fenced_instance_id) return code;
+  if (standing == Standing::carried) return Code::coordinator_load_in_progress;
+  return standing == Standing::late ? Code::unknown_member_id : code;
 }
 
 // To Heartbeat and SyncGroup. A carried member is to join, and learns only there whether it has lost its partitions.

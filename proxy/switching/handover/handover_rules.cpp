@@ -120,6 +120,17 @@ std::vector<CarriedMember> absent_members(const PreparedGroup& group, const kafk
   return absent;
 }
 
+MemberHashes replaced_members(const PreparedGroup& group, const kafka::GroupDescription& before,
+                              const kafka::GroupDescription& after) {
+  std::map<std::string_view, std::set<std::string_view>> ids;  // by instance id
+  for (const auto* description : {&before, &after})
+    for (const auto& member : description->members) ids[member.instance_id].insert(member.id);
+  MemberHashes replaced;
+  for (const auto& member : group.members)
+    if (member.is_static() && ids[member.instance_id].size() > 1) replaced.insert(member.former_id);
+  return replaced;
+}
+
 std::vector<std::string> unused_ids(const PreparedGroup& group, const kafka::GroupDescription& there) {
   auto ids = group.spare_ids;
   for (const auto& member : absent_members(group, there, {}))

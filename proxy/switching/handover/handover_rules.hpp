@@ -75,6 +75,9 @@ PreparedGroup prepared(const MovingGroup& group, const MemberHistory& history);
 // Those that the new coordinator does not have, and that are not `done`: they have left, or revoked their partitions.
 std::vector<CarriedMember> absent_members(const PreparedGroup& group, const kafka::GroupDescription& there,
                                           const MemberHashes& done);
+// The static ones that had joined in `before`, and have another member id in `after`.
+MemberHashes replaced_members(const PreparedGroup& group, const kafka::GroupDescription& before,
+                              const kafka::GroupDescription& after);
 // The reserved ids that no member has at the new coordinator, which ends no rebalance while it remembers one.
 std::vector<std::string> unused_ids(const PreparedGroup& group, const kafka::GroupDescription& there);
 

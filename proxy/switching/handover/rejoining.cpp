@@ -60,15 +60,21 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
     if (member.is_static()) static_members_.insert(member.former_id);
   const kafka::Group classic{group.id};
   Outcome outcome;
-  // From the first attempt to remove it, the placeholder's absence is no surprise.
-  for (bool is_releasing = false; !outcome.is_released; co_await scheduler_.sleep_until(scheduler_.next_tick(50ms))) {
+  // The members at the first attempt to remove the placeholder. From then on, its absence is no surprise.
+  std::optional<kafka::GroupDescription> joined;
+  for (; !outcome.is_released; co_await scheduler_.sleep_until(scheduler_.next_tick(50ms))) {
     try {
       const auto there = co_await journal_.site().client.describe_group(classic);
-      if (!is_releasing && std::ranges::none_of(there.members, kafka::is_placeholder)) co_return outcome;
-      const auto is_expected = [this](const CarriedMember& member) { return is_awaited(member.former_id); };
-      if (!is_releasing && std::ranges::any_of(absent_from(group, there), is_expected)) continue;
-      is_releasing = true;
+      if (!joined) {
+        if (std::ranges::none_of(there.members, kafka::is_placeholder)) co_return outcome;
+        const auto is_expected = [this](const CarriedMember& member) { return is_awaited(member.former_id); };
+        if (std::ranges::any_of(absent_from(group, there), is_expected)) continue;
+        joined = there;
+      }
       co_await release(group, there, outcome);
+      auto restarted = co_await find_restarted(group, *joined);
+      outcome.late.merge(restarted);
+      outcome.is_released = true;
     } catch (const std::runtime_error& error) {
       if (scheduler_.now() < deadline_ + lease) continue;
       log::warn(error.what(), {{"group", group.id}});
@@ -76,18 +82,27 @@ Async<Rejoining::Outcome> Rejoining::await_carried(PreparedGroup group) {
     }
   }
 
-  // A static member that has restarted joins with the same instance id, but has lost its uncommitted positions. So
-  // the member counts as late unless an instance has seen a request with its former member id.
-  const auto is_unheard = [this](const CarriedMember& member) {
-    return member.is_static() && !heard_at_.contains(member.former_id) && !left_.contains(member.former_id);
-  };
-  // The wait also keeps a static member carried while librdkafka sends the commits that were queued behind its join.
-  if (std::ranges::any_of(group.members, &CarriedMember::is_static)) co_await scheduler_.sleep(2 * heartbeat_interval);
   // While the command was cut off, an instance may have given a member up, which has then joined anew.
   const auto& given_up = journals_.state()->attempt.late_members;
   for (const auto& member : group.members)
-    if (is_unheard(member) || given_up.contains(member.former_id)) outcome.late.insert(member.former_id);
+    if (given_up.contains(member.former_id)) outcome.late.insert(member.former_id);
   co_return outcome;
+}
+
+// The static members whose instance ids are in the group, but who have lost their uncommitted positions. No instance
+// has seen the former member id of one that has restarted. A delayed JoinGroup is a restart to the coordinator, which
+// then fences the member.
+Async<MemberHashes> Rejoining::find_restarted(const PreparedGroup& group, const kafka::GroupDescription& joined) {
+  if (std::ranges::none_of(group.members, &CarriedMember::is_static)) co_return MemberHashes();
+  // The wait also keeps a static member carried while librdkafka sends the commits that were queued behind its join.
+  co_await scheduler_.sleep(2 * heartbeat_interval);
+  const kafka::Group classic{group.id};
+  const auto there = co_await journal_.site().client.describe_group(classic);
+  auto restarted = replaced_members(group, joined, there);
+  for (const auto& member : group.members)
+    if (member.is_static() && !heard_at_.contains(member.former_id) && !left_.contains(member.former_id))
+      restarted.insert(member.former_id);
+  co_return restarted;
 }
 
 // A dynamic member that comes later finds its reserved id gone. A static one could still join and claim partitions that
@@ -103,7 +118,6 @@ Async<> Rejoining::release(const PreparedGroup& group, kafka::GroupDescription t
   if (!group.is_classic || std::ranges::any_of(absent, &CarriedMember::is_static)) co_await record_();
   auto ids = unused_ids(group, there);
   co_await journal_.site().client.remove_placeholder(group.id, ids);
-  outcome.is_released = true;
 }
 
 Async<kafka::Nothing> Rejoining::record_progress() {

@@ -34,6 +34,7 @@ class Rejoining {
   std::vector<CarriedMember> absent_from(const PreparedGroup& group, const kafka::GroupDescription& there) const;
   bool is_awaited(std::uint64_t member) const;
   Async<> release(const PreparedGroup& group, kafka::GroupDescription there, Outcome& outcome);
+  Async<MemberHashes> find_restarted(const PreparedGroup& group, const kafka::GroupDescription& joined);
   Async<kafka::Nothing> record_progress();
   State current() const;
 
