@@ -15,7 +15,15 @@ class GroupDeployment : public Deployment {
   std::unique_ptr<Consumer> start_member(const std::string& group, std::size_t number) {
     const Consumer::Settings settings{.number = number, .commits_in_transactions = group == "books"};
     return start_classic_member(environment(), environment().ledgers.at(group), settings,
-                                group == "billing" ? Assignor::eager : Assignor::cooperative);
+                                group == "billing" || group == "audit" ? Assignor::eager : Assignor::cooperative);
+  }
+
+  // Connects `client` to the group's coordinator, and returns its port.
+  std::uint16_t connect_coordinator(NetworkClient& client, const std::string& group) {
+    const auto request = wire::find_coordinator_request(group, kafka::CoordinatorType::group);
+    const auto port = static_cast<std::uint16_t>(clock.run(client.call(std::nullopt, request)).value()["Port"].number);
+    REQUIRE(clock.run(client.call(port, request)));
+    return port;
   }
 
   void expect_all_clean(const SwitchProcess& command) {
@@ -92,6 +100,52 @@ TEST_CASE_METHOD(GroupDeployment, "a member that stops in any phase commits, and
   REQUIRE(reach(SwitchPhase::idle));
   CHECK(clock.now() - opened_at < 16s);
   expect_all_clean(*moving);
+}
+
+TEST_CASE("a member whose LeaveGroup is the last request before the hold is not late") {
+  auto answered = 0ms;  // a binary search for the latest time at which it gets a response
+  for (auto step = 128ms; step > 0ms; step /= 2) {
+    const auto delay = answered + step;
+    GroupDeployment world;
+    auto member = world.start_member("audit", 2);
+    world.run_for(30s);
+    NetworkClient client(world.clock, world.dial, topic_name);
+    const auto coordinator = world.connect_coordinator(client, "audit");
+    const auto moving = world.begin(SwitchVerb::move, 1);
+    REQUIRE(world.reach(SwitchPhase::drain));
+    world.run_for(delay);
+    member->die();
+    member.reset();
+    const wire::GroupSender sender{"audit", {world.a.members("audit").back().id}};
+    if (!world.clock.run(client.call(coordinator, wire::leave_group_request(sender)))) continue;
+    answered = delay;
+    CAPTURE(delay.count());
+    world.expect_all_clean(*moving);
+  }
+  CHECK(answered > 0ms);
+}
+
+TEST_CASE_METHOD(GroupDeployment, "a delayed JoinGroup of a static member") {
+  const auto moving = begin(SwitchVerb::move, 1);
+  REQUIRE(reach(SwitchPhase::open));
+  stalled() = {"billing-1"};
+  REQUIRE(run_until([this] { return b.members("billing").size() == 2; }));
+  NetworkClient killed_instance(clock, dial, topic_name);
+  const auto coordinator = connect_coordinator(killed_instance, "billing");
+  const auto join = wire::join_group_request({"billing", {}, "billing-2"},
+                                             {"consumer", "range", memory::Subscription{topic_name}.serialize()});
+  SECTION("does not end the member while its retry is pending") {
+    REQUIRE(clock.run(killed_instance.call(coordinator, join)).value().error() == kafka::Code::fenced_instance_id);
+    stalled() = {};
+    expect_all_clean(*moving);
+  }
+  SECTION("is reported if it fences the member after the rebalance") {
+    stalled() = {};
+    REQUIRE(run_until([this] { return environment().ledgers.at("billing").has_owners(); }));
+    REQUIRE(clock.run(killed_instance.call(coordinator, join)).value().error() == kafka::Code::none);
+    CHECK(codes_of(finish(*moving), proxy::Severity::warning).contains("member_late"));
+    CHECK(latest().attempt.handover == switching::GroupTally{4, 1, {"billing"}});
+  }
 }
 
 TEST_CASE_METHOD(GroupDeployment, "the time to rejoin follows --settle, and no other group waits for a slow member") {

@@ -146,19 +146,18 @@ void Instance::follow() {
                       may_copy_to(*state, standby) ? standby : ""};
   ordered_ = state->rank;
   if (orders != orders_) host_.apply(orders_.emplace(orders));
-  report_news();
+  if (phase_ == Phase::idle || scheduler_.now() >= news_taken_at_ + 50ms) report_news();
 }
 
 // The command ends `settle` and a group's wait by these reports, so a change does not wait for the next heartbeat.
 void Instance::report_news() {
+  news_taken_at_ = scheduler_.now();
+  auto taken = usage_.take_news();
   if (phase_ == Phase::idle) {
     news_ = {};
     member_.news = {};
+    return;
   }
-  if (scheduler_.now() < news_taken_at_ + 50ms) return;
-  news_taken_at_ = scheduler_.now();
-  auto taken = usage_.take_news();
-  if (phase_ == Phase::idle) return;
   if (phase_ < Phase::settle || phase_ > Phase::hold) taken.held.clear();
   auto news = news_.add(std::move(taken), scheduler_.now());
   const bool is_urgent =
@@ -174,6 +173,7 @@ Async<> Instance::confirm() {
     } else if (!host_.has_obeyed()) {
       co_await scheduler_.sleep(2ms);
     } else {
+      report_news();  // the command takes a member for expired if the confirmation of the hold lacks its LeaveGroup
       member_.confirmed = ordered_;
       presence_.announce();
     }
