@@ -256,6 +256,17 @@ TEST_CASE_METHOD(Billing, "a failover names a topic that offsets have overtaken 
   CHECK_THAT(command->outcome()->error, mentions("output: group offsets have overtaken"));
 }
 
+TEST_CASE_METHOD(Billing, "without the progress reports, a failover does not say that the offsets were held") {
+  forth.config.offset_hold = 20s;
+  start();
+  hold();
+  REQUIRE(run_until([&] { return synced() == 10; }));
+  mirror.reset();
+  a.stop();
+  b.delete_topic("__mirrorpid_progress");
+  CHECK_THAT(expect(0, Verb::failover, forth), mentions("unknown whether group offsets") && !mentions("groups resume"));
+}
+
 TEST_CASE_METHOD(Billing, "a limit that expires after the source is lost has overtaken nothing") {
   forth.config.offset_hold = 20s;
   a.commit("billing", orders, 5);

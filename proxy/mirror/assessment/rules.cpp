@@ -162,12 +162,21 @@ void assess_groups(const Facts& facts, Collector& findings) {
     return is_a_copy(record) && !topic.has_divergence() && !record->mirror.groups.empty() &&
            !record->mirror.holds_offsets;
   };
+  // The gaps are stored beside the reports, and are lost with them.
+  const auto is_reported = [](const TopicFacts& topic) {
+    return std::ranges::any_of(topic.partitions, [](const PartitionFacts& one) { return one.report.timestamp > 0; });
+  };
+  const bool knows_no_gap = !facts.uses_source() && facts.holds_offsets() && facts.gaps.empty();
   if (std::ranges::any_of(facts.topics, may_skip))
     findings.add(
         Kind::may_skip, "",
         "the mirror does not hold offsets back, so after a failover a group can skip input whose output was not copied",
         facts.uses_source() ? "Run the mirror of this release without `hold_offsets: off`." : "");
-  else if (!facts.uses_source() && facts.holds_offsets() && facts.gaps.empty())
+  else if (knows_no_gap && std::ranges::none_of(facts.topics, is_reported))
+    findings.add(Kind::may_skip, "",
+                 "__mirrorpid_progress has no report, so it is unknown whether group offsets have overtaken records",
+                 "Before the applications start, compare their groups' offsets with their output.");
+  else if (knows_no_gap)
     findings.add(
         Kind::reread, "",
         reread == 0 ? "groups resume at the offsets that were last synced, and read a few seconds of input again"
