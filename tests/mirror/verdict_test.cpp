@@ -25,6 +25,17 @@ TEST_CASE_METHOD(Pair, "a first copy that is not finished is not Ready, and fail
   network.latency_min = network.latency_max = 100ms;
   mirror = start_mirror(*this, forth);
   REQUIRE(run_until([&] { return b.has_topic("orders") && b.log_end(orders) > 0; }));
+  const bool is_upgrade = GENERATE(false, true);
+  if (is_upgrade) {
+    mirror.reset();
+    auto earlier = record(b, "orders").value();
+    earlier.first_ends.clear();
+    REQUIRE(
+        b.produce(mirror_user, {proxy::records_topic_name, 0}, {{clock.timestamp(), "orders", serialize(earlier)}}));
+    run_for(5s);
+    mirror = start_mirror(*this, forth);
+    REQUIRE(run_until([&, end = b.log_end(orders)] { return b.log_end(orders) > end; }));
+  }
   Metrics metrics;
   mirror->add_metrics(metrics);
   CHECK(metrics.sum("mirror_failover_ready") == 0);

@@ -30,6 +30,14 @@ Async<std::int64_t> unless_offline(Async<std::int64_t> offset, std::int64_t othe
   }
 }
 
+// 0 for an offline partition.
+Async<std::vector<std::int64_t>> source_offsets(kafka::Client& source, const SelectedTopic& topic, OffsetSpec spec) {
+  std::vector<Async<std::int64_t>> offsets;
+  for (TopicPartition partition{topic.name, 0}; partition.partition < topic.partitions; ++partition.partition)
+    offsets.push_back(unless_offline(source.offset(partition, spec), 0));
+  return gather(std::move(offsets));
+}
+
 }  // namespace
 
 bool RecordKeeper::has_changed() const {
@@ -66,15 +74,13 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   if (!seen_record_ || seen_record_->phase() != TopicRecord::Phase::reversing)
     for (const auto& line : describe_replaced_retention(source, destination))
       clusters_.warn(fmt::format("topic {}: {}. {}", topic_.name, line, keep_longer_remedy));
-  std::vector<Async<std::int64_t>> starts, ends, source_ends;
-  for (TopicPartition copy{topic_.destination_name, 0}; copy.partition < topic_.partitions; ++copy.partition) {
-    // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
-    starts.push_back(unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::log_start), 0));
-    source_ends.push_back(
-        unless_offline(clusters_.source.offset({topic_.name, copy.partition}, OffsetSpec::high_watermark), 0));
-    if (copy.partition < topic_.destination_partitions)
-      ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
-  }
+  // The cautious assumptions: a missing beginning is reported as lost, and the destination has records.
+  auto starts = source_offsets(clusters_.source, topic_, OffsetSpec::log_start);
+  auto source_ends = source_offsets(clusters_.source, topic_, OffsetSpec::high_watermark);
+  std::vector<Async<std::int64_t>> ends;
+  for (TopicPartition copy{topic_.destination_name, 0};
+       copy.partition < std::min(topic_.partitions, topic_.destination_partitions); ++copy.partition)
+    ends.push_back(unless_offline(clusters_.destination.offset(copy, OffsetSpec::high_watermark), 1));
   TopicRecord record{clusters_.source.metadata().cluster_id, topic_.name, topic_.id, topic_.destination_id};
   record.follow_log_start = clusters_.config.follow_log_start;
   add_options(record.mirror, clusters_);
@@ -85,10 +91,9 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
   if (source_record && source_record->is_promoted()) record.generation = source_record->generation + 1;
   note_lineage(record, {clusters_.destination.metadata().cluster_id, topic_.destination_name}, source_record);
   record.source_steps = clusters_.source_steps(topic_);
-  const auto source_starts = co_await gather(std::move(starts));
+  const auto source_starts = co_await starts;
   record.initial_offsets = source_starts;
-  const auto first_ends = co_await gather(std::move(source_ends));
-  record.first_ends = later_offsets({}, first_ends);
+  record.first_ends = co_await source_ends;
   const auto copied = co_await gather(std::move(ends));
   for (std::size_t i = 0; i < copied.size(); ++i) {
     if (copied[i] == 0) continue;
@@ -221,6 +226,9 @@ Async<> RecordKeeper::note_history() {
   const bool is_gone_at_source = co_await pending;
   if (is_gone_at_source) record.start_offsets.clear();
   if (is_gone_at_copy) record.history_ends.clear();
+  // Earlier releases do not record where a first copy ends, so it counts as finished once it has caught up.
+  if (record.first_ends.empty() && record.reversed_at.offsets.empty())
+    record.first_ends = co_await source_offsets(clusters_.source, topic_, OffsetSpec::last_stable);
 }
 
 Async<> RecordKeeper::note_retention(const kafka::TopicConfig& destination) {

@@ -42,7 +42,7 @@ class RecordKeeper {
   void note_options();
   // Brings the current record up to date with the source.
   void note_source(const kafka::TopicConfig& source, const std::optional<TopicRecord>& source_record);
-  // Takes a late start out of the current record once the history has expired.
+  // Takes a late start out of the current record once the history has expired, and adds missing `first_ends`.
   Async<> note_history();
   // Stores from where the copy has no retention of its own. What that has deleted before is no loss.
   Async<> note_retention(const kafka::TopicConfig& destination);
