@@ -86,7 +86,7 @@ Async<std::int64_t> skip_copied(LogView former, DivergedRange range, mapping::Re
 }  // namespace
 
 Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t end, std::optional<LogView> promoted,
-                                                    std::int64_t cutover, std::optional<mapping::Region> copier) {
+                                                    OffsetRange shared, std::optional<mapping::Region> copier) {
   const auto start = co_await former.log.list_offset(former.leader, OffsetSpec::log_start);
   DivergedRange range{start, end};
   bool has_room = false;  // the promoted log has no record in the range either
@@ -94,8 +94,9 @@ Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t
     auto pending = promoted->log.list_offset(promoted->leader, OffsetSpec::log_start);
     const auto promoted_end = co_await promoted->log.list_offset(promoted->leader, OffsetSpec::last_stable);
     const auto promoted_start = co_await pending;
-    const auto limit = std::min(end, std::min(cutover, promoted_end));
-    range.from = co_await common_end(former, *promoted, std::max(start, promoted_start), limit);
+    const auto limit = std::min(end, std::min(shared.to, promoted_end));
+    const auto first_shared = std::max({start, promoted_start, shared.from});
+    range.from = co_await common_end(former, *promoted, first_shared, limit);
     if (range.from == end) co_return std::nullopt;
     if (promoted_end >= end) {
       LogCursor cursor(*promoted, std::max(range.from, promoted_start), end);

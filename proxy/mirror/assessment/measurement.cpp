@@ -22,7 +22,9 @@ Async<std::int64_t> stable_end(kafka::Client& client, TopicPartition partition, 
   const auto stable = co_await pending;
   if (stable != end.offset)
     throw RetriableError(
-        fmt::format("{} has an open transaction or unreplicated records at offset {}", to_string(partition), stable));
+        fmt::format("{} has an open transaction or unreplicated records at offset {} in cluster {}. Wait, or abort the "
+                    "transaction with kafka-transactions.sh",
+                    to_string(partition), stable, client.metadata().cluster_id));
   co_return stable;
 }
 
@@ -161,7 +163,10 @@ Async<> LogMeter::compare_with_cutover(TopicFacts& topic, std::int32_t index) {
   if (topic.stored && !topic.stored->is_promoted()) copier = region_of(source_.metadata().cluster_id);
   const auto cutover = is_recreated(topic) ? 0 : offset_of(promotion.cutover.offsets, index);
   auto& facts = partition_of(topic, index);
-  facts.diverged = co_await find_divergence(former_view, *facts.destination_end, promoted_view, cutover, copier);
+  // Before a late start, one of the two can have markers in place of the other's records.
+  const OffsetRange shared{
+      std::max(offset_of(promotion.start_offsets, index), offset_of(promotion.history_ends, index)), cutover};
+  facts.diverged = co_await find_divergence(former_view, *facts.destination_end, promoted_view, shared, copier);
 
   const verification::Log log{destination_, partition, "destination", has_holes};
   const auto former_start = co_await former.list_offset(leader, OffsetSpec::log_start);

@@ -146,7 +146,7 @@ class TailComparison {
     LogCursor copy(logs_.destination, from, end_);
     co_await copy.advance();
     if (!copy.entry()) co_return;
-    const auto first = std::max(tail_.source_start, link_.settings->initial_offset(link_.name.partition));
+    const auto first = std::max(first_offset(), link_.settings->initial_offset(link_.name.partition));
     // Small tails free their memory for other partitions, which then share the round trip to the source.
     const auto size = copy.final_response_size().value_or(cursor_size) + 4096;
     memory = link_.context.comparisons.take(2 * size);

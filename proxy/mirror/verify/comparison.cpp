@@ -101,7 +101,10 @@ class PartitionComparer {
 
   Async<> compare_bounds() {
     source_bounds_ = co_await bounds_of(source_, 0);
-    const auto late_start = proxy::offset_of(rules_.retention.start_offsets, source_.partition.partition);
+    auto late_start = proxy::offset_of(rules_.retention.start_offsets, source_.partition.partition);
+    // A source that began late as this topic's copy can have markers in place of the history.
+    if (topic_.record && topic_.record->reversed_at != Cutover())
+      late_start = std::max(late_start, proxy::offset_of(topic_.record->history_ends, source_.partition.partition));
     const auto first = std::max(source_bounds_.start, std::min(late_start, source_bounds_.stable_end));
     result_.skipped = static_cast<std::uint64_t>(first - source_bounds_.start);
     source_bounds_.start = first;
