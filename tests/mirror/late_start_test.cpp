@@ -126,6 +126,35 @@ TEST_CASE("the old source keeps its history through a failback and the next reve
   }
 }
 
+TEST_CASE_METHOD(Pair, "a marker that a late start has left is no divergence, there and back") {
+  create_orders();
+  forth.config.start.kind = config::Start::Kind::latest;
+  b.set_members("readers", {{"one", "/127.0.0.1", std::set<std::string>{"orders"}}});
+  REQUIRE(copy_once(forth) == 0);
+  b.set_members("readers", {});
+  REQUIRE(b.log_start(orders) < 10);
+  for (const auto& [there, home] : {std::pair(forth, back), std::pair(back, forth)}) {
+    expect(0, Verb::promote, there);
+    expect(0, Verb::reverse, home);
+    CHECK(copy_once(home) == 0);
+    CHECK(verify(home) == 0);
+  }
+  CHECK(a.read(orders).size() == 10);
+}
+
+TEST_CASE_METHOD(Pair, "a copy keeps its history when its new source, which began late, deletes a record") {
+  auto& c = add(named("c"));
+  start_late(*this);
+  REQUIRE(copy_once(route(a, c)) == 0);
+  expect(0, Verb::promote, forth);
+  mirror = start_mirror(*this, route(b, c));
+  run_for(1min);
+  b.delete_records(orders, 11);
+  run_for(1min);
+  CHECK(c.read(orders).size() == 20);
+  CHECK(has_logged("or from another source"));
+}
+
 TEST_CASE("a recopy refuses to delete the history, and copies everything once that is gone") {
   Pair pair;
   start_late(pair);

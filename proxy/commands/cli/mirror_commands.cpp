@@ -47,7 +47,8 @@ Options mirror_options() {
            "Where new copies begin, except those of compacted topics (default: earliest)"},
           {"--follow-log-start", "on|off",
            "Delete from the copy what the source has deleted (default: on, but off for adopted copies)"},
-          {"--log-start-delay", "DURATION", "Pass the source's deletions on this much later (default: 0)"},
+          {"--log-start-delay", "DURATION",
+           "Pass the source's deletions on this much later (default: as last given, or 0)"},
           {"--hold-offsets", "DURATION|on|off",
            "How long a group's offset waits for all that was written before its commit, so that a failover skips no "
            "input; on: without a limit (default: 20m)"},

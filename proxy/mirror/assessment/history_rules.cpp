@@ -51,7 +51,8 @@ void assess_held_records(const Facts& facts, const TopicFacts& topic, Collector&
                  fmt::format("the copy holds {} offsets from before the source's log start, {}", held, reason), remedy);
   };
   if (std::ranges::any_of(topic.partitions, &PartitionFacts::has_history))
-    add("because the source began late", "They go when the source deletes later records.");
+    add("because the source lacked them when it became this copy's source",
+        "They go when the source deletes later records.");
   else if (!has_delete_policy(topic.destination.config))
     add("because brokers delete nothing from a topic that is only compacted",
         "If they were erased, the mirror's log has the remedy.");

@@ -347,11 +347,11 @@ void MirroredTopic::publish(TopicSettings settings) {
   }
   settings_ = std::make_shared<TopicSettings>(std::move(settings));
   if (keeper_.current()->is_adopted && keeper_.is_settled(keeper_.current()) && !keeper_.current()->follow_log_start)
-    clusters_.warn(
-        fmt::format("topic {}: the copy began without a topic record, so records deleted at the source stay "
-                    "in it and markers count towards its retention.bytes. Set follow_log_start "
-                    "(--follow-log-start) to choose",
-                    topic_.name));
+    clusters_.warn(fmt::format(
+        "topic {}: the copy began without a topic record or from another source, so records deleted at the source stay "
+        "in it and markers count towards its retention.bytes. Set follow_log_start "
+        "(--follow-log-start) to choose",
+        topic_.name));
 }
 
 }  // namespace proxy

@@ -38,6 +38,29 @@ Async<std::vector<std::int64_t>> source_offsets(kafka::Client& source, const Sel
   return gather(std::move(offsets));
 }
 
+// Whether a copy with these ends has offsets that its source lacks.
+Async<bool> has_records_before(kafka::Client& destination, const SelectedTopic& topic,
+                               const std::vector<std::int64_t>& ends, const std::vector<std::int64_t>& source_starts) {
+  std::vector<Async<std::int64_t>> pending;
+  for (TopicPartition copy{topic.destination_name, 0}; copy.partition < std::ssize(ends); ++copy.partition)
+    pending.push_back(unless_offline(destination.offset(copy, OffsetSpec::log_start), 0));
+  const auto starts = co_await gather(std::move(pending));
+  for (std::size_t i = 0; i < ends.size(); ++i)
+    if (starts[i] < std::min(ends[i], source_starts[i])) co_return true;
+  co_return false;
+}
+
+// For a copy that gets another source. If it followed that log start, the next deletion there would also take the
+// history that only the copy has, so the operator has to ask for that.
+void inherit_deletion_options(TopicRecord& record, const TopicRecord& earlier, bool has_history) {
+  record.log_start_delay = earlier.log_start_delay;
+  if (record.follow_log_start) return;
+  if (!earlier.follows_log_start())
+    record.follow_log_start = earlier.follow_log_start;
+  else if (!has_history)
+    record.follow_log_start = true;
+}
+
 }  // namespace
 
 bool RecordKeeper::has_changed() const {
@@ -104,6 +127,10 @@ Async<> RecordKeeper::begin(const kafka::TopicConfig& source, const std::optiona
     plan_adoption(record, source_record, source_starts);
   else
     co_await plan_start(record, source, source_record);
+  if (record.is_adopted && seen_record_ && seen_record_->destination_topic_id == topic_.destination_id) {
+    const bool has_history = co_await has_records_before(clusters_.destination, topic_, copied, source_starts);
+    inherit_deletion_options(record, *seen_record_, has_history);
+  }
   while (!record.initial_offsets.empty() && record.initial_offsets.back() == 0) record.initial_offsets.pop_back();
   record.log_start_delay = clusters_.config.log_start_delay.value_or(record.log_start_delay);
   if (!record.is_adopted && !has_retention(destination)) record.retained_from.emplace();
@@ -164,11 +191,6 @@ void RecordKeeper::plan_adoption(TopicRecord& record, const std::optional<TopicR
   if (source_record) record.history_ends = beginnings_of(*source_record);
   if (!seen_record_ || seen_record_->destination_topic_id != topic_.destination_id) return;
   record.history_ends = later_offsets(later_offsets(record.history_ends, seen_record_->history_ends), source_starts);
-  // With the defaults of an adopted copy, it would get the new source's retention, which deletes those records.
-  if (!record.follow_log_start)
-    record.follow_log_start =
-        seen_record_->is_adopted ? seen_record_->follow_log_start : seen_record_->follows_log_start();
-  record.log_start_delay = seen_record_->log_start_delay;
   // The new source may have records from before the copy's beginning, as the first cluster of a chain does.
   record.start_offsets = seen_record_->is_chained ? beginnings_of(*seen_record_) : seen_record_->start_offsets;
 }
@@ -228,7 +250,7 @@ Async<> RecordKeeper::note_history() {
   if (is_gone_at_copy) record.history_ends.clear();
   // Earlier releases do not record where a first copy ends, so it counts as finished once it has caught up.
   if (record.first_ends.empty() && record.reversed_at.offsets.empty())
-    record.first_ends = co_await source_offsets(clusters_.source, topic_, OffsetSpec::last_stable);
+    record.first_ends = co_await source_offsets(clusters_.source, topic_, OffsetSpec::high_watermark);
 }
 
 Async<> RecordKeeper::note_retention(const kafka::TopicConfig& destination) {
