@@ -267,6 +267,22 @@ TEST_CASE_METHOD(Billing, "without the progress reports, a failover does not say
   CHECK_THAT(expect(0, Verb::failover, forth), mentions("unknown whether group offsets") && !mentions("groups resume"));
 }
 
+TEST_CASE_METHOD(Billing, "a repeated failover reports the same lag and the same repeated input") {
+  a.commit("billing", orders, 5);
+  start();
+  hold();
+  run_for(30s);
+  const auto lag = a.log_end({"output", 0});
+  REQUIRE(lag > 0);
+  a.stop();
+  for (int round = 0; round < 2; ++round) {
+    const auto outcome = run(Verb::failover, forth);
+    CHECK(outcome.report.topics.at("output").partitions.at(0).lag == lag);
+    CHECK_THAT(outcome.text(), mentions("at least 5 offsets again"));
+    fill(b, {"output", 0}, 10);
+  }
+}
+
 TEST_CASE_METHOD(Billing, "a limit that expires after the source is lost has overtaken nothing") {
   forth.config.offset_hold = 20s;
   a.commit("billing", orders, 5);

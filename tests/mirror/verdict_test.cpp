@@ -2,6 +2,20 @@
 #include "tests/copy/pair.hpp"
 
 namespace standby {
+namespace {
+
+// On a topic record as release 0.5 writes it.
+void start_upgraded_mirror(Pair& pair) {
+  pair.mirror.reset();
+  auto earlier = pair.record(pair.b, "orders").value();
+  earlier.first_ends.clear();
+  REQUIRE(pair.b.produce(mirror_user, {proxy::records_topic_name, 0},
+                         {{pair.clock.timestamp(), "orders", serialize(earlier)}}));
+  pair.run_for(5s);
+  pair.mirror = start_mirror(pair, pair.forth);
+}
+
+}  // namespace
 
 TEST_CASE_METHOD(Pair, "after a promotion, a pattern copies into a recreated former source, or nothing passes") {
   create_orders();
@@ -27,13 +41,7 @@ TEST_CASE_METHOD(Pair, "a first copy that is not finished is not Ready, and fail
   REQUIRE(run_until([&] { return b.has_topic("orders") && b.log_end(orders) > 0; }));
   const bool is_upgrade = GENERATE(false, true);
   if (is_upgrade) {
-    mirror.reset();
-    auto earlier = record(b, "orders").value();
-    earlier.first_ends.clear();
-    REQUIRE(
-        b.produce(mirror_user, {proxy::records_topic_name, 0}, {{clock.timestamp(), "orders", serialize(earlier)}}));
-    run_for(5s);
-    mirror = start_mirror(*this, forth);
+    start_upgraded_mirror(*this);
     REQUIRE(run_until([&, end = b.log_end(orders)] { return b.log_end(orders) > end; }));
   }
   Metrics metrics;
@@ -42,8 +50,18 @@ TEST_CASE_METHOD(Pair, "a first copy that is not finished is not Ready, and fail
   mirror.reset();
   CHECK(status(forth).reasons.contains("incomplete_copy"));
   a.stop();
-  CHECK_THAT(expect(1, Verb::failover, forth), mentions("first copy is not finished"));
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("first copy is not finished") && mentions("exit with 1"));
   CHECK(state(b, "orders") == State::promoted);
+}
+
+TEST_CASE_METHOD(Pair, "an upgraded first copy that waits for a transaction is not Ready") {
+  a.create_topic("orders", 1, 1);
+  REQUIRE(a.produce_in_transaction("User:admin", "pay", orders, {{clock.timestamp(), "key", "value"}}));
+  fill(a, orders, 10);
+  copy_once(forth);
+  start_upgraded_mirror(*this);
+  run_for(10s);
+  expect_status({"incomplete_copy"});
 }
 
 TEST_CASE_METHOD(Pair, "a group before a late start keeps each standby of a chain from being Ready") {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 
 namespace proxy::assessment {
@@ -103,13 +104,13 @@ bool may_be_overtaken(const TopicFacts& topic, const Gaps& gaps) {
 void assess_gaps(const Facts& facts, Collector& findings) {
   for (const auto& [name, gap] : facts.gaps)
     if (gap == Gap::overtaken)
-      findings.add(
-          Kind::overtaken, name,
-          "group offsets have overtaken its records, so at the destination a group can skip input whose "
-          "output is missing there",
-          facts.uses_source()
-              ? "Let the mirror copy it, as its other findings say. Leave it out only if it has no output of a group."
-              : rewind_groups);
+      findings.add(Kind::overtaken, name,
+                   "group offsets have overtaken its records, so at the destination a group can skip input whose "
+                   "output is missing there",
+                   facts.uses_source()
+                       ? "Let the mirror copy it, or end its open transaction; in a chain, see `status` of the earlier "
+                         "mirrors too. Leave it out only if it has no output of a group."
+                       : rewind_groups);
     else if (!facts.uses_source())
       findings.add(Kind::uncopied, name,
                    "the mirror could not copy it, so the source has records that are missing here");
@@ -156,7 +157,8 @@ void assess_groups(const Facts& facts, Collector& findings) {
   std::int64_t reread = 0;
   for (const auto& topic : facts.topics)
     for (const auto& partition : topic.partitions)
-      if (is_a_copy(topic.destination.record)) reread += std::min(partition.report.reread, INT64_MAX - reread);
+      if (is_copy_for(facts.request.purpose, topic.destination.record))
+        reread += std::min(partition.report.reread, INT64_MAX - reread);
   const auto may_skip = [](const TopicFacts& topic) {
     const auto& record = topic.destination.record;
     return is_a_copy(record) && !topic.has_divergence() && !record->mirror.groups.empty() &&
@@ -175,7 +177,7 @@ void assess_groups(const Facts& facts, Collector& findings) {
   else if (knows_no_gap && std::ranges::none_of(facts.topics, is_reported))
     findings.add(Kind::may_skip, "",
                  "__mirrorpid_progress has no report, so it is unknown whether group offsets have overtaken records",
-                 "Before the applications start, compare their groups' offsets with their output.");
+                 "Before the applications start, move each group back to the input of its last output, or further.");
   else if (knows_no_gap)
     findings.add(
         Kind::reread, "",

@@ -99,12 +99,15 @@ void select_scope(Facts& facts, const Listings& listings) {
   Scope(facts, listings).select();
 }
 
+// A fence shows that `promote` has copied everything.
+bool is_copy_for(Purpose purpose, const std::optional<TopicRecord>& record) {
+  return is_a_copy(record) || (is_live_after_move(record) && !record->unfenced && purpose == Purpose::failover);
+}
+
 void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records) {
   const auto& config = facts.request.config;
-  // A repeated failover says the same as the first. A fence shows that `promote` has copied everything.
   const auto counts = [&](const std::optional<TopicRecord>& record) {
-    return is_a_copy(record) ||
-           (is_live_after_move(record) && !record->unfenced && facts.request.purpose == Purpose::failover);
+    return is_copy_for(facts.request.purpose, record);
   };
   std::set<std::string> sources;
   for (const auto& topic : facts.topics)

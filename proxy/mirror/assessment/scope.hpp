@@ -15,6 +15,8 @@ void select_scope(Facts& facts, const Listings& listings);
 
 // Sets the gaps of `facts`, after its topics.
 void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records);
+// Whether the mirror's reports about the topic count. A repeated failover says the same as the first.
+bool is_copy_for(Purpose purpose, const std::optional<TopicRecord>& record);
 // Without partitions if the topic is not listed.
 kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name);
 

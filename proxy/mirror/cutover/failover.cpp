@@ -45,6 +45,7 @@ class Failover final : public Operation {
     facts_ = co_await assess_for(context_, request_);
     for (const auto& topic : facts_.topics)
       if (needs_failover(facts_, topic)) pending_.push_back(topic.topic);
+    report_lags();
     if (pending_.empty() && facts_.held_access && !facts_.held_access->skipped.withheld.empty())
       fail_for_withheld_acls(report_);
     if (pending_.empty() && !report_.is_refused()) fail_if_lacking();
@@ -53,6 +54,8 @@ class Failover final : public Operation {
                         " without waiting for the source. This cannot be cancelled",
                     "append one marker to each partition, which shuts out late writes of mirrors",
                     "restore the real settings and write access"};
+    if (find_lack() != nullptr)
+      report_.plan.emplace_back("exit with 1, because more than the latest records is missing");
     defer_left_out();
     co_await move_groups_to_starts(destination_, group_patterns(), pending_, kafka::AdminMode::validate_only, report_);
     if (live_ == Live::source) co_return plan_release();
@@ -116,12 +119,17 @@ class Failover final : public Operation {
   }
 
   // A switch reports these itself, once its clients have moved.
-  void fail_if_lacking() {
+  const Finding* find_lack() const {
     const auto& findings = report_.findings.all();
     const auto lack = std::ranges::find_if(findings, assessment::fails_failover);
-    if (lack == findings.end() || live_ != Live::copy || context_.config.is_of_switch()) return;
-    report_.advice = "Deal with what is missing before the applications start; repeating the command does not help. " +
-                     report_.advice;
+    return lack == findings.end() || live_ != Live::copy || context_.config.is_of_switch() ? nullptr : &*lack;
+  }
+
+  void fail_if_lacking() {
+    const auto* lack = find_lack();
+    if (lack == nullptr) return;
+    report_.advice = "Deal with what is missing before the applications start; repeating the command does not help." +
+                     (report_.advice.empty() ? "" : " " + report_.advice);
     throw FatalError("the topics have failed over, but more than the latest records is missing: " + lack->text());
   }
 
@@ -160,6 +168,11 @@ class Failover final : public Operation {
 
   void describe() {
     report_records(report_, records_, pending_);
+    report_lags();
+  }
+
+  // From the cutover, because what has been written since makes up for nothing.
+  void report_lags() {
     for (const auto& topic : facts_.topics) {
       const auto entry = report_.topics.find(topic.topic.destination_name);
       if (entry == report_.topics.end()) continue;

@@ -249,7 +249,7 @@ class Reversal final : public Operation {
     if (!with(Action::recopy).empty())
       report_.advice = std::string("The diverged topics are unchanged. ") +
                        (options_.diverged_file.empty() ? "--save-diverged FILE saves their diverged records. " : "") +
-                       "--recopy deletes them and copies them again.";
+                       "--recopy deletes those topics and copies them again.";
     else if (context_.config.is_of_switch())
       report_.advice.clear();  // the instances mirror once the journal names the new standby
     else
