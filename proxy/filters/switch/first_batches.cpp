@@ -22,8 +22,16 @@ bool FirstBatches::admits(const Batch& batch) {
   // What is forgotten is learnt again, at the price of a retry.
   if (producers_.size() >= mapping::Translation::rows_max && !producers_.contains(key)) producers_.clear();
   auto& producer = producers_[key];
-  if (producer.is_known) return true;
+  // A batch that is in flight behind a refused one would get OUT_OF_ORDER_SEQUENCE_NUMBER. librdkafka then raises its
+  // epoch for all partitions, and its retries of what the former cluster has appended could not be recognized.
+  const bool is_behind_refusal =
+      batch.epoch == producer.epoch && producer.refused && batch.sequence > *producer.refused;
+  const bool is_admitted = producer.is_known ? !is_behind_refusal : is_first(producer, batch);
+  producer.refused = is_admitted ? std::nullopt : std::optional(batch.sequence);
+  return is_admitted;
+}
 
+bool FirstBatches::is_first(Producer& producer, const Batch& batch) {
   asked_until_[batch.partition] = batch.arrived_at + question_time_ms;
   const auto wait_ms = batch.first_sequence ? expected_first_wait_ms : 0;
   const bool is_new = batch.epoch != producer.epoch || batch.arrived_at > producer.since + wait_ms + retry_wait_ms;

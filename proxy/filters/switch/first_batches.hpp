@@ -46,7 +46,10 @@ class FirstBatches {
     std::int16_t epoch = -1;
     std::int32_t lowest = 0;  // of the sequences in that epoch
     std::int64_t since = 0;
+    std::optional<std::int32_t> refused = {};  // the sequence of its last batch, unless that was admitted
   };
+
+  bool is_first(Producer& producer, const Batch& batch);
 
   std::atomic<bool> has_ended_ = false;
   std::mutex mutex_;

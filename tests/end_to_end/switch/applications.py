@@ -7,7 +7,7 @@ A program runs several roles, each named PROGRAM-ROLE, on the two partitions of 
     transform                           copies the topic to the topic NAME in transactions
     streams, newstreams                 count each producer's records into the topic NAME, exactly once
 
-ROLE.2 is a second member of that role's group, for measurements: the checks expect one.
+ROLE.2 is a second producer, or for measurements a second member of that role's group: the checks expect one.
 
 Producers stop once the file stop-producers exists, and the others with stop-consumers. Each line of output is
 MILLISECONDS EVENT NAME DETAILS.
@@ -163,7 +163,7 @@ class Applications:
         self.stop("consumers", self.names())
 
     def _check(self, test, cluster, role, name, stored):
-        if role in PRODUCERS:
+        if role.partition(".")[0] in PRODUCERS:
             self._check_producer(test, name, stored)
         elif role in READERS:
             self._check_reader(test, name, stored)

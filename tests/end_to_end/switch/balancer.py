@@ -21,6 +21,7 @@ class Balancer:
 
     def __init__(self, routes):
         self.lost_bytes = 0
+        self.delays = {}  # by port, the seconds for which a new connection waits
         self._victims = self._shift = None
         self._turn = itertools.count()
         self._loop = asyncio.new_event_loop()
@@ -63,6 +64,8 @@ class Balancer:
 
     async def _serve(self, targets, client_reader, client_writer):
         with contextlib.closing(client_writer), contextlib.suppress(asyncio.CancelledError, OSError):
+            if delay := self.delays.get(client_writer.get_extra_info("sockname")[1]):
+                await asyncio.sleep(delay)
             first_request = b"" if self._shift is None else await client_reader.read(1 << 20)
             if not (instance := await self._connect(targets, first_request)):
                 return

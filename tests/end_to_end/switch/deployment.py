@@ -212,6 +212,10 @@ class Deployment:
         self.wait(lambda: self.state().get("active_cluster") == cluster.cluster_id, "the instances to follow")
         return result
 
+    def delay_connections(self, node, seconds):
+        """Those that clients open to this node, and no longer those to another."""
+        self.balancer.delays = {self._front + node: seconds}
+
     def reverse(self, *options):
         self.wait_for_phase("idle")
         return self.run("reverse", "--yes", *options)
