@@ -283,6 +283,26 @@ TEST_CASE_METHOD(Billing, "a repeated failover reports the same lag and the same
   }
 }
 
+TEST_CASE_METHOD(Billing, "a promotion retries a held deletion, so that the failback needs no recopy") {
+  a.alter_config("orders", {{{"retention.ms", "-1"}}});
+  REQUIRE(copy_once(forth) == 0);
+  REQUIRE(a.produce_in_transaction("User:admin", "pay", output, {{clock.timestamp(), "key", "value"}}));
+  a.delete_records(orders, 5);
+  const auto command = start_command(*this, Verb::promote, forth);
+  command->faults->decide = [this](const config::HostPort&, std::string_view api) {
+    const bool fails = api == "DeleteRecords" && !has_logged("waiting: log start");
+    return fails ? memory::Fault::lose_request : memory::Fault::none;
+  };
+  REQUIRE(run_until([&] { return has_logged("waiting for the copies to catch up"); }));
+  REQUIRE(b.log_start(orders) == 0);
+  a.end_transaction("pay", true);
+  REQUIRE(run_until([&] { return command->outcome().has_value(); }));
+  REQUIRE(command->outcome()->exit_code == 0);
+  CHECK(has_logged("waiting: log start"));
+  CHECK(b.log_start(orders) == 5);
+  expect(0, Verb::reverse, back);
+}
+
 TEST_CASE_METHOD(Billing, "a limit that expires after the source is lost has overtaken nothing") {
   forth.config.offset_hold = 20s;
   a.commit("billing", orders, 5);

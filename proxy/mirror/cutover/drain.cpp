@@ -140,8 +140,8 @@ Async<> Drain::sync_log_starts() {
   const auto copied = co_await positions();
   LogStartSync task(clusters_, barrier_);
   co_await task.sync_now(copied);
+  require_none(task.problem());  // first, so that a deletion that has failed still counts as waiting
   has_waiting_deletions_ = task.is_waiting();
-  require_none(task.problem());
 }
 
 void Drain::end_holds(Applications applications) {
