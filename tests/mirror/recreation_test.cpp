@@ -39,6 +39,23 @@ bool is_b_promoted(Pair& pair) {
 
 }  // namespace
 
+TEST_CASE("reverse ends if it cannot record that a missing topic is to be copied") {
+  Pair pair(secured, secured);
+  move_to_b(pair);
+  pair.expect(0, Verb::reverse, pair.back);
+  pair.expect(0, Verb::failover, pair.back);
+  pair.b.delete_topic("orders");
+  const auto command = start_command(pair, Verb::reverse, pair.forth);
+  command->faults->decide = [&](const config::HostPort&, std::string_view api) {
+    return api == "Produce" && pair.has_logged("handing the missing") ? memory::Fault::unreachable
+                                                                      : memory::Fault::none;
+  };
+  REQUIRE(pair.run_until([&] { return command->outcome().has_value(); }));
+  CHECK_THAT(command->outcome()->error, mentions("timed out while handing"));
+  pair.expect(0, Verb::reverse, pair.forth);
+  CHECK(has_all_records(pair.a, pair.b, "orders"));
+}
+
 TEST_CASE("a topic that was recreated after its promotion has diverged, and --recopy replaces it") {
   Pair pair(secured, secured);
   move_to_b(pair, GENERATE(Verb::promote, Verb::failover));

@@ -404,10 +404,17 @@ class Reversal final : public Operation {
     actions_[topic.topic.name] = Action::fill;
   }
 
+  Selected claimed_missing() {
+    auto topics = with(Action::fill);
+    std::erase_if(topics, [this](const TopicFacts* topic) { return !changes_.contains(topic->topic.name); });
+    return topics;
+  }
+
+  Async<> release_missing() { return each(claimed_missing(), &Reversal::release); }
+
   Async<> fill() {
-    auto claimed = with(Action::fill);
-    std::erase_if(claimed, [this](const TopicFacts* topic) { return !changes_.contains(topic->topic.name); });
-    co_await each(claimed, &Reversal::release);
+    if (!claimed_missing().empty())
+      co_await step("recreate", "handing the missing topics to the mirrors", &Reversal::release_missing);
     auto all = targets(with(Action::fill));
     log::info("copying the topics again; if this is interrupted, any mirror continues it", {{"step", "recopy"}});
     auto admitting = destination_.retry([&](Freshness) { return fence_.admit_writers(all); });
