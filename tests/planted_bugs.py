@@ -70,7 +70,7 @@ STANDBY_BUGS = [
     STATUS_IS_READY,
     Bug("a verify that never passes", "proxy/mirror/verify/verification.cpp", "co_return verdict;",
         "if (BUG) ++verdict.differences; @", "verify fails for an exact copy"),
-    Bug("a metric that is always ready", "proxy/mirror/assessment/instance_view.cpp", "return obstacles;",
+    Bug("a metric that is always ready", "proxy/mirror/assessment/instance_view.cpp", "return texts_of(",
         "if (BUG) return {}; @"),
     Bug("a deletion that is advised without a warning", "proxy/mirror/model/remedies.cpp",
         "return texts.deletion ==",
