@@ -155,6 +155,26 @@ TEST_CASE_METHOD(Pair, "a copy keeps its history when its new source, which bega
   CHECK(has_logged("or from another source"));
 }
 
+TEST_CASE_METHOD(Pair, "the old source keeps its history after the late copy has been the copy of a third cluster") {
+  auto& c = add(named("c"));
+  start_late(*this);
+  mirror.reset();
+  expect(0, Verb::promote, forth);
+  expect(0, Verb::reverse, back);
+  REQUIRE(copy_once(route(b, c)) == 0);
+  expect(0, Verb::failover, back);
+  expect(0, Verb::failover, route(b, c));
+  expect(0, Verb::reverse, route(c, b));
+  copy_once(forth);  // a forgotten mirror takes it over
+  run(Verb::failover, forth);
+  REQUIRE(state(b, "orders") == State::promoted);
+  expect(0, Verb::reverse, back);
+  back.config.follow_log_start = true;
+  mirror = start_mirror(*this, back);
+  run_for(2min);
+  CHECK(a.read(orders).size() == 20);
+}
+
 TEST_CASE("a recopy refuses to delete the history, and copies everything once that is gone") {
   Pair pair;
   start_late(pair);

@@ -49,7 +49,11 @@ TopicRecord reversing(const assessment::Facts& facts, const TopicFacts& topic,
   const auto has_more = [](const PartitionFacts& one) { return one.lost_offset.has_value(); };
   record.follow_log_start = promoted.follows_log_start() && std::ranges::none_of(topic.partitions, has_more);
   record.log_start_delay = promoted.log_start_delay;
-  record.history_ends = promoted.start_offsets;
+  // The promoted topic forgets its late start while it is the copy of a third one that lacks the history too.
+  auto own_history = earlier ? earlier->history_ends : std::vector<std::int64_t>();
+  for (std::int32_t index = 0; auto& end : own_history)
+    end = std::min(end, offset_of(promoted.promoted_starts, index++));
+  record.history_ends = later_offsets(promoted.start_offsets, own_history);
   record.start_offsets = promoted.history_ends;
   record.mirror = mirror;
   note_lineage(record, {facts.destination.id, topic.topic.destination_name}, promoted);
