@@ -70,6 +70,31 @@ TEST_CASE("records without a timestamp behind padding survive, also the promotio
   CHECK(pair.b.read(orders).size() == 1000);
 }
 
+TEST_CASE_METHOD(Pair, "a producer's record that precedes padding is not deleted with it") {
+  create_orders();
+  a.append_aborted(orders, 900'000);
+  a.delete_records(orders, a.log_end(orders));
+  mirror = start_mirror(*this, forth);
+  mirror->faults->decide = [&, is_padding = false](const config::HostPort&, std::string_view api) mutable {
+    is_padding = is_padding || api == "DeleteRecords";
+    if (!is_padding || api != "Produce" || b.log_end(orders) > 0) return memory::Fault::none;
+    fill(b, orders, 1);
+    return memory::Fault::lose_response;
+  };
+  REQUIRE(run_until([&] { return b.has_topic("orders") && b.log_end(orders) > 1; }));
+  mirror.reset();
+  SECTION("by the next mirror") {
+    mirror = start_mirror(*this, forth);
+    run_for(2min);
+    CHECK(has_logged("another producer (no producer id) wrote offset 0"));
+  }
+  SECTION("by a failover") {
+    CHECK_THAT(run(Verb::failover, forth).text(), mentions("would delete the record at offset 0"));
+    CHECK(state(b, "orders") == State::promoted);
+  }
+  CHECK(b.log_start(orders) == 0);
+}
+
 TEST_CASE("the defaults come from the topic's leaders, and a disagreement is reported") {
   Pair pair({.topic_defaults = {{"retention.ms", "-1"}}});
   pair.forth.config.follow_log_start = GENERATE(true, false);

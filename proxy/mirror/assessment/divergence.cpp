@@ -12,16 +12,6 @@ namespace {
 
 using kafka::OffsetSpec;
 
-// The offset of the next record at or after `from`; INT64_MAX at the end.
-Async<std::int64_t> next_record(LogCursor& cursor, std::int64_t from) {
-  for (;;) {
-    co_await cursor.advance();
-    const auto& entry = cursor.entry();
-    if (!entry) co_return INT64_MAX;
-    if (entry->kind == LogCursor::Entry::Kind::record && entry->from >= from) co_return entry->from;
-  }
-}
-
 bool are_at_same_record(const LogCursor& left, const LogCursor& right) {
   const auto &a = left.entry()->record, &b = right.entry()->record;
   return a.timestamp == b.timestamp && a.content == b.content;
@@ -34,8 +24,8 @@ struct Agreement {
 
 Async<Agreement> compare_range(LogView former, LogView promoted, std::int64_t from, std::int64_t to) {
   LogCursor left(former, from, to), right(promoted, from, to);
-  auto pending = next_record(right, from);
-  auto left_at = co_await next_record(left, from);
+  auto pending = right.next_record(from);
+  auto left_at = co_await left.next_record(from);
   auto right_at = co_await pending;
   auto common_end = from;
   while (std::min(left_at, right_at) < to) {
@@ -46,8 +36,8 @@ Async<Agreement> compare_range(LogView former, LogView promoted, std::int64_t fr
     } else if (!former.is_compacted && !promoted.is_compacted) {
       break;
     }
-    if (left_at == offset) left_at = co_await next_record(left, from);
-    if (right_at == offset) right_at = co_await next_record(right, from);
+    if (left_at == offset) left_at = co_await left.next_record(from);
+    if (right_at == offset) right_at = co_await right.next_record(from);
   }
   co_return Agreement{common_end, std::min(left_at, right_at) < to};
 }
@@ -69,12 +59,12 @@ Async<std::int64_t> skip_copied(LogView former, DivergedRange range, mapping::Re
   LogCursor left(former, range.from, range.to);
   LogCursor right(promoted, std::max(range.from, promoted_start), std::min(range.to, promoted_end));
   for (std::int64_t right_at = -1;;) {
-    const auto offset = co_await next_record(left, range.from);
+    const auto offset = co_await left.next_record(range.from);
     if (offset >= range.to) break;
     const std::int64_t producer = left.batch()->producer_id;
     if (!OwnId::is_one(producer) || OwnId::region_of(producer) != copier) break;
     if (offset >= promoted_start) {
-      if (right_at < offset) right_at = co_await next_record(right, offset);
+      if (right_at < offset) right_at = co_await right.next_record(offset);
       if (right_at != offset && promoted.is_compacted) continue;
       if (right_at != offset || !are_at_same_record(left, right)) break;
     }
@@ -100,7 +90,7 @@ Async<std::optional<DivergedRange>> find_divergence(LogView former, std::int64_t
     if (range.from == end) co_return std::nullopt;
     if (promoted_end >= end) {
       LogCursor cursor(*promoted, std::max(range.from, promoted_start), end);
-      const auto first = co_await next_record(cursor, range.from);
+      const auto first = co_await cursor.next_record(range.from);
       has_room = first >= end;
     }
     range.from = std::max(range.from, start);

@@ -6,6 +6,7 @@
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/mirror/replication/destination_writer.hpp"
+#include "proxy/mirror/replication/log_cursor.hpp"
 
 namespace proxy::cutover {
 namespace {
@@ -52,12 +53,18 @@ Async<> delete_padding(kafka::Client& destination, TopicPartition partition, std
   if (start >= end) co_return;
   const auto last = co_await batch_from(view, end - 1);
   if (!last || !last->is_padding) co_return;
+  const auto warn = [&](std::string_view reason) {
+    report.warn(found::padding_left, {to_string(partition)},
+                fmt::format("has null records before offset {}: {}", end, reason));
+  };
+  LogCursor cursor(view, start, end);
+  const auto record = co_await cursor.next_record(start);
+  if (record < end) warn(fmt::format("deleting them would delete the record at offset {}", record));
   try {
-    co_await destination.delete_records(partition, leader, end, guard);
+    co_await destination.delete_records(partition, leader, std::min(record, end), guard);
   } catch (const kafka::Error& error) {
     if (error.is_retriable()) throw;
-    report.warn(found::padding_left, {to_string(partition)},
-                fmt::format("has null records before offset {}: {}", end, error.what()));
+    warn(error.what());
   }
 }
 

@@ -9,7 +9,8 @@ namespace proxy::cutover {
 Async<std::int64_t> seal(kafka::Client& destination, TopicPartition partition, const TopicRecord& record,
                          kafka::SendGuard guard, Report& report);
 
-// A mirror that is stopped while it pads leaves null records at the log start, up to `end`.
+// A mirror that is stopped while it pads leaves null records at the log start, up to `end`. Those behind another
+// producer's record stay, with a warning.
 Async<> delete_padding(kafka::Client& destination, TopicPartition partition, std::int64_t end, kafka::SendGuard guard,
                        Report& report);
 

@@ -35,6 +35,14 @@ Async<> LogCursor::advance() {
   }
 }
 
+Async<std::int64_t> LogCursor::next_record(std::int64_t from) {
+  for (;;) {
+    co_await advance();
+    if (!entry_) co_return INT64_MAX;
+    if (entry_->kind == Entry::Kind::record && entry_->from >= from) co_return entry_->from;
+  }
+}
+
 void LogCursor::enter(std::span<const std::byte> batch) {
   const auto header = codec::load<codec::RecordBatchHeader>(batch);
   if (header.base_offset >= to_) {

@@ -30,6 +30,8 @@ class LogCursor {
 
   // Moves to the next entry, at first to the first one.
   Async<> advance();
+  // Moves to the next record at or after `from`, and returns its offset; INT64_MAX at the end.
+  Async<std::int64_t> next_record(std::int64_t from);
   // Empty at the end.
   const std::optional<Entry>& entry() const { return entry_; }
   // The header of the last batch read: that of the entry, if there is one.

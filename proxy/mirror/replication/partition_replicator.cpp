@@ -172,6 +172,7 @@ Async<PartitionReplicator::State> PartitionReplicator::recover_position() {
     last_pipelined_->offsets.to = std::min(last_pipelined_->offsets.to, end.offset);
   }
   if (tail_.ends_with_padding) {
+    co_await check_padding(link_, logs.destination, end.offset);
     co_await link_.destination->delete_records(logs.destination.leader, end.offset);
     // An adopted copy has no initial offset that tells padding from lost records.
     if (link_.settings->is_adopted) progress_.expect_padding_deletion();

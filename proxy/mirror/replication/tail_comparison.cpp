@@ -268,4 +268,12 @@ Async<Tail> compare_tails(const PartitionLink& link, LogPair logs, std::int64_t 
   co_return co_await comparison.run();
 }
 
+Async<> check_padding(const PartitionLink& link, LogView destination, std::int64_t end) {
+  const auto memory = co_await link.context.comparisons.acquire(cursor_size);
+  const auto start = co_await destination.log.list_offset(destination.leader, OffsetSpec::log_start);
+  LogCursor copy(destination, start, end);
+  const auto offset = co_await copy.next_record(start);
+  if (offset < end && !OwnId::is_one(copy.batch()->producer_id)) throw foreign_write(offset, copy.batch()->producer_id);
+}
+
 }  // namespace proxy

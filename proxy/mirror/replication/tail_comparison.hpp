@@ -13,4 +13,8 @@ inline constexpr std::int64_t tail_look_back_max = 20'000;  // offsets; more tha
 Async<Tail> compare_tails(const PartitionLink& link, LogPair logs, std::int64_t end,
                           std::optional<Checkpoint> checkpoint, OffsetRange uncompacted = {});
 
+// Throws DivergedError if deleting the padding before `end` would delete another producer's record. The copy was
+// emptied before it was padded, but such a record can be further back than compare_tails() reads.
+Async<> check_padding(const PartitionLink& link, LogView destination, std::int64_t end);
+
 }  // namespace proxy
