@@ -75,6 +75,27 @@ class Cases(Case):
         self.assertLessEqual(int(re.search(r" ended .* records=(\d+)", second_hop.log())[1]), 100)
         self.assert_copied()
 
+    def test_a_record_that_precedes_padding_survives_a_restart_and_a_failover(self):
+        self.create_source(start=1_100_000)  # too far for markers, whatever groups the destination has
+
+        def is_padding(exchange):
+            return len(exchange.request) > 50_000  # topic records and reports are far smaller
+
+        def write_first(exchange):
+            if is_padding(exchange) and logs.end_offset(self.destination, self.topic) == 0:
+                logs.produce(self.destination, self.topic, [(b"foreign", b"")])
+
+        self.mirror_to = self.destination.relayed
+        self.destination.relay.on_request["Produce"] = write_first
+        # The response would tell the mirror that its padding has the wrong offset.
+        with self.destination.relay.holding_responses("Produce", is_padding) as held:
+            mirror = self.start()
+            self.wait(lambda: held, "the first padding")
+            mirror.kill()
+        self.assertIn("another producer (no producer id) wrote offset 0", self.once(exit_code=1))
+        self.assertIn("would delete the record at offset 0", self.finish(self._spawn("failover", "--yes"), 1))
+        self.assertEqual(logs.read(self.destination, self.topic)[0].key, b"foreign")
+
     def test_a_lookup_by_time_is_exact_after_padding(self):
         self.source.create_topic(self.topic, configs={"segment.bytes": 1 << 20})
         beginning = logs.now() - logs.HOUR
