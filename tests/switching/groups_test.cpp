@@ -148,6 +148,15 @@ TEST_CASE_METHOD(GroupDeployment, "a delayed JoinGroup of a static member") {
   }
 }
 
+TEST_CASE_METHOD(GroupDeployment, "a static member survives a failover to the cluster that it has just left") {
+  expect_command(*this, 0, SwitchVerb::move, 1);
+  if (GENERATE(false, true)) expect_command(*this, 0, SwitchVerb::reverse);
+  REQUIRE(std::ranges::count(a.members("billing"), "billing-2", &kafka::GroupMember::instance_id) == 1);
+  b.stop();
+  expect_command(*this, 0, SwitchVerb::failover, 0);
+  expect_clients_at(*this, 0);
+}
+
 TEST_CASE_METHOD(GroupDeployment, "the time to rejoin follows --settle, and no other group waits for a slow member") {
   const std::string slow = GENERATE("search", "alerts");
   options.settle = 20s;

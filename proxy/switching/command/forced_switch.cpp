@@ -8,6 +8,7 @@
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/switching/command/commands.hpp"
 #include "proxy/switching/handover/conclusion.hpp"
+#include "proxy/switching/handover/handover.hpp"
 #include "proxy/switching/handover/left_fences.hpp"
 #include "proxy/switching/handover/obsolete.hpp"
 #include "proxy/switching/journal/confirmation.hpp"
@@ -65,6 +66,7 @@ class ForcedSwitch final : public cutover::Operation {
     report_.advice = "Repeat the command to finish the failover.";
     auto step = run_.final_step("promote", "making the topics writable", [&] { return promote(conclusion); });
     co_await step;
+    co_await free_instance_ids();
     renew_instances();
     step = run_.final_step("open", "sending the clients to " + target_.address(), [this] { return open(); });
     co_await step;
@@ -232,6 +234,15 @@ class ForcedSwitch final : public cutover::Operation {
     if (!retreats) co_return;
     const auto left = co_await find_left_fences(journals_, target_, state_);
     co_await lift_fences(client_, left.targets, nullptr);
+  }
+
+  // Only if the clients return to the cluster that the last switch has left. It must not keep them waiting.
+  Async<> free_instance_ids() {
+    if (state_.attempt.from != target_.cluster_id() || state_.active == target_.cluster_id()) co_return;
+    auto removing = remove_former_members(client_, journals_.prepared_groups(state_.attempt));
+    const auto failure = co_await failure_of(target_, std::chrono::seconds(5), std::move(removing));
+    if (!failure.empty())
+      report_.warn(found::unanswered, {}, "consumers with a group.instance.id may have to be restarted: " + failure);
   }
 
   // The records of the promoted topics have both ids, and the cutover offsets.

@@ -17,6 +17,18 @@ Async<> release_group(kafka::Client& cluster, PreparedGroup prepared_group) {
   if (std::ranges::any_of(there.members, kafka::is_placeholder)) co_await cluster.remove_placeholder(group.id, ids);
 }
 
+Async<> remove_static_members(kafka::Client& former, const PreparedGroup& moved) {
+  MemberHashes static_members;
+  for (const auto& member : moved.members)
+    if (member.is_static()) static_members.insert(member.former_id);
+  if (!moved.is_classic || static_members.empty()) co_return;
+  const auto members = co_await former.members(moved.id);
+  std::vector<std::string> ids;
+  for (const auto& member : members)
+    if (static_members.contains(member_hash(member.id))) ids.push_back(member.id);
+  if (!ids.empty()) co_await former.remove_placeholder(moved.id, ids);
+}
+
 // A command that is killed early leaves placeholders that only the brokers' listing shows.
 Async<> release_listed(kafka::Client& cluster, PreparedGroups groups, kafka::Freshness age) {
   if (age == kafka::Freshness::refreshed) co_await cluster.refresh_metadata();
@@ -271,6 +283,11 @@ Async<> Handover::await_return(MovingGroup& group, Rejoining& rejoining) {
 Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups) {
   return cluster.retry(
       [&cluster, groups = std::move(groups)](kafka::Freshness age) { return release_listed(cluster, groups, age); });
+}
+
+Async<> remove_former_members(kafka::Client& former, PreparedGroups groups) {
+  auto removing = cutover::for_each(groups, [&](const auto& group) { return remove_static_members(former, group); });
+  co_await removing;
 }
 
 }  // namespace proxy::switching

@@ -77,4 +77,8 @@ class Handover {
 // Removes the groups' placeholders and unused ids, and the placeholders of any other switch.
 Async<> release_groups_at(kafka::Client& cluster, PreparedGroups groups);
 
+// Removes the static members of classic groups that a switch has left at the former cluster. Until its session expires,
+// such a member has the instance id, and its consumer would get the fatal FENCED_INSTANCE_ID on returning.
+Async<> remove_former_members(kafka::Client& former, PreparedGroups groups);
+
 }  // namespace proxy::switching

@@ -3,7 +3,7 @@
 import unittest
 
 from tests.end_to_end import admin
-from tests.end_to_end.switch import client
+from tests.end_to_end.switch import client, groups
 from tests.end_to_end.switch.case import SwitchCase
 from tests.end_to_end.switch.clusters import DefaultCluster
 from tests.end_to_end.switch.deployment import findings
@@ -12,8 +12,8 @@ from tests.end_to_end.versions import long_only
 
 @long_only
 class Failover(SwitchCase):
-    def start(self, *topics):
-        self.a, self.b = self.start_clusters(DefaultCluster("4.4.0"), DefaultCluster("4.4.0"))
+    def start(self, *topics, version="4.4.0"):
+        self.a, self.b = self.start_clusters(DefaultCluster(version), DefaultCluster(version))
         for topic in topics:
             self.a.create_topic(topic)
             self.a.write(topic, b"first")
@@ -48,6 +48,23 @@ class Failover(SwitchCase):
         writer.wait(lambda: self.a.end_offset("orders", 0) > end + 20, "the running producer to return")
         writer.stop()
         self.expect_writes_at(self.a, "orders")
+
+    def return_static_members(self, version):
+        self.start(version=version)
+        names = groups.names(["java44", "librdkafka"], ["static"], ["auto"], ["lagging"])
+        members = self.enterContext(groups.Groups(self.deployment, names, session_ms=300_000))
+        members.start(self.a)
+        self.deployment.switch(self.b, "--settle", "1m")
+        self.b.kill(1)
+        self.fail_over(self.a, 0)
+        members.wait_for_progress()
+        self.assertEqual([members.harm(name).threw for name in names], [[], []])
+
+    def test_static_members_return_within_their_session_on_kafka_3_9(self):
+        self.return_static_members("3.9.2")
+
+    def test_static_members_return_within_their_session_on_kafka_4_4(self):
+        self.return_static_members("4.4.0")
 
     def test_clients_move_although_a_partition_has_no_leader_and_its_topic_is_finished_later(self):
         self.start("orders")
