@@ -6,7 +6,6 @@ import shlex
 import subprocess
 import sys
 import time
-import unittest
 
 from scripts import demo_merge, demo_switch
 from scripts.demo_merge import run_mirrorpid, say
@@ -90,7 +89,7 @@ def main() -> int:
             for used in (sources["eu"], destination):
                 used.close()
             demo_switch.demonstrate(sources["us"], stack.enter_context(kafka.Cluster(VERSION)))
-    except (unittest.SkipTest, RuntimeError, OSError, subprocess.SubprocessError) as error:  # SkipTest: no download
+    except (RuntimeError, OSError, subprocess.SubprocessError) as error:
         print(f"demo.sh: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

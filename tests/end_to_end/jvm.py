@@ -7,7 +7,6 @@ import functools
 import pathlib
 import shutil
 import subprocess
-import unittest
 
 from tests.end_to_end import kafka_jars
 from tests.support.process import temporary_directory
@@ -17,8 +16,9 @@ _TIMEOUT = 300  # seconds
 
 
 def class_file(version):
+    jars = kafka_jars.get(version)
     program = pathlib.Path(shutil.which(kafka_jars.java())).resolve()
-    return kafka_jars.get(version) / f"classes-{int(program.stat().st_mtime)}.jsa"
+    return jars / f"classes-{int(program.stat().st_mtime)}.jsa"
 
 
 def command(version, *flags, classes=None, patches=None):
@@ -38,7 +38,7 @@ def compile_class(version, source):
     jars = kafka_jars.get(version)
     compiler = shutil.which(pathlib.Path(kafka_jars.java()).with_name("javac"))
     if not compiler:
-        raise unittest.SkipTest("javac is not installed")
+        raise kafka_jars.Unavailable(source.stem, "javac is not installed")
     directory = temporary_directory("mirrorpid-java-")
     subprocess.run([compiler, "-cp", f"{jars}/*", "-d", directory, source], check=True, timeout=_TIMEOUT)
     return directory

@@ -1,5 +1,5 @@
 """Kafka as a class path: the jars of a version from Maven, kept outside the build tree, so that a clean checkout does
-not fetch them again. Without a Maven repository the tests that need them are skipped, and say why."""
+not fetch them again. Without a Maven repository the tests that need them fail, and say why."""
 
 import contextlib
 import fcntl
@@ -9,15 +9,24 @@ import pathlib
 import re
 import shutil
 import subprocess
-import unittest
 import zipfile
 
 from tests.support import debian
 
 _POM = pathlib.Path(__file__).with_name("pom.xml")
-_MAVEN_TIMEOUT = 300  # seconds: 25 on a quiet machine
+_MAVEN_TIMEOUT = 900  # seconds: 25 on a quiet machine
 _CONNECT_TIMEOUT = 20_000  # ms
 _failures = {}  # version and profiles: why; asking again would only repeat the wait
+
+
+class Unavailable(RuntimeError):
+    """Not a skip: a run without Kafka must not pass."""
+
+    def __init__(self, what, cause):
+        super().__init__(  # the cause comes last, because the summary shortens long messages
+            f"{what} is not available. Install a JDK and Maven with `scripts/install.sh test`, check JAVA_HOME, and let "
+            f"Maven reach Maven Central or a mirror in ~/.m2/settings.xml. Cause: {cause}"
+        )
 
 
 def java():
@@ -39,9 +48,8 @@ def lock(path):
 
 def _fetch(version, profiles, directory):
     """Why it failed, or None."""
-    for program in ("mvn", java()):
-        if not shutil.which(program):
-            return f"{program} is not installed"
+    if not shutil.which("mvn"):
+        return "mvn is not installed"
     shutil.rmtree(directory, ignore_errors=True)  # what an interrupted run left
     command = ["mvn", "-q", "-B", "-f", _POM, "dependency:copy-dependencies", f"-Dkafka.version={version}"]
     command += [f"-P{','.join([f'log-{version[0]}', *profiles])}", "-DincludeScope=runtime", f"-DoutputDirectory={directory}"]
@@ -59,8 +67,10 @@ def _fetch(version, profiles, directory):
 
 
 def get(version, *profiles):
-    """The directory with the jars of a Kafka version, and of what profiles of the POM add to it; SkipTest where they
-    cannot be had."""
+    """The directory with the jars of a Kafka version, and of what profiles of the POM add to it. Raises Unavailable if
+    they cannot be downloaded or run."""
+    if not shutil.which(java()):
+        raise Unavailable(f"Kafka {version}", f"{java()} is not installed")
     cache = _cache()
     cache.mkdir(parents=True, exist_ok=True)
     name = "-".join([version, *profiles])
@@ -73,7 +83,7 @@ def get(version, *profiles):
             if name not in _failures:
                 _failures[name] = _fetch(version, profiles, directory)
             if _failures[name]:
-                raise unittest.SkipTest(f"no Kafka {name}: {_failures[name]}")
+                raise Unavailable(f"Kafka {name}", _failures[name])
             complete.touch()
     return directory
 
