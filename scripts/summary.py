@@ -3,14 +3,17 @@
 
 A folder's file `steps` has a line a step, in order: NAME KIND STATUS. Kinds:
   tests  wrote NAME.xml (JUnit's format, as ctest and run_python_tests.py write it): each test counts
-  check  one test, passed if the status is 0
+  check  one test, passed if the status is 0, or skipped if NAME.log then has a line "skipped: REASON"
   build  no test, unless it failed
 A step that failed without a failed test in its results counts as one failed: nothing that went wrong adds up to zero.
+With --allowed-skips FILE, a skipped test fails unless that file lists it with its reason.
 """
 
+import argparse
 import re
 import sys
 import xml.etree.ElementTree as ElementTree
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 
@@ -48,6 +51,14 @@ def read_results(step, path):
             step.passed += 1
 
 
+def read_check(step, log):
+    output = log.read_text(errors="replace") if log.exists() else ""
+    if printed := re.search(r"^skipped: (.*)", output, re.MULTILINE):
+        step.skipped.append((step.name, printed[1].strip()))
+    else:
+        step.passed = 1
+
+
 def read_step(logs, name, kind, status):
     step = Step(name)
     ended = "took too long and was stopped" if status in (124, 137) else f"ended with status {status}"
@@ -57,10 +68,38 @@ def read_step(logs, name, kind, status):
         except (OSError, ElementTree.ParseError):
             step.failed.append((name, ended + " and left no results"))
     elif kind == "check" and status == 0:
-        step.passed = 1
+        read_check(step, logs / f"{name}.log")
     if status != 0 and not step.failed:
         step.failed.append((name, ended))
     return step
+
+
+def read_allowed_skips(path):
+    """[(pattern of tests, pattern of their reason), ...]"""
+    allowed = []
+    for number, line in enumerate(path.read_text().splitlines(), 1):
+        if not line.strip() or line.startswith("#"):
+            continue
+        tests, _, reason = (part.strip() for part in line.partition("|"))
+        if not tests or not reason.strip("*"):
+            sys.exit(f"{path}:{number}: expected TESTS | REASON")
+        allowed.append((tests, reason))
+    return allowed
+
+
+def is_allowed(test, reason, allowed):
+    return any(fnmatchcase(test, tests) and fnmatchcase(reason, reasons) for tests, reasons in allowed)
+
+
+def fail_unlisted_skips(steps, path):
+    allowed = read_allowed_skips(path)
+    for step in steps:
+        skipped, step.skipped = step.skipped, []
+        for test, reason in skipped:
+            if is_allowed(test, reason, allowed):
+                step.skipped.append((test, reason))
+            else:
+                step.failed.append((test, f"skipped, but not listed in {path}: {reason}"))
 
 
 def brief(reason, width=200):
@@ -79,11 +118,18 @@ def failure_lines(step, test, reason):
 
 
 def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--allowed-skips", type=Path, metavar="FILE")
+    parser.add_argument("folders", type=Path, nargs="+", metavar="FOLDER")
+    args = parser.parse_args()
+
     steps = []
-    for logs in map(Path, sys.argv[1:]):
+    for logs in args.folders:
         for line in (logs / "steps").read_text().splitlines():
             name, kind, status = line.split()
             steps.append(read_step(logs, name, kind, int(status)))
+    if args.allowed_skips:
+        fail_unlisted_skips(steps, args.allowed_skips)
 
     skips = {}  # of a reason that a whole class shares, one line
     for step in steps:
