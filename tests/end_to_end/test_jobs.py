@@ -8,14 +8,14 @@ import subprocess
 import unittest
 
 from tests.end_to_end import admin, kafka, programs
-from tests.end_to_end.merge import merge_service, merging
+from tests.end_to_end.merge import merge_case, merge_service, merging
 from tests.end_to_end.merge.direct_copy import copy_directly
 from tests.end_to_end.switch import applications
 from tests.end_to_end.switch.case import CLASSIC_ROLES, SETTLE, SwitchCase
 from tests.end_to_end.switch.clusters import SwitchCluster
-from tests.end_to_end.topic_reader import read_batches
+from tests.end_to_end.topic_reader import SaltKey, StateTopic, read_batches, text_of
 from tests.support import kafka_batch, mirrorpid
-from tests.support.mapping import region_of
+from tests.support.mapping import mapped, region_of
 from tests.support.process import wait_until
 
 VERSION = "4.4.0"
@@ -141,6 +141,31 @@ class Merges(unittest.TestCase):
             if name := re.search(r" mirror=(\S+)", line):
                 self.assertTrue(line.endswith(f" merge={name[1]}"), line)
 
+    def test_each_partition_has_its_own_salt_and_verify_finds_every_record(self):
+        producer_id, partitions, state_topic = 66_666, range(3), "__mirror_state_scans"
+        for name, cluster in SOURCES.items():
+            cluster.create_topic("scans", len(partitions))
+            for partition in partitions:
+                merge_case.write(cluster, "scans", [name], partition, producer_id)
+        merges = [merge_service.entry(name, cluster, "scans", into="all-scans") for name, cluster in SOURCES.items()]
+        with merge_service.Service(HUB, merges, state_topic) as service:
+            for name in SOURCES:
+                service.wait_for_status(name, records=len(partitions))
+            service.stop()  # commits the positions
+            report = run("verify", "--config", service.directory / "mirrorpid.yaml")
+        compared = {merge["name"]: [one["records"] for one in merge["partitions"]] for merge in report["merges"]}
+        self.assertEqual(compared, {"eu": [1, 1, 1], "us": [1, 1, 1]})
+
+        salts = {key: record.value.salt for key, record in StateTopic(HUB, state_topic).salts().items()}
+        self.assertCountEqual([key.partition for key in salts], partitions)
+        topic_id = text_of(HUB.metadata("all-scans")["topic_id"])
+        for partition, batches in read_batches(HUB, "all-scans").items():
+            expected = []
+            for name, cluster in SOURCES.items():
+                salt = salts.get(SaltKey(topic_id, partition, cluster.cluster_id, producer_id), 0)
+                expected.append((name.encode(), mapped((region_of(cluster.cluster_id) + salt) % 2**32, producer_id)))
+            self.assertCountEqual([(batch.read_records()[0].value, batch.producer_id) for batch in batches], expected)
+
     def test_check_refuses_two_clusters_with_one_id_for_one_topic(self):
         twin = self.enterContext(kafka.Cluster(VERSION, cluster_id=EU.cluster_id))
         for cluster in (EU, twin):
@@ -242,7 +267,7 @@ class Switch(SwitchCase):
         US.create_topic("audit")
         self.assertEqual(produce(US, "audit", ["before"]), 0)
         merging.once(US, EU.address(), "audit")
-        deployment = self.deploy(US, HUB, switch={"exclude": ["clicks", "payments", "visits"]})
+        deployment = self.deploy(US, HUB, switch={"exclude": ["clicks", "payments", "scans", "visits"]})
         running = self.start_clients(deployment, US, programs)
 
         refused = deployment.run(*deployment.aimed_at(HUB), "--replicas", "3", "--dry-run", exit_codes=(3,))
