@@ -1,5 +1,5 @@
-// What the merges of 783954a (version 0.5) stored in real clusters. CHANGELOG.md promises that it stays readable, so
-// never change these bytes. tests/proxy/released_formats_test.cpp has the other formats.
+// What the merges of 783954a (version 0.5) and 152a72f (0.6) stored in real clusters. CHANGELOG.md promises that it
+// stays readable, so never change these bytes. tests/proxy/released_formats_test.cpp has the other formats.
 #include <boost/json/parse.hpp>
 
 #include "codec/frame.hpp"
@@ -38,6 +38,29 @@ constexpr std::string_view released_details =
     " partition=2147483647 offset=3 shifted=1 clean=0 complete=0 first=1 joining=4 serial=2 doubts=1 "
     "marks=0:0:-1,5:3:0 watches=5:3:1798707936143";
 
+// What 0.6 added.
+constexpr std::string_view released_claim =
+    R"({"version":1,"cluster_id":"S55xFGdzsYdCWavjedv1jw","offsets_topic_id":"3vjNFwhkSn246yyu8fl8sA",)"
+    R"("topic_ids":["3vjNFwhkSn246yyu8fl8sA","KcKxzOapQ26Dl9XJoWRoTQ"],"brokers":["127.0.0.1:24622"],)"
+    R"("group":"mirrorpid-merge-S7dJbXxpIXAZ9ZLsQCPTkQ-all"})";
+constexpr std::string_view released_steps =
+    R"({"version":1,"steps":[{"from":"KcKxzOapQ26Dl9XJoWRoTQ","to":"WqqHbpmwQX2vnFPJ3GND_g","source_id":"eu",)"
+    R"("group":"mirrorpid-merge-S7dJbXxpIXAZ9ZLsQCPTkQ-all"}]})";
+// With only the first sentence of its `remedy`.
+constexpr std::string_view released_loss_position =
+    R"({"version":1,"position":8,"leader_epoch":0,"metadata":"c2g2on8ZAhMsC4YAfQcrsw partition=0 offset=6 shifted=0 )"
+    R"(clean=1 complete=0 first=1 marks=0:0:-1,1:1:0,3:3:0,6:4:0,8:6:0 source=eu broker=1188242423 last=7:45927925 )"
+    R"(lost=2:3:5:1798920000000","destination_topic_id":"WqqHbpmwQX2vnFPJ3GND_g",)"
+    R"("group":"mirrorpid-merge-S7dJbXxpIXAZ9ZLsQCPTkQ-all","patterns":[],"findings":[{"code":"records_deleted",)"
+    R"("severity":"problem","message":"the source deleted the offsets 3 to 4 before they were merged, so up to 2 )"
+    R"(records are lost","remedy":"Raise its retention.","until":0}],"retention_bytes":1000000000})";
+// Not from a cluster: a departure to a copy, and every key that 0.6 added to a commit.
+constexpr std::string_view released_copy_departure =
+    R"({"version":1,"cluster_id":"S3jFyDDHlFeUSkkAMD7O0A","topic_id":"KcKxzOapQ26Dl9XJoWRoTQ","serial":1,)"
+    R"("generation":0,"copy":{"source_id":"standby","topic":"eu.orders","topic_id":"K0eC3LeLRWCd9NNrZBKHzQ"}})";
+constexpr std::string_view released_source_details =
+    " source=eu former=paris,lyon changed=4 broker=1188242423 last=5:45927925 lost=2:3:5:1798920000000 stalled=1";
+
 }  // namespace
 
 TEST_CASE("a position and a departure of 0.5 are found under their keys, and read whole") {
@@ -65,8 +88,8 @@ TEST_CASE("a position and a departure of 0.5 are found under their keys, and rea
   CHECK(departure.generation == 1);
 }
 
-TEST_CASE("a position of 0.5 keeps its values when it is written again") {
-  const std::string text(GENERATE(released_position, released_reset_position));
+TEST_CASE("a position of 0.5 or 0.6 keeps its values when it is written again") {
+  const std::string text(GENERATE(released_position, released_reset_position, released_loss_position));
   const auto released = boost::json::parse(text);
   const auto written = serialize(proxy::parse_position(std::string(released_key), text));
   CAPTURE(written);
@@ -95,6 +118,53 @@ TEST_CASE("a joined batch of 0.5 tells which offsets of the source it stands for
   CHECK(span.gaps == 2);
   CHECK(span.covers(proxy::sequence_of_offset({"orders", 0}, 4)));
   CHECK_FALSE(span.covers(proxy::sequence_of_offset({"orders", 0}, 5)));
+}
+
+TEST_CASE("a claim, a position, a departure and steps of 0.6 are found under their keys, and read whole") {
+  Merging pair;
+  const TopicPartition stored{"__mirrorpid_merges", 0};
+  pair.b.create_topic(stored.topic, 1, 1, {{"cleanup.policy", "compact"}});
+  const std::vector<codec::Record> records{
+      {pair.clock.timestamp(), ":eu:236640966-3452416215790", std::string(released_claim)},
+      {pair.clock.timestamp(), "all:eu:orders:0", std::string(released_loss_position)},
+      {pair.clock.timestamp(), "all:eu:orders:0:moved", std::string(released_copy_departure)},
+      {pair.clock.timestamp(), "/WqqHbpmwQX2vnFPJ3GND_g/eu/KcKxzOapQ26Dl9XJoWRoTQ", std::string(released_steps)}};
+  REQUIRE(pair.b.produce("User:admin", stored, records));
+  Clients clients(pair, pair.forth);
+  proxy::PositionStore store(clients.destination, "eu");
+  pair.clock.run(store.refresh());
+
+  const auto claim = store.claim("eu").value();
+  CHECK(claim.cluster.cluster_id == "S55xFGdzsYdCWavjedv1jw");
+  CHECK(claim.cluster.offsets_topic_id == "3vjNFwhkSn246yyu8fl8sA");
+  CHECK(claim.cluster.topic_ids == std::set<std::string>{"3vjNFwhkSn246yyu8fl8sA", "KcKxzOapQ26Dl9XJoWRoTQ"});
+  CHECK(claim.cluster.brokers == std::set<std::string>{"127.0.0.1:24622"});
+  CHECK(claim.group == "mirrorpid-merge-S7dJbXxpIXAZ9ZLsQCPTkQ-all");
+
+  const proxy::PositionKey key{"all", "eu", {"orders", 0}};
+  const auto position = store.find(key).value();
+  CHECK(position.retention_bytes == 1'000'000'000);
+  const proxy::CopyStep step{position.source_topic_id(), position.destination_id, "eu", claim.group};
+  CHECK(store.steps_to(position.destination_id, std::nullopt) == proxy::CopySteps{step});
+
+  const auto copy = store.departure(key).value().copy.value();
+  CHECK(copy.source_id == "standby");
+  CHECK(copy.topic == "eu.orders");
+  CHECK(copy.id.text() == "K0eC3LeLRWCd9NNrZBKHzQ");
+}
+
+TEST_CASE("a commit of 0.6 is read whole") {
+  const auto text = std::string(released_details).append(released_source_details);
+  const auto details = proxy::parse_commit({6, "UQ6PmOoTBMo6ALp-X5Fe-A" + text}).details.value();
+  CHECK(details.source_id == "eu");
+  CHECK(details.former_ids == std::vector<std::string>{"paris", "lyon"});
+  CHECK(details.id_changed_at == 4);
+  CHECK(details.broker == 1188242423U);
+  CHECK(details.last == proxy::LastBatch{.offset = 5, .crc = 45927925});
+  CHECK(details.loss == proxy::Loss{.offsets = 2, .from = 3, .to = 5, .until = 1798920000000});
+  CHECK(details.is_stalled);
+  // An instance of 0.6 in the same group must be able to read what this release commits.
+  CHECK(text_of(details).starts_with(text));
 }
 
 }  // namespace standby

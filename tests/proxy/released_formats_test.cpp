@@ -1,4 +1,4 @@
-// What 47118d9 (version 0.3), 6f05305 (0.4) and 783954a (0.5) stored in real clusters. CHANGELOG.md promises that it
+// What the releases from 47118d9 (0.3) to 152a72f (0.6) stored in real clusters. CHANGELOG.md promises that it
 // stays readable, so never change these bytes.
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -13,7 +13,10 @@
 #include "proxy/copy/reading/context.hpp"
 #include "proxy/copy/records/topic_record.hpp"
 #include "proxy/merge/model/commit.hpp"
+#include "proxy/mirror/lifecycle/gaps.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/state/topic/backup_file.hpp"
+#include "proxy/state/topic/settings.hpp"
 #include "proxy/switching/journal/formats.hpp"
 #include "proxy/switching/journal/journal.hpp"
 #include "proxy/switching/journal/state.hpp"
@@ -172,6 +175,32 @@ constexpr std::string_view released_failover_note =
 constexpr std::string_view released_held_report =
     R"({"version":1,"topic_id":"2bFoGaZYQOCmImdnXzlL5g","timestamp":1798707936143,"source_end":2406,)"
     R"("reached_timestamp":1798707936143,"reread":10})";
+
+// What 0.6 added. The backup has a registration, a claim and a salt.
+constexpr std::string_view released_backup =
+    "6d6972726f727069642073746174650a0001000000165337644a625878704958415a395a4c73514350546b51000000115f5f6d6972726f72"
+    "7069645f73746174650000000005265c0000000001000000030000001a006468bceb6e00026575ee8ea862fe2dc108000000000000000100"
+    "00000e000000000001000001a2d2be3c620000002600655aaa876e99b0417daf9c53c9dc6343fe00000000ee8ea862fe2dc1080000000000"
+    "0000020000001e0000000265750000010000000000545d7cace519dfb2000001a2d2be429d0000002200035aaa876e99b0417daf9c53c9dc"
+    "6343fe00000000000265750000010000000000000000160000545d7cace519dfb2036575000001a2d2be42bc007203c71e";
+// Its `upstream_starts` are not from a cluster.
+constexpr std::string_view released_steps_record =
+    R"({"version":1,"state":"mirroring","source_cluster_id":"S7dJbXxpIXAZ9ZLsQCPTkQ","source_topic":"all",)"
+    R"("source_topic_id":"WqqHbpmwQX2vnFPJ3GND_g","destination_topic_id":"DuAFk3SSQwSoLw7nwsx4Zw","adopted":false,)"
+    R"("follow_log_start":null,"initial_offsets":[],"seed_ends":[],)"
+    R"("original_configs":{"message.timestamp.before.max.ms":"9223372036854775040","retention.bytes":"1000000000"},)"
+    R"("source_configs":{"min.insync.replicas":"1","retention.bytes":"1000000000","retention.ms":"-1"},)"
+    R"("mirror":{"group":"mirrorpid-S55xFGdzsYdCWavjedv1jw","groups":[],"acls":false,"quotas":false,"name":"",)"
+    R"("source":["127.0.0.1:22121"]},"generation":0,"upstream_starts":[2],"first_ends":[6],)"
+    R"("source_steps":[{"from":"KcKxzOapQ26Dl9XJoWRoTQ","to":"WqqHbpmwQX2vnFPJ3GND_g","source_id":"eu",)"
+    R"("group":"mirrorpid-merge-S7dJbXxpIXAZ9ZLsQCPTkQ-all"}],"retained_from":[]})";
+// Not from a cluster.
+constexpr std::string_view released_stuck_report =
+    R"({"version":1,"topic_id":"2bFoGaZYQOCmImdnXzlL5g","timestamp":1798832017400,"source_end":6,)"
+    R"("reached_timestamp":1798832017400,"problem":"not authorized","stuck":true,"missing_groups":["billing"]})";
+constexpr std::string_view released_gaps =
+    R"({"version":1,"source_cluster_id":"S7dJbXxpIXAZ9ZLsQCPTkQ","prefix":"eu.","group":"standby",)"
+    R"("timestamp":1798832017400,"topics":{"orders":"overtaken","payments":"uncopied"}})";
 
 mapping::TopicId released_id(std::string_view text) {
   return mapping::TopicId::parse(text).value_or(mapping::TopicId());
@@ -365,8 +394,8 @@ TEST_CASE("the numbers in a client report of 0.5 keep their meanings") {
   CHECK(uses.contains({"", ClientUse::Kind::write_transactional_id, "librdkafka-transform"}));
 }
 
-TEST_CASE("a progress report of 0.3 or 0.5 keeps its values when it is written again") {
-  const auto released = GENERATE(released_report, released_held_report);
+TEST_CASE("a progress report of 0.3 to 0.6 keeps its values when it is written again") {
+  const auto released = GENERATE(released_report, released_held_report, released_stuck_report);
   const auto copy = released_id("2bFoGaZYQOCmImdnXzlL5g");
   kafka::Metadata destination;
   destination.topics["orders"] = {.id = copy, .leaders = {{}}};
@@ -375,6 +404,40 @@ TEST_CASE("a progress report of 0.3 or 0.5 keeps its values when it is written a
   const auto written = partition_report(copy, reports.begin()->second);
   CAPTURE(written);
   CHECK(keeps_values(boost::json::parse(written), boost::json::parse(released)));
+}
+
+TEST_CASE("a topic record of 0.6 keeps its values when it is written again") {
+  check_rewritten(released_steps_record, parse_topic_record);
+}
+
+TEST_CASE("a standby's gaps of 0.6 are found under their key, and read whole") {
+  const std::string key = "/gaps/0123456789abcdef";
+  const ReportValues values{{key, std::string(released_gaps)}};
+  const auto entries = parse_gaps(values);
+  const auto& entry = entries.at(key);
+  CHECK(entry.source_cluster_id == "S7dJbXxpIXAZ9ZLsQCPTkQ");
+  CHECK(entry.prefix == "eu.");
+  CHECK(entry.group == "standby");
+  CHECK(entry.timestamp == 1798832017400);
+  CHECK(entry.gaps.at("orders") == Gap::overtaken);
+  CHECK(entry.gaps.at("payments") == Gap::uncopied);
+}
+
+TEST_CASE("a backup of 0.6 is read whole") {
+  const auto snapshot = state_topic::decode_backup(support::from_hex(released_backup));
+  REQUIRE(snapshot.has_value());
+  CHECK(snapshot->cluster_id == "S7dJbXxpIXAZ9ZLsQCPTkQ");
+  CHECK(snapshot->topic == "__mirrorpid_state");
+  CHECK(snapshot->expiration.count() == 86'400'000);
+  REQUIRE(snapshot->partitions.size() == 1);
+  CHECK(snapshot->partitions.front().size() == 3);
+  CHECK(state_topic::encode_backup(*snapshot) == support::from_hex(released_backup));
+}
+
+TEST_CASE("the state topic keeps the second name and the locks of 0.6") {
+  CHECK(std::string(state_topic::fallback_name) == "__mirrorpid_state");
+  CHECK(std::string(state_topic::restoring_retention) == "9000000000000001");
+  CHECK(std::string(state_topic::moved_retention) == "9000000000000002");
 }
 
 }  // namespace proxy::released_formats_test

@@ -1,6 +1,6 @@
 """The released interface keeps working, as CHANGELOG.md promises.
 
-The files in released/ hold what a1aca34, 480e56f, a1d5cd7, 47118d9, 6f05305 and 783954a accept and print. The program
+The files in released/ hold what the releases from a1aca34 (0.0) to 152a72f (0.6) accept and print. The program
 may offer more, never less: add to them at a release, and do not change what is there. JSON that needs real brokers is
 checked by tests/end_to_end/mirror/replication_cases/released_interface.py, and that of `switch`, `merges` and `--trial`
 within the runs of their own tests there. released_formats_test.cpp has stored records.
@@ -112,10 +112,11 @@ class ReleasedCase(SessionCase):
 class Commands(ReleasedCase):
     def test_help_lists_every_flag(self):
         observed = set()
-        proxy_commands = ("serve", "check", "map", "decode", "state list", "demo", "health")
+        proxy_commands = ("serve", "check", "map", "decode", "demo", "health")
+        state_commands = ("state list", "state backup", "state restore")
         mirror_commands = ("mirror", "merge", "verify", "status", "promote", "failover", "reverse", "release")
         switch_commands = ("switch", "switch status", "switch cancel", "switch end")
-        for command in (*proxy_commands, *mirror_commands, *switch_commands):
+        for command in (*proxy_commands, *state_commands, *mirror_commands, *switch_commands):
             options = self.run_program(*command.split(), "--help").stdout
             observed |= {f"{command} {flag}" for flag in re.findall(r"(?:^ +|, ?)(--?[a-z][a-z-]*)", options, re.M)}
         self.assertEqual([], missing("flags", observed))
@@ -201,6 +202,19 @@ class Commands(ReleasedCase):
         lines += [f"{command} --config absent" for command in of_files]
         lines += [f"release --to {destination} --destination-config absent --timeout 1m {words} orders"
                   for words in ("--dry-run", "--yes")]
+        for line in lines:
+            with self.subTest(line=line):
+                result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
+                self.assertRegex(result.stderr, "absent.*(cannot be read|No such file)")
+
+    def test_the_flags_of_152a72f_are_parsed(self):
+        source, destination = (self.enterContext(unreachable_address()) for _ in range(2))
+        direct = f"--from PLAINTEXT://{source} --to {destination} --source-config absent orders"
+        copies = [f"{command} --source-id us" for command in ("merge", "status --merged", "verify --merged")]
+        copies += ["merge --batches JOIN --memory 64Mi --rate 1.5GiB --start 2026/12/01", "mirror --hold-offsets 1h30m"]
+        lines = [f"{command} {direct}" for command in copies]
+        for words in ("--config absent", f"--to {destination} --destination-config absent"):
+            lines += [f"state {verb} state.backup {words} --format text" for verb in ("backup", "restore")]
         for line in lines:
             with self.subTest(line=line):
                 result = self.run_program(*line.split(), exit_code=2, cwd=RELEASED)
@@ -331,6 +345,9 @@ class Configuration(ReleasedCase):
         self.check((RELEASED / "783954a.yaml").read_text())
         self.check((RELEASED / "783954a-switch.yaml").read_text())
 
+    def test_every_key_of_152a72f_is_accepted(self):
+        self.check((RELEASED / "152a72f.yaml").read_text())
+
     def test_the_upgrade_step_for_lend_certificate_is_named_and_sufficient(self):
         text = (RELEASED / "a1aca34.yaml").read_text().replace(", client_ca_file: ca.pem", "")
         self.assertIn("lend_certificate: true", self.check(text, exit_code=2).stderr)
@@ -421,6 +438,9 @@ class AdminEndpoint(ReleasedCase):
 
 
 class Logins(IdentifyCase):
+    def test_check_keeps_the_json_of_users(self):
+        assert_keeps(self, "check with identify", json.loads(self.check("--format", "json")[1].splitlines()[0]))
+
     def test_users_keep_their_metrics_and_json(self):
         self.start()
         self.secrets["key-billing"] = "changed"

@@ -1,10 +1,12 @@
 """Forwarded connections when a broker's address leads to another cluster, or no broker has a port."""
 
+import json
 import subprocess
 import urllib.error
 import urllib.request
 
 from tests.proxy.peers import TIMEOUT, ScriptedBroker, SessionCase, batch, produce, proxy_for, wait_for_log
+from tests.proxy.test_released import assert_keeps, request
 from tests.support import mirrorpid, ports, prometheus
 from tests.support.process import wait_until
 
@@ -57,6 +59,7 @@ class AnotherCluster(Case):
         wait_for_log(self.proxy, CONFLICT, "restart mirrorpid")
         self.wait_for_readyz(CONFLICT)
         self.assertEqual(1, prometheus.scrape(self.admin)["mirrorpid_wrong_cluster_addresses"])
+        assert_keeps(self, "/api/v1/status with a wrong cluster", json.loads(request(self.admin, "/api/v1/status")[1]))
         self.replace_broker("scripted")
         self.wait_until_forwarded()
         self.wait_for_readyz("ok\n")

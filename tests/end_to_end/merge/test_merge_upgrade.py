@@ -1,4 +1,4 @@
-"""Merges that 0.3 began, groups with an instance of 0.3, 0.4 or 0.5, and the command with a proxy of 0.3."""
+"""Merges that 0.3 began, groups with an instance of 0.3 to 0.6, and the command with a proxy of 0.3."""
 
 import os
 import unittest
@@ -53,8 +53,16 @@ class Upgrade(merge_case.MergeCase):
     def test_an_instance_of_0_5_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
         self.share_a_group("mixed-0-5", released.program(released.V0_5))
 
+    def test_an_instance_of_0_6_and_a_new_one_share_a_group_and_continue_each_other_s_positions(self):
+        self.share_a_group("mixed-0-6", released.program(released.V0_6))
+
     def test_0_5_and_this_release_continue_each_other_s_joined_batches_by_the_positions_at_the_destination(self):
-        topic, old = "joined-0-5", released.program(released.V0_5)
+        self.alternate_with_joined_batches("joined-0-5", released.program(released.V0_5))
+
+    def test_0_6_and_this_release_continue_each_other_s_joined_batches_by_the_positions_at_the_destination(self):
+        self.alternate_with_joined_batches("joined-0-6", released.program(released.V0_6))
+
+    def alternate_with_joined_batches(self, topic, old):
         SOURCE.create_topic(topic)
         for run, program in enumerate((old, None, old)):
             write(SOURCE, topic, numbered(f"run {run}", 5))

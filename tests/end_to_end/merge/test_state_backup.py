@@ -14,6 +14,7 @@ from tests.end_to_end.reserving_kafka import VERSION, restart
 from tests.end_to_end.source_topics import produce
 from tests.end_to_end.topic_reader import StateTopic
 from tests.end_to_end.versions import long_only
+from tests.proxy.test_released import assert_keeps
 from tests.support import kafka_batch, mirrorpid
 from tests.support.authority import Authority
 from tests.support.mirrorpid import Mirrorpid, Source
@@ -89,6 +90,7 @@ class Reserving(StateCase):
         admin.alter_configs(hub, FALLBACK, {"delete.retention.ms": 50_000_000})
         settings = admin.configs(hub, FALLBACK)
         summary = json.loads(self.command(f"{backup} --format json"))
+        assert_keeps(self, "state backup and restore", summary)
         self.assertEqual((summary["state_topic"], summary["partitions"]), (FALLBACK, 50))
         good = (self.directory / "good").read_bytes()
         self.assert_refused(restore, "is in use")

@@ -103,6 +103,9 @@ class Upgrade(MirrorRunTest):
     def test_an_instance_of_0_5_and_a_new_one_share_the_group(self):
         self.share_the_group("shared-0-5", released.program(released.V0_5))
 
+    def test_an_instance_of_0_6_and_a_new_one_share_the_group(self):
+        self.share_the_group("shared-0-6", released.program(released.V0_6))
+
     def share_the_group(self, prefix, program):
         topics = self.create_topics(prefix)
         self.copy_with_release(*topics, program=program)

@@ -1,4 +1,4 @@
-"""Deployments of 0.3, 0.4 and 0.5 are upgraded under running clients."""
+"""Deployments of 0.3 to 0.6 are upgraded under running clients."""
 
 import unittest
 
@@ -87,7 +87,13 @@ class Upgrade(SwitchCase):
         running.finish_and_check(self, b)
 
     def test_the_commands_of_0_5_and_of_this_release_switch_a_mix_of_their_instances(self):
-        old, new = released.program(released.V0_5), mirrorpid.program()
+        self.switch_a_mix(released.V0_5)
+
+    def test_the_commands_of_0_6_and_of_this_release_switch_a_mix_of_their_instances(self):
+        self.switch_a_mix(released.V0_6)
+
+    def switch_a_mix(self, release):
+        old, new = released.program(release), mirrorpid.program()
         a, b = self.start_clusters(SwitchCluster("4.4.0"), SwitchCluster("4.4.0", node_ids=[2]))
         deployment = Deployment(a, b)
         self.addCleanup(deployment.close)
