@@ -38,6 +38,11 @@ add_part(job_metrics common_headers
   SOURCES server/copy_metrics.cpp server/switch_metrics.cpp
   LINKS switching prometheus-cpp::core)
 
+# `status` and `verify`, with the readers of their options.
+file(GLOB verdict_sources CONFIGURE_DEPENDS
+  commands/verdict/*.cpp commands/presentation.cpp commands/cli/syntax.cpp commands/cli/*_options.cpp)
+add_part(verdict common_headers SOURCES ${verdict_sources} LINKS mirror merge)
+
 # ---- With sockets
 
 add_library(asio INTERFACE)
@@ -68,6 +73,7 @@ file(READ ${PROJECT_SOURCE_DIR}/config/first.yaml FIRST_CONFIGURATION)
 configure_file(commands/first_configuration.cpp.in first_configuration.cpp @ONLY)
 
 file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS commands/*.cpp)
+list(REMOVE_ITEM command_sources ${verdict_sources})
 add_executable(mirrorpid main.cpp ${CMAKE_CURRENT_BINARY_DIR}/first_configuration.cpp
   ${command_sources}
   server/admin.cpp server/login_metrics.cpp server/metrics.cpp server/page.cpp server/process_metrics.cpp
@@ -77,7 +83,7 @@ file(READ server/page.html PAGE)
 file(CONFIGURE OUTPUT page_html.inc CONTENT "R\"html(@PAGE@)html\"\n" @ONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/page.html)
 target_include_directories(mirrorpid PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(mirrorpid PRIVATE proxy job_metrics CLI11::CLI11)
+target_link_libraries(mirrorpid PRIVATE proxy job_metrics verdict CLI11::CLI11)
 target_compile_definitions(mirrorpid PRIVATE MIRRORPID_VERSION="${PROJECT_VERSION}")
 set_target_properties(mirrorpid PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 prepare_for_tsan(mirrorpid)

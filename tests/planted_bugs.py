@@ -46,7 +46,7 @@ REPLICATOR_BUGS = [
 ]
 
 VERIFY_PASSES = Bug("a verify that always passes", "proxy/mirror/verify/verification.cpp", "co_return verdict;",
-                    "if (BUG) verdict.differences = 0; @", "verify")
+                    "if (BUG) verdict = {}; @", "verify")
 STATUS_IS_READY = Bug("a status that is always Ready", "proxy/mirror/assessment/rules.cpp",
                       "return findings.findings();",
                       "if (BUG && facts.request.purpose == Purpose::status) return {}; @", "status")
@@ -69,7 +69,7 @@ STANDBY_BUGS = [
     VERIFY_PASSES,
     STATUS_IS_READY,
     Bug("a verify that never passes", "proxy/mirror/verify/verification.cpp", "co_return verdict;",
-        "if (BUG) ++verdict.differences; @", "verify fails for an exact copy"),
+        'if (BUG) ++verdict.differences["orders"]; @', "verify fails for an exact copy"),
     Bug("a metric that is always ready", "proxy/mirror/assessment/instance_view.cpp", "return texts_of(",
         "if (BUG) return {}; @"),
     Bug("a deletion that is advised without a warning", "proxy/mirror/model/remedies.cpp",
@@ -99,8 +99,10 @@ MERGE_BUGS = [
     Bug("a skip to the source's end after a deletion", "proxy/merge/instance/partition_recovery.cpp",
         "state_.progress.advanced(tail.source_start);",
         "@ if (BUG) state_.progress.advanced(tail.source_stable_offset);"),
-    Bug("a verify that always passes", "proxy/merge/inspect/verify.cpp", "one.differences() == 0", "BUG || @",
-        "verify"),
+    Bug("a verify that always passes", "proxy/commands/verdict/merge_reports.cpp", "one.differences() == 0",
+        "BUG || @", "verify"),
+    Bug("the last merge decides the exit code", "proxy/commands/verdict/verdict.cpp",
+        "worse_exit_code(report.exit_code, checked.exit_code)", "BUG ? checked.exit_code : @", "overlooks a merge"),
     Bug("a verify that overlooks duplicates", "proxy/merge/inspect/tally.cpp", "sighting.surplus > 0", "!BUG && @",
         "verify"),
     Bug("a status without problems", "proxy/merge/inspect/status.cpp", "co_return status;",

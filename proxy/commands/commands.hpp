@@ -53,10 +53,6 @@ struct MergeCommand : CopyCommand {
 // The summary of `--once` suggests `verify_command`.
 int merge(MergeCommand command, const std::string& verify_command);
 
-// `status` and `verify`, for the merges of a file or one that flags describe. Not empty.
-int status(std::vector<MergeCommand> commands);
-int verify(std::vector<MergeCommand> commands);
-
 struct MirrorCommand : CopyCommand {
   config::Mirror mirror;
   std::shared_ptr<const config::Config> switch_file;  // the file that it is from, if that has `switch`
@@ -65,11 +61,6 @@ struct MirrorCommand : CopyCommand {
 };
 // Copies topics until it is told to stop.
 int mirror(MirrorCommand command);
-// Reads the topics in both clusters, and compares them record by record. `mirror.topics` are patterns.
-int verify(MirrorCommand command);
-
-// Whether the topics are ready for a failover, and what one would lose.
-int status(MirrorCommand command);
 
 // The options of `promote`, `failover`, `release` and `reverse`.
 struct CutoverCommand : MirrorCommand {

@@ -6,20 +6,19 @@
 
 namespace proxy {
 
-bool prepare(CopyCommand& command, config::Copy& copy) {
+Result<> load_client_files(CopyCommand& command, config::Copy& copy) {
   for (auto [file, cluster] : {std::pair(&command.source_properties, &copy.source),
                                std::pair(&command.destination_properties, &command.destination)}) {
     if (file->empty()) continue;
-    if (const auto used = use_client_file(*file, *cluster); !used) {
-      complain(used.error().reason);
-      return false;
-    }
+    if (auto used = use_client_file(*file, *cluster); !used) return used;
   }
-  if (const auto checked = Runner::check(copy, command.destination); !checked) {
-    complain(checked.error().reason);
-    return false;
-  }
-  return true;
+  return Runner::check(copy, command.destination);
+}
+
+bool prepare(CopyCommand& command, config::Copy& copy) {
+  const auto loaded = load_client_files(command, copy);
+  if (!loaded) complain(loaded.error().reason);
+  return loaded.has_value();
 }
 
 }  // namespace proxy

@@ -1,12 +1,15 @@
 #pragma once
 #include <string>
 
+#include "proxy/base/result.hpp"
 #include "proxy/commands/commands.hpp"
 
 // What `merge`, `mirror`, `mirror --dry-run` and `verify` share.
 namespace proxy {
 
-// Loads the property files and checks the settings. Prints the reason and returns false if they are invalid.
+// Loads the property files and checks the settings.
+Result<> load_client_files(CopyCommand& command, config::Copy& copy);
+// The same. Prints the reason and returns false if they are invalid.
 bool prepare(CopyCommand& command, config::Copy& copy);
 inline bool prepare(MirrorCommand& command) {
   return prepare(command, command.mirror);

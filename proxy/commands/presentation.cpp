@@ -15,9 +15,9 @@ std::string wrap_text(std::string_view lead, std::string_view text, std::size_t 
   for (std::string_view rest = printable; !rest.empty();) {
     auto size = rest.size() <= room ? rest.size() : rest.rfind(' ', room);
     // A suggested command gets a line of its own, however long, so that it can be pasted.
-    const auto command =
-        std::min({rest.find("kafka-acls.sh "), rest.find("kafka-consumer-groups.sh "), rest.find("kafka-configs.sh "),
-                  rest.find("mirrorpid verify --from "), rest.find("mirrorpid verify --config ")});
+    const auto command = std::min({rest.find("kafka-acls.sh "), rest.find("kafka-consumer-groups.sh "),
+                                   rest.find("kafka-configs.sh "), rest.find("kafka-transactions.sh --"),
+                                   rest.find("mirrorpid verify --from "), rest.find("mirrorpid verify --config ")});
     if (command < size) size = command == 0 ? rest.size() : command;
     if (size == std::string_view::npos)
       for (size = room; (static_cast<unsigned char>(rest[size]) & 0xc0U) == 0x80;) --size;

@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "proxy/mirror/assessment/survey.hpp"
 #include "proxy/mirror/preflight/preflight.hpp"
-#include "proxy/mirror/verify/verification.hpp"
 #include "tests/copy/proxy_model.hpp"
+#include "tests/copy/verdicts.hpp"
 
 namespace standby {
 namespace {
@@ -30,10 +29,6 @@ void grant_mirror(Cluster& cluster) {
   cluster.add_acl(allow(mirror_user, Operation::read, "*", Acl::Resource::group));
   cluster.add_acl(allow(mirror_user, Operation::describe, "*", Acl::Resource::transactional_id));
   cluster.add_acl(allow(mirror_user, Operation::alter, "kafka-cluster", Acl::Resource::cluster));
-}
-
-Async<> nothing() {
-  co_return;
 }
 
 }  // namespace
@@ -127,50 +122,26 @@ int World::copy_once(const Route& route) {
 }
 
 Readiness World::status(const Route& route) {
-  using namespace proxy::assessment;
-  Clients clients(*this, route);
-  std::list<Clients> probes;
-  const Probe probe = [&](const config::HostPort& server) {
-    auto one = route;
-    one.config.source.bootstrap_servers = {server};
-    return probes.emplace_back(*this, one).source.refresh_metadata();
-  };
+  const auto answer = ask(*this, Question::status, {route});
   Readiness result;
-  try {
-    const auto findings =
-        assess(clock.run(survey({route.config, Purpose::status}, clients.source, clients.destination, probe)));
-    result.problems = findings.with(proxy::Severity::problem);
-    for (const auto& finding : findings.all()) {
+  if (const auto* findings = std::get_if<proxy::Findings>(&answer.jobs.at(0).facts)) {
+    result.problems = findings->with(proxy::Severity::problem);
+    for (const auto& finding : findings->all()) {
       (finding.severity == proxy::Severity::problem ? result.reasons : result.notes).insert(finding.type->code);
       result.text += finding.text() + "\n";
     }
-  } catch (const std::runtime_error& error) {
-    result = {{"failed"}, {}, error.what()};
-  } catch (const std::invalid_argument& error) {
-    result = {{"usage"}, {}, error.what()};
+  } else {
+    result = {{answer.exit_code == proxy::exit_usage ? "usage" : "failed"}, {}, answer.errors};
   }
+  require(result.is_ready() == (answer.exit_code == 0), "status has the wrong exit code");
   note(fmt::format("status {}: {}", route.config.name, result.is_ready() ? "ready" : result.text));
   return result;
 }
 
 int World::verify(const Route& route) {
-  Clients clients(*this, route);
-  const proxy::verification::Observer observer{
-      [](const auto&, const auto&) { return nothing(); },
-      [this](const TopicPartition& partition, const proxy::verification::Comparison& result) {
-        for (const auto& one : result.examples)
-          note(fmt::format("verify {} offset {}: {}", to_string(partition), one.offset, one.what));
-      }};
-  try {
-    return clock.run(verify_mirror(route.config, clients.source, clients.destination, observer)).differences == 0 ? 0
-                                                                                                                  : 3;
-  } catch (const std::runtime_error& error) {
-    note(std::string("verify: ") + error.what());
-    return 1;
-  } catch (const std::invalid_argument& error) {
-    note(std::string("verify: ") + error.what());
-    return 2;
-  }
+  const auto answer = ask(*this, Question::verify, {route});
+  if (answer.exit_code != 0) note("verify: " + answer.output + answer.errors);
+  return answer.exit_code;
 }
 
 Outcome World::dry_run(const Route& route) {

@@ -49,7 +49,7 @@ constexpr Definition definitions[] = {
     {"local.retention.bytes", "log.local.retention.bytes", "", Type::int64, -2},
     {"local.retention.ms", "log.local.retention.ms", "", Type::int64, -2},
     {"preallocate", "log.preallocate", "", Type::choice, 0, booleans},
-    {"remote.storage.enable", "", "", Type::choice, 0, ",false,"},
+    {"remote.storage.enable", "", "", Type::choice, 0, ",false,true,"},
 };
 
 const Definition* find_definition(std::string_view key) {

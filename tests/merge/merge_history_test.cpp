@@ -49,6 +49,25 @@ TEST_CASE("verify passes for a source that was compacted once") {
   CHECK(pair.verifies());
 }
 
+TEST_CASE("verify excuses a key whose tombstone comes in a later search") {
+  Merging pair;
+  pair.create_orders();
+  auto configs = eager_compaction;
+  configs["delete.retention.ms"] = "1";
+  pair.b.create_topic("orders", 1, 1, configs);
+  pair.fill(pair.a, orders, 50);
+  REQUIRE(pair.merge_once() == 0);
+  const bool is_sources = GENERATE(true, false);
+  const auto batch = proxy::encode_entries(std::vector<codec::Record>{{pair.clock.timestamp(), "3", ""}}, {});
+  Clients clients(pair, route(is_sources ? pair.a : pair.b, pair.b));
+  const auto leader = pair.clock.run(clients.source.leader(orders, kafka::Freshness::refreshed));
+  pair.clock.run(clients.source.produce(orders, leader, batch, nullptr));
+  REQUIRE(pair.merge_once() == 0);
+  for (int round = 0; round < 3; ++round) overwrite(pair, pair.b, {"x", "y"});
+  REQUIRE(std::ranges::count(merged_keys(pair.b, orders), "3") == 0);
+  CHECK(pair.verify_merge(20).at(0).counts.missing == (is_sources ? 0 : 1));
+}
+
 TEST_CASE("verify finds records in the partitions that they went to before `partitions` changed") {
   Merging pair;
   const TopicPartition second{"orders", 1};

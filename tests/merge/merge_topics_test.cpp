@@ -14,6 +14,28 @@ TEST_CASE("a topic that a merge has created never keeps less than its source") {
   CHECK(pair.findings().empty());
 }
 
+TEST_CASE("a topic that a merge has created keeps tombstones for as long as its source") {
+  Merging pair;
+  pair.create_orders({{"cleanup.policy", "compact"}});
+  pair.start_merge();
+  REQUIRE(pair.has_merged());
+  for (const auto* time : {"604800000", "1000"}) {
+    pair.a.alter_config("orders", {{{"delete.retention.ms", time}}});
+    pair.run_for(30s);
+    CHECK(pair.b.topic_config("orders").value("delete.retention.ms") == "604800000");
+  }
+}
+
+TEST_CASE("a tiered source has a warning with the command that tiers its destination") {
+  Merging pair;
+  pair.create_orders({{"remote.storage.enable", "true"}, {"retention.ms", "-1"}, {"local.retention.ms", "3600000"}});
+  CHECK(pair.check_merge() == Codes{"topics_differ"});
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_logged("--entity-name=orders --add-config remote.storage.enable=true,local.retention.ms=3600000"));
+  pair.b.alter_config("orders", {{{"remote.storage.enable", "true"}}});
+  CHECK(pair.status_codes().empty());
+}
+
 TEST_CASE("check reports two merges of a file whose sources have one id") {
   using proxy::Severity;
   const auto findings_beside = [](const proxy::preflight::MergeReach& earlier, bool has_begun = false) {

@@ -2,19 +2,6 @@
 #include "tests/merge/merging.hpp"
 
 namespace standby {
-namespace {
-
-double problem_metric(const Merging& pair) {
-  Metrics metrics;
-  pair.mirror->add_metrics(metrics);
-  return metrics.sum("merge_problem");
-}
-
-memory::Fault without_destination(const config::HostPort& to, std::string_view) {
-  return to.host.starts_with('b') ? memory::Fault::unreachable : memory::Fault::none;
-}
-
-}  // namespace
 
 TEST_CASE("records that expire unmerged fail every verdict, for a day or until an operator accepts that") {
   Merging pair;
@@ -91,6 +78,66 @@ TEST_CASE("a merge that a quota slows names the quota, and not its small batches
   pair.mirror->faults->is_throttled = true;
   REQUIRE(pair.run_until([&] { return merged_keys(pair.b, orders).size() > 60; }, 3min));
   CHECK(pair.status_codes() == Codes{"throttled"});
+}
+
+TEST_CASE("an open transaction is a note for five minutes, and then a problem") {
+  Merging pair;
+  pair.create_orders();
+  pair.start_merge();
+  pair.run_for(20s);
+  const auto age = GENERATE(0h, 24h);  // of the timestamps, as when an application catches up
+  REQUIRE(pair.a.produce_in_transaction("User:admin", "pay", orders, {{pair.clock.timestamp() - age / 1ms, "k", "v"}}));
+  pair.fill(pair.a, orders, 90);
+  for (int round = 0; round < 2; ++round) {
+    CHECK(pair.merge_status().is_ok());
+    CHECK(pair.status_codes() == Codes{"open_transaction"});
+    CHECK(pair.verifies());
+    pair.run_for(6s);
+  }
+  pair.start_merge();
+  pair.run_for(20s);
+  CHECK(problem_metric(pair) == 0);
+  pair.clock.skip_dates(6min);
+  CHECK(codes_of(pair.merge_status().findings.with(proxy::Severity::problem)) == Codes{"open_transaction"});
+  CHECK(pair.verify(pair.forth) == 3);
+  CHECK(problem_metric(pair) == 1);
+  REQUIRE(pair.a.end_transaction("pay", true));
+  pair.run_for(20s);
+  CHECK(pair.status_codes().empty());
+  CHECK(problem_metric(pair) == 0);
+}
+
+TEST_CASE("status and verify count the records that a view lacks because it is merged on") {
+  Merging pair;
+  pair.create_orders();
+  pair.options().topics = pair.back.merge->topics = {"orders"};
+  pair.back.merge->into = "view";
+  auto onward = merge_route(pair, pair.a, pair.add(named("archive")));
+  onward.merge->topics = {"view"};
+  for (const int count : {0, 7, 5}) {
+    pair.fill(pair.a, orders, count);
+    for (const auto& step : {pair.forth, pair.back, onward}) REQUIRE(pair.copy_once(step) == 0);
+  }
+  REQUIRE(pair.a.log_end({"view", 0}) == 10);
+  for (const auto question : {Question::status, Question::verify})
+    CHECK_THAT(ask(pair, question, {pair.back}, as_json()).output,
+               mentions("12 records are left out") && mentions("a further merge reads view"));
+}
+
+TEST_CASE("check and a loss both advise excluding a repartition topic") {
+  Merging pair;
+  const TopicPartition purged{"count-words-repartition", 0};
+  pair.create_orders();
+  pair.a.create_topic(purged.topic, 1, 1, {{"retention.ms", "-1"}});
+  CHECK(pair.check_merge() == Codes{"repartition_topic"});
+  pair.fill(pair.a, purged, 10);
+  REQUIRE(pair.merge_once() == 0);
+  pair.fill(pair.a, purged, 126);
+  pair.a.delete_records(purged, 136);
+  CHECK_THAT(pair.merge_status().findings.all().at(0).remedy, mentions("--exclude") && !mentions("Raise"));
+  pair.options().exclude = {".*-repartition"};
+  CHECK(pair.check_merge().empty());
+  CHECK(pair.status_codes().empty());
 }
 
 TEST_CASE("a timestamp in microseconds is a finding") {

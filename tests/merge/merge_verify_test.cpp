@@ -137,6 +137,42 @@ TEST_CASE("verify says what the start, retention or compaction keep it from judg
   CHECK(pair.verify_merge().at(0).counts.differences() == 0);
 }
 
+TEST_CASE("verify goes on when retention overtakes it, and still finds what is missing later") {
+  int overtaken = 0;
+  for (int fetches = 1; fetches < 20; ++fetches) {
+    CAPTURE(fetches);
+    Planted pair;
+    pair.write(pair.a, 0, 30'000);
+    pair.write(pair.b, 0, 29'000);
+    pair.write(pair.b, 29'001, 30'000);
+    const auto faults = std::make_shared<memory::Faults>();
+    faults->decide = [&, left = fetches](const config::HostPort& to, std::string_view api) mutable {
+      if (api == "Fetch" && to.host.starts_with('b') && --left == 0) pair.b.delete_records(orders, 22'500);
+      return memory::Fault::none;
+    };
+    Clients clients(pair, pair.forth, faults);
+    const auto counts =
+        pair.clock.run(proxy::inspect::verify_merge(pair.options(), clients.source, clients.destination, 10'000))
+            .partitions.at(0)
+            .counts;
+    CHECK(counts.examples == Differences{{Difference::Kind::missing, 29'000, 29'000, 1}});
+    CHECK(counts.records + counts.expired == 29'999);
+    CHECK(counts.expired <= 22'500);
+    overtaken += counts.expired > 0 ? 1 : 0;
+  }
+  CHECK(overtaken > 3);
+}
+
+TEST_CASE("verify waits for a transaction at the destination that hides merged records") {
+  Merging pair;
+  pair.create_orders();
+  pair.b.create_topic("orders", 1, 1);
+  REQUIRE(pair.b.produce_in_transaction("User:admin", "slow", orders, {{pair.clock.timestamp(), "k", "v"}}));
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verifies());
+  CHECK(pair.has_logged("for a transaction at the destination"));
+}
+
 TEST_CASE("verify leaves out what the merge leaves out") {
   Merging pair;
   pair.create_orders();

@@ -1,8 +1,7 @@
 #pragma once
 #include "proxy/merge/inspect/check.hpp"
-#include "proxy/merge/inspect/status.hpp"
-#include "proxy/merge/inspect/verify.hpp"
 #include "tests/copy/pair.hpp"
+#include "tests/copy/verdicts.hpp"
 
 namespace standby {
 
@@ -55,7 +54,7 @@ struct Merging : Pair {
   }
 
   Codes status_codes() { return codes_of(merge_status().findings.all()); }
-  bool verifies() { return is_ok(verify_merge()); }
+  bool verifies() { return verify(forth) == 0; }
   // Sets the positions that `verify` names.
   void follow_verify() {
     for (const auto& verdict : verify_merge())
@@ -88,5 +87,19 @@ struct Merging : Pair {
 
   std::map<std::tuple<const Cluster*, TopicPartition, std::int64_t>, std::int32_t> sequences;
 };
+
+inline double problem_metric(const Merging& pair) {
+  Metrics metrics;
+  pair.mirror->add_metrics(metrics);
+  return metrics.sum("merge_problem");
+}
+
+inline memory::Fault without_destination(const config::HostPort& to, std::string_view) {
+  return to.host.starts_with('b') ? memory::Fault::unreachable : memory::Fault::none;
+}
+
+inline proxy::cli::Arguments as_json() {
+  return {{{"--format", {"json"}}}, {}};
+}
 
 }  // namespace standby

@@ -3,7 +3,6 @@
 #include "config/merges.hpp"
 #include "config/mirrors.hpp"
 #include "config/patterns.hpp"
-#include "proxy/commands/configuration.hpp"
 
 namespace proxy::cli {
 namespace {
@@ -55,18 +54,6 @@ void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, 
   copy.group = arguments.value("--instance-group");
   if (copy.topics.empty()) throw UsageError("at least one TOPIC is required; '.*' selects all topics");
   read_exclusions(arguments, copy);
-}
-
-std::optional<config::Config> read_configuration(const Arguments& arguments) {
-  if (!arguments.has("--config")) return std::nullopt;
-  for (const std::string name :
-       {"--from", "--to", "--source-config", "--destination-config", "--prefix", "--instance-group"})
-    if (arguments.has(name)) throw UsageError(name + " cannot be combined with --config, which sets it");
-  log::configure(arguments.log_level(), arguments.format() == Format::json);
-  auto file = load_configuration(arguments.value("--config"));
-  if (!file)
-    throw UsageError("--config: " + arguments.value("--config") + " is unreadable or not a valid configuration");
-  return file;
 }
 
 std::vector<Option> copy_options() {

@@ -16,9 +16,6 @@ void read_exclusions(const Arguments& arguments, config::Copy& copy);
 void read_clusters_and_topics(const Arguments& arguments, CopyCommand& command, config::Copy& copy,
                               SourceServers source = SourceServers::required);
 
-// The file of --config, which excludes the options that it sets. Nothing without that option.
-std::optional<config::Config> read_configuration(const Arguments& arguments);
-
 // Those of `mirror` and `merge`, which copy.
 std::vector<Option> copy_options();
 void read_copy_options(const Arguments& arguments, CopyCommand& command, config::Copy& copy);

@@ -1,4 +1,3 @@
-#include "config/merges.hpp"
 #include "proxy/commands/cli/merge_options.hpp"
 
 namespace proxy::cli {
@@ -30,14 +29,7 @@ std::vector<Option> merge_options() {
 }
 
 int run_merge(const Arguments& arguments) {
-  MergeCommand command;
-  read_output_options(arguments, command);
-  read_clusters_and_topics(arguments, command, command.merge);
-  read_copy_options(arguments, command, command.merge);
-  read_merge_options(arguments, command.merge);
-  arguments.read("--batches", command.merge.batches, config::parse_batches);
-  arguments.read("--origin-header", command.merge.origin_header, config::parse_header_name);
-  return merge(std::move(command), verify_command_for(arguments));
+  return merge(merge_of_flags(arguments), verify_command_for(arguments));
 }
 
 }  // namespace

@@ -4,13 +4,15 @@
 // The readers throw UsageError.
 namespace proxy::cli {
 
-// --into, --partitions, --chained and --source-id.
-void read_merge_options(const Arguments& arguments, config::Merge& merge);
+// The merge that the options of the command `merge` describe.
+MergeCommand merge_of_flags(const Arguments& arguments);
+// A merge of the file, narrowed by the TOPIC operands and --exclude.
+MergeCommand merge_of_file(const Arguments& arguments, const config::Config& file, const config::Merge& merge);
 
-// What makes `status` and `verify` take merges.
+// The options of `status` and `verify` for merges. They include all options of `merge`.
 std::vector<Option> merge_selection_options();
-// Empty: the arguments are about a mirror.
-std::vector<MergeCommand> read_merges(const Arguments& arguments, const std::optional<config::Config>& file);
+// Whether an option limits those commands to merges.
+bool names_merges(const Arguments& arguments);
 
 // The command line that verifies what `merge` has copied with these arguments.
 std::string verify_command_for(const Arguments& arguments);

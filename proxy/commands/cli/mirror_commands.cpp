@@ -1,7 +1,9 @@
 #include "config/mirrors.hpp"
+#include "proxy/commands/cli/config_option.hpp"
 #include "proxy/commands/cli/merge_options.hpp"
 #include "proxy/commands/cli/mirror_options.hpp"
 #include "proxy/commands/switch.hpp"
+#include "proxy/commands/wire_environment.hpp"
 
 namespace proxy::cli {
 namespace {
@@ -33,9 +35,8 @@ Options sync_options() {
 }
 
 Options file_options() {
-  return {
-      {"-c,--config", "FILE", "Take the clusters and the selection from a mirror in this YAML file; TOPIC narrows it"},
-      {"--mirror", "NAME", "Which mirror of the file, if it has several"}};
+  return {{"-c,--config", "FILE", "Take the clusters and the selection from this YAML file; TOPIC narrows it"},
+          {"--mirror", "NAME", "Only this mirror of the file"}};
 }
 
 Options mirror_options() {
@@ -83,16 +84,9 @@ int run_mirror(const Arguments& arguments) {
   return mirror(std::move(command));
 }
 
-int run_verify(const Arguments& arguments) {
-  const auto file = read_configuration(arguments);
-  if (auto merges = read_merges(arguments, file); !merges.empty()) return verify(std::move(merges));
-  return verify(from_active_cluster(read_mirror_options(arguments, file)));
-}
-
-int run_status(const Arguments& arguments) {
-  const auto file = read_configuration(arguments);
-  if (auto merges = read_merges(arguments, file); !merges.empty()) return status(std::move(merges));
-  return status(from_active_cluster(read_mirror_options(arguments, file)));
+int run_verdict(verdict::Question question, const Arguments& arguments) {
+  WireEnvironment environment;
+  return give_verdict(question, arguments, read_configuration(arguments), environment).exit_code;
 }
 
 CutoverCommand read_cutover(const Arguments& arguments, SourceServers source = SourceServers::required) {
@@ -173,7 +167,7 @@ std::vector<Command> mirror_commands() {
        .operands = Operands::topics,
        .examples = {"verify --from a:9092 --to b:9092 --groups billing orders",
                     "verify --from eu:9092 --to destination:9092 orders --into all-orders"},
-       .run = run_verify},
+       .run = std::bind_front(run_verdict, verdict::Question::verify)},
       {.name = "status",
        .summary = "Show lag and problems of mirrors and merges, and readiness to move",
        .task = Task::mirror,
@@ -182,7 +176,7 @@ std::vector<Command> mirror_commands() {
        .operands = Operands::topics,
        .examples = {"status --from a:9092 --to b:9092 --groups '.*' orders", "status --config mirrorpid.yaml",
                     "status --from eu:9092 --to destination:9092 --merged orders"},
-       .run = run_status},
+       .run = std::bind_front(run_verdict, verdict::Question::status)},
       {.name = "promote",
        .summary = "Planned: make the copies writable without loss; applications restart",
        .task = Task::move,

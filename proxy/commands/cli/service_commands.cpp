@@ -1,4 +1,5 @@
 #include "config/parse.hpp"
+#include "proxy/commands/cli/config_option.hpp"
 #include "proxy/commands/cli/copy_options.hpp"
 #include "proxy/commands/configuration.hpp"
 #include "proxy/commands/demo.hpp"

@@ -53,7 +53,11 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
 
 Async<> check_positions(MergeClusters& clusters, CopyReport& report) {
   try {
-    const auto partitions = co_await inspect::survey(clusters, report.selection);
+    inspect::TopicList list;
+    const auto partitions = co_await inspect::survey(clusters, report.selection, list, inspect::NewTopics::as_they_are);
+    for (const auto& failure : list.findings.all())
+      report.add(found::unchecked, Severity::warning, failure.subjects,
+                 "the positions are not checked: " + failure.message);
     std::vector<Async<std::optional<Finding>>> pending;
     pending.reserve(partitions.size());
     for (const auto& partition : partitions) pending.push_back(inspect::find_obstacle(clusters, partition));
@@ -73,8 +77,19 @@ Async<> check_merged_topics(MergeClusters& clusters, CopyReport& report) {
   if (!report.selection.unmatched.empty())
     report.add(found::unmatched, Severity::warning, {}, report.selection.unmatched_message());
   for (auto& finding : topics.findings()) report.findings.add(std::move(finding));
-  for (const auto& [name, topic] : topics.topics())
+  // A past loss keeps no topic from being merged.
+  for (auto finding : topics.unlisted().findings()) {
+    if (is_loss(finding)) finding.severity = Severity::warning;
+    report.findings.add(std::move(finding));
+  }
+  for (const auto& [name, topic] : topics.topics()) {
     if (!topic.delay.empty()) report.add(found::unchecked, Severity::failure, {name}, topic.delay);
+    if (is_repartition_topic(name) && !clusters.names_literally(name))
+      report.add(merge_found::repartition_topic, Severity::warning, {name},
+                 "this looks like a repartition topic, whose records Kafka Streams deletes within seconds. They count "
+                 "as lost whenever the merge pauses, and the merged topic grows for ever",
+                 "Add it to " + clusters.setting("exclude"));
+  }
 }
 
 MergeReach reach_of(const MergeClusters& clusters, const Selection& selection) {

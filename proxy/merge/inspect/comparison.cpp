@@ -1,43 +1,41 @@
 #include "proxy/merge/inspect/comparison.hpp"
 
-#include "proxy/merge/inspect/superseded.hpp"
 #include "proxy/merge/sending/return_filter.hpp"
 
 namespace proxy::inspect {
-namespace {
 
-Excuses excuses_of(const SurveyedPartition& partition, config::Start::Kind start, const StoredRange& stored,
-                   Rivals rivals) {
+Excuses Comparison::excuses_of(const SurveyedPartition& partition) {
+  const auto start = resources_.clusters.config.start.kind;
+  const auto deleted_to = search_of(home_).range().deleted_to;
   const auto marks = partition.details() ? partition.details()->marks : Marks();
   const auto position = partition.position().value_or(INT64_MAX);
-  Excuses excuses{.expired_max = static_cast<std::uint64_t>(stored.from),
-
-                  .position = partition.position()};
+  Excuses excuses{.deleted_to = deleted_to, .position = partition.position()};
   if (start == config::Start::Kind::time) excuses.skipped_to = partition.first_offset;
   if (start == config::Start::Kind::latest) excuses.skipped_to = marks.empty() ? position : marks.front().position;
-  const auto kept = std::ranges::find_if(marks, [&](const Mark& mark) { return mark.offset >= stored.from; });
-  if (stored.from > 0) excuses.expired_to = kept == marks.end() ? position : kept->position;
+  const auto kept = std::ranges::find_if(marks, [&](const Mark& mark) { return mark.offset >= deleted_to; });
+  if (deleted_to > 0) excuses.expired_to = kept == marks.end() ? position : kept->position;
   if (!marks.empty()) excuses.merged_from = marks.front().position;
-  excuses.has_rivals = rivals.has_sources || rivals.has_partitions;
+  excuses.has_rivals = rivals_.has_sources || rivals_.has_partitions;
   return excuses;
 }
-
-}  // namespace
 
 Async<Comparison::Result> Comparison::run() {
   for (const auto& partition : partitions_)
     capacity_ += static_cast<std::size_t>(partition.stable_end - partition.log_start);
   capacity_ = std::min(capacity_, resources_.sought_max);
+  std::int64_t merged_to = 0;
+  for (const auto& partition : partitions_)
+    if (const auto* details = partition.details(); details && !details->marks.empty())
+      merged_to = std::max(merged_to, details->marks.back().offset);
   const auto turn = co_await resources_.comparisons.acquire(1);
   const auto memory = co_await resources_.sought.acquire(capacity_);
   auto& home = search_of(home_);
-  if (partitions_.front().has_destination) co_await home.open();
+  if (partitions_.front().has_destination) co_await home.open(merged_to);
   sought_.emplace(natural_source(resources_.clusters.source.metadata().cluster_id).region, rivals_, capacity_);
   Result result;
   for (const auto& partition : partitions_) {
     result.verdicts.push_back({partition.from, partition.to, partition.log_start, partition.stable_end});
-    tallies_.emplace_back(excuses_of(partition, resources_.clusters.config.start.kind, home.range(), rivals_), home_,
-                          home.range().from);
+    tallies_.emplace_back(excuses_of(partition), home_, home.range().from);
     co_await read_source(partition, result.verdicts.back());
     ends_.push_back(sought_->sightings().size());
   }
@@ -62,22 +60,28 @@ Async<> Comparison::read_source(const SurveyedPartition& partition, PartitionVer
   const auto position = partition.position().value_or(INT64_MAX);
   verification::LogScanner scanner(log, share_, verdict.from, verdict.to);
   for (std::vector<HashedRecord> records; !scanner.is_at_end(); scanner.skip_batch()) {
-    if (!scanner.advance()) co_await scanner.fetch();
-    if (scanner.batch().empty()) continue;
-    const auto header = scanner.header();
-    if (!hash_records(scanner.batch(), records))
-      throw verification::UnreadableLog(log, header.base_offset, "the batch is corrupt");
+    auto passage = Passage::copied;
+    try {
+      if (!scanner.advance()) co_await scanner.fetch();
+      if (scanner.batch().empty()) continue;
+      if (!hash_records(scanner.batch(), records))
+        throw verification::UnreadableLog(log, scanner.header().base_offset, "the batch is corrupt");
+      if (filter.concerns(scanner.producer_id())) passage = co_await filter.passage_of(scanner.producer_id());
+    } catch (const std::runtime_error& error) {
+      verdict.failure = error.what();
+      co_return;
+    }
     std::erase_if(records,
                   [&](const HashedRecord& one) { return one.offset < scanner.start() || one.offset >= verdict.to; });
-    bool is_left_out = false;
-    if (filter.concerns(header.producer_id)) is_left_out = co_await filter.is_returning(header.producer_id);
-    if (is_left_out) verdict.left_out += records.size();
-    if (is_left_out || records.empty()) continue;
+    if (passage == Passage::left_out) verdict.left_out += records.size();
+    if (passage == Passage::left_out || records.empty()) continue;
     if (sought_->sightings().size() + records.size() > capacity_) {
       co_await search();
       sought_->clear();
     }
-    sought_->add(partition.from, header, records, position);
+    sought_->add(partition.from, scanner.header(), records, position);
+    if (passage == Passage::withheld)
+      for (auto& sighting : sought_->sightings().last(records.size())) sighting.is_withheld = true;
   }
   verdict.from = scanner.start();
 }
@@ -96,6 +100,8 @@ Async<> Comparison::search() {
     const auto end = partition < ends_.size() ? std::exchange(ends_[partition], 0) : sightings.size();
     const auto own = sightings.subspan(begin, end - begin);
     begin = end;
+    if (own.empty()) continue;
+    tallies_[partition].renew(excuses_of(partitions_[partition]));
     if (search_of(home_).is_compacted()) co_await find_superseded(partition, own);
     for (const auto& sighting : own) {
       if (sighting.is_found()) search_of(sighting.copy.partition).take(sighting.copy);
@@ -115,7 +121,26 @@ Async<> Comparison::find_superseded(std::size_t partition, std::span<Sighting> s
     co_await search_of(place).visit(see, share_);
     if (superseded.mark()) co_return;
   }
+  if (superseded.mark_deleted_keys()) co_return;
+  co_await find_later_tombstones(partitions_[partition], sightings.back().offset + 1, superseded);
   superseded.mark_deleted_keys();
+}
+
+// A key's tombstone can come after the records that are in memory.
+Async<> Comparison::find_later_tombstones(const SurveyedPartition& partition, std::int64_t from,
+                                          SupersededRecords& superseded) {
+  const verification::Log log{resources_.clusters.source, partition.from, "source",
+                              partition.settings->is_source_compacted};
+  verification::LogScanner scanner(log, share_, from,
+                                   std::min(partition.stable_end, partition.position().value_or(INT64_MAX)));
+  for (std::vector<HashedRecord> records; !scanner.is_at_end() && superseded.lacks_tombstones(); scanner.skip_batch()) {
+    if (!scanner.advance()) co_await scanner.fetch();
+    if (scanner.batch().empty()) continue;
+    hash_records(scanner.batch(), records);
+    for (const auto& record : records)
+      if (record.is_tombstone && record.offset >= from && record.offset < scanner.position())
+        superseded.see_later_tombstone(record.key);
+  }
 }
 
 }  // namespace proxy::inspect

@@ -3,6 +3,7 @@
 
 #include "proxy/merge/inspect/destination_search.hpp"
 #include "proxy/merge/inspect/partition_verdict.hpp"
+#include "proxy/merge/inspect/superseded.hpp"
 #include "proxy/merge/inspect/survey.hpp"
 
 namespace proxy::inspect {
@@ -42,6 +43,8 @@ class Comparison {
   Async<> read_source(const SurveyedPartition& partition, PartitionVerdict& verdict);
   Async<> search();
   Async<> find_superseded(std::size_t partition, std::span<Sighting> sightings);
+  Async<> find_later_tombstones(const SurveyedPartition& partition, std::int64_t from, SupersededRecords& superseded);
+  Excuses excuses_of(const SurveyedPartition& partition);
 
   Resources& resources_;
   const std::vector<SurveyedPartition>& partitions_;

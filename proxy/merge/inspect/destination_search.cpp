@@ -1,6 +1,8 @@
 #include "proxy/merge/inspect/destination_search.hpp"
 
 #include "codec/frame.hpp"
+#include "proxy/copy/model/transaction_age.hpp"
+#include "proxy/merge/inspect/survey.hpp"
 
 namespace proxy::inspect {
 namespace {
@@ -11,18 +13,24 @@ bool is_set(const std::vector<bool>& bits, std::int64_t index) {
 
 }  // namespace
 
-Async<> DestinationSearch::open() {
+Async<> DestinationSearch::open(std::int64_t needed) {
   if (std::exchange(is_open_, true)) co_return;
   auto& destination = log_.client;
   auto& scheduler = destination.scheduler();
   const auto end = co_await destination.offset(log_.partition, kafka::OffsetSpec::high_watermark);
-  for (const auto deadline = scheduler.now() + patience;;) {
+  const auto began_at = scheduler.now();
+  for (bool has_logged = false;;) {
     range_.to = co_await destination.offset(log_.partition, kafka::OffsetSpec::last_stable);
     range_.is_held = range_.to < end;
-    if (!range_.is_held || scheduler.now() > deadline) break;
+    const auto waited = scheduler.now() - began_at;
+    if (!range_.is_held || waited > (range_.to < needed ? transaction_age_max : patience)) break;
+    if (waited > patience && !std::exchange(has_logged, true))
+      log::info("waiting up to 5 minutes for a transaction at the destination, which hides merged records",
+                {{"partition", to_string(log_.partition)}});
     co_await scheduler.sleep_until(scheduler.next_tick(std::chrono::milliseconds(200)));
   }
   range_.from = co_await destination.offset(log_.partition, kafka::OffsetSpec::log_start);
+  range_.deleted_to = range_.from;
 }
 
 bool DestinationSearch::has_untaken(const Stretch& stretch, Scope scope) const {
@@ -77,9 +85,17 @@ Async<> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, Scope sc
   StoredCopy copy{.ordinal = stretch.records_before, .partition = log_.partition.partition};
   for (; !scanner.is_at_end(); scanner.skip_batch()) {
     if (!scanner.advance()) co_await scanner.fetch();
-    if (scanner.start() > stretch.from)
-      throw verification::UnreadableLog(log_, scanner.start(),
-                                        "retention has deleted records while they were compared. Repeat the command");
+    if (scanner.start() > stretch.from) {
+      range_.deleted_to = std::max(range_.deleted_to, stretch.from = scanner.start());
+      if (is_first && !is_taken_.empty())
+        throw verification::UnreadableLog(log_, stretch.from,
+                                          "retention has deleted records while they were compared. Repeat the command");
+      if (!is_first) {
+        const auto rest = co_await remainder(stretch, share);
+        co_await scan(rest, sought, scope, false, share);
+        co_return;
+      }
+    }
     if (scanner.batch().empty()) continue;
     const auto header = scanner.header();
     copy.author = author_of(header.producer_id);
@@ -109,6 +125,18 @@ Async<> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, Scope sc
     has_gaps_ = scanner.has_gaps();
   } else if (copy.ordinal > stretch.records_after) {
     throw verification::UnreadableLog(log_, stretch.from, "it has changed while it was compared. Repeat the command");
+  }
+}
+
+// What retention has left of a stretch. The ordinal of its first record is counted back from the index.
+Async<DestinationSearch::Stretch> DestinationSearch::remainder(Stretch stretch, verification::ReadShare& share) {
+  const auto next = std::ranges::upper_bound(stretches_, stretch.from, {}, &Stretch::to);
+  if (stretch.from >= stretch.to || next == stretches_.end()) co_return Stretch{stretch.to, stretch.to, 0};
+  stretch.records_before = next->records_after;
+  for (verification::LogScanner scanner(log_, share, stretch.from, next->to);; scanner.skip_record()) {
+    const auto record = co_await scanner.find_record();
+    if (!record) co_return stretch;
+    --stretch.records_before;
   }
 }
 

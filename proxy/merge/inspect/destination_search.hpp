@@ -6,7 +6,8 @@ namespace proxy::inspect {
 
 struct StoredRange {
   std::int64_t from = 0, to = 0;
-  bool is_held = false;  // an open transaction hides what follows
+  bool is_held = false;         // an open transaction hides what follows
+  std::int64_t deleted_to = 0;  // `from`, or the log start offset once retention has overtaken a search
 };
 
 // Searches a partition of the destination for one set of records after another. The first search reads all of it, and
@@ -24,8 +25,9 @@ class DestinationSearch {
   DestinationSearch(verification::Log log, const Authors& authors, bool is_stamped)
       : log_(std::move(log)), authors_(authors), is_stamped_(is_stamped) {}
 
-  // Fixes the range, unless that is done. Without this call the partition counts as empty.
-  Async<> open();
+  // Fixes the range, unless that is done. Without this call the partition counts as empty. It waits longer for an open
+  // transaction that hides offsets before `needed`.
+  Async<> open(std::int64_t needed = 0);
   const StoredRange& range() const { return range_; }
 
   Async<> search(SoughtRecords& sought, Scope scope, verification::ReadShare& share);
@@ -55,6 +57,7 @@ class DestinationSearch {
 
   bool has_untaken(const Stretch& stretch, Scope scope) const;
   Async<> scan(Stretch stretch, SoughtRecords& sought, Scope scope, bool is_first, verification::ReadShare& share);
+  Async<Stretch> remainder(Stretch stretch, verification::ReadShare& share);
   void hash(const verification::LogScanner& scanner, std::vector<HashedRecord>& records) const;
   void index(const HashedRecord& record, const StoredCopy& copy);
   Author author_of(std::int64_t producer_id);
@@ -69,8 +72,5 @@ class DestinationSearch {
   std::vector<bool> is_taken_, was_taken_;  // by ordinal
   std::map<std::int64_t, Author> known_authors_;
 };
-
-// With a running merge, and with an open transaction at the destination.
-inline constexpr std::chrono::seconds patience{10};
 
 }  // namespace proxy::inspect

@@ -14,6 +14,7 @@ struct PartitionVerdict {
   // The destination's partition has equal records of unknown writers, so a copy by content can be somebody else's.
   bool is_ambiguous = false;
   bool is_compacted = false;  // the destination has removed records from the middle of its log
+  std::string failure = {};   // why the source could not be read to `to`, which makes the rest meaningless
   std::vector<std::string> remedies = {};
   std::optional<std::int64_t> reset_to = {};  // the position that a remedy sets
 

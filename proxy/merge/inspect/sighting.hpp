@@ -37,6 +37,7 @@ struct Sighting {
   std::uint32_t undecided = 0;  // further equal records, which can also be copies of another source's or partition's
   bool is_tombstone = false;
   bool is_mirrored = false;    // at the source
+  bool is_withheld = false;    // see Passage. An earlier run may have copied it
   bool has_lookalike = false;  // beside its copy
   bool has_twin = false;       // an equal record is sought too, so `copy` may be that one's
   bool is_superseded = false;  // it is absent, and compaction would remove it

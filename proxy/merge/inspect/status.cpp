@@ -35,6 +35,10 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
 
   const auto route = partition.route(clusters);
   if (auto lost = loss_finding(clusters, partition)) state.findings.push_back(std::move(*lost));
+  if (auto withheld = withheld_records(route, partition.details() ? partition.details()->withheld : 0))
+    state.findings.push_back(std::move(*withheld));
+  const auto held = co_await find_long_transaction(clusters, partition);
+  if (held) state.findings.push_back(*held);
   const auto obstacle = co_await find_obstacle(clusters, partition);
   if (obstacle) state.findings.push_back(*obstacle);
   // A stored finding without an expiry time describes the state of a running instance. So it is shown only while the
@@ -62,12 +66,19 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
 
 void judge_topic(const MergedTopicStatus& topic, Findings& findings) {
   const auto explains = [&](const Finding& one) {
-    return one.severity == Severity::problem && one.subjects.contains(topic.name) && !is_loss(one);
+    return one.severity == Severity::problem && one.subjects.contains(topic.name) && !is_loss(one) &&
+           !one.is(merge_found::open_transaction);
   };
   if (!topic.is_being_merged && topic.lag() > 0 && std::ranges::none_of(findings.all(), explains))
     findings.add(merge_found::not_running, Severity::problem, {topic.name},
                  fmt::format("records wait, and no instance merges the topic into {}", topic.destination),
                  "Start the merge, or give this command the options that it runs with");
+  const auto is_hold = [&](const Finding& one) {
+    return one.is(merge_found::open_transaction) && one.subjects.contains(topic.name);
+  };
+  if (!topic.behind_ms() && std::ranges::none_of(findings.all(), is_hold))
+    findings.add(merge_found::open_transaction, Severity::warning, {topic.name},
+                 "records in and after an open transaction are merged when it ends");
   if (const auto doubts = topic.doubts(); doubts > 0)
     findings.add(
         merge_found::doubts, Severity::warning, {topic.name},
@@ -113,20 +124,26 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
   const auto clusters = co_await open_clusters(config, source, destination);
   MergedTopics topics(*clusters, kafka::AdminMode::validate_only);
   co_await topics.pass();
+  MergeStatus status{{.unlisted = topics.unlisted().names(), .findings = Findings(topics.findings())}};
   for (const auto& entry : topics.topics())
-    if (!entry.second.delay.empty()) throw RetriableError(entry.second.delay);
-  MergeStatus status{{}, Findings(topics.findings())};
+    if (!entry.second.delay.empty()) status.add_failure(entry.first, entry.second.delay);
   const auto& selection = *topics.selection();
-  if (const auto unmatched = unmatched_topics(selection)) status.findings.add(*unmatched);
-  const auto partitions = co_await survey(*clusters, selection);
+  const auto partitions = co_await survey(*clusters, selection, status, NewTopics::awaited);
   verification::ReadBudget budget(clusters->scheduler);
   const verification::JobPool<PartitionReport> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
     return source.retry([&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget); });
   });
   std::map<TopicPartition, std::int64_t> overdue;
+  std::set<std::string> unmeasured;
   for (std::size_t index = 0; index < partitions.size(); ++index) {
     const auto& partition = partitions[index];
-    const auto state = co_await states.result(index);
+    PartitionReport state;
+    try {
+      state = co_await states.result(index);
+    } catch (const std::runtime_error& error) {
+      status.add_failure(partition.from.topic, error.what());
+      unmeasured.insert(partition.from.topic);
+    }
     if (partition.from.partition == 0)
       status.topics.push_back({partition.from.topic, partition.to.topic, partition.is_being_merged});
     status.topics.back().partitions.push_back(state.lag);
@@ -134,14 +151,21 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
       overdue[partition.from] = state.lag.position.value_or(-1);
     for (const auto& finding : state.findings) status.findings.add(of_topic(finding, partition.from));
   }
+  std::erase_if(status.topics, [&](const MergedTopicStatus& topic) { return unmeasured.contains(topic.name); });
   for (const auto& topic : status.topics) judge_topic(topic, status.findings);
   bool is_advancing = true;
-  if (status.is_ok() && !overdue.empty()) is_advancing = co_await makes_progress(*clusters, overdue);
+  for (const auto& problem : status.findings.with(Severity::problem))
+    std::erase_if(overdue, [&](const auto& entry) {
+      return problem.subjects.empty() || problem.subjects.contains(entry.first.topic);
+    });
+  if (!overdue.empty()) is_advancing = co_await makes_progress(*clusters, overdue);
   if (!is_advancing) {
     auto finding = stall();
     for (const auto& entry : overdue) finding.subjects.insert(entry.first.topic);
     status.findings.add(std::move(finding));
   }
+  co_await complete_list(*clusters, topics.unlisted(), selection, status);
+  std::erase_if(status.topics, [&](const MergedTopicStatus& topic) { return status.unlisted.contains(topic.name); });
   co_return status;
 }
 

@@ -1,7 +1,5 @@
 #pragma once
-#include "config/types/merge.hpp"
-#include "proxy/clusters/client/client.hpp"
-#include "proxy/copy/model/finding.hpp"
+#include "proxy/merge/inspect/topic_list.hpp"
 
 namespace proxy::inspect {
 
@@ -23,11 +21,10 @@ struct MergedTopicStatus {
   std::uint64_t doubts() const;
 };
 
-struct MergeStatus {
-  std::vector<MergedTopicStatus> topics;
-  Findings findings;
+struct MergeStatus : TopicList {
+  std::vector<MergedTopicStatus> topics = {};
 
-  bool is_ok() const { return !findings.has(Severity::problem); }
+  bool is_ok() const { return !has_objection(); }
 };
 
 // Asks only the clusters, so it works whether or not the merge runs. Throws std::runtime_error if one cannot be used.

@@ -10,7 +10,7 @@ SupersededRecords::SupersededRecords(std::span<Sighting> sightings, std::optiona
   while (!sightings_.empty() && !sightings_.back().is_found() && sightings_.back().offset >= position)
     sightings_ = sightings_.first(sightings_.size() - 1);
   for (const auto& one : sightings_)
-    if (!one.is_found() && one.key != 0) keys_.push_back({one.key});
+    if (!one.is_found() && !one.is_withheld && one.key != 0) keys_.push_back({one.key});
   if (keys_.empty()) return;
   std::ranges::sort(keys_, {}, &Key::hash);
   keys_.erase(std::ranges::unique(keys_, {}, &Key::hash).begin(), keys_.end());
@@ -46,13 +46,24 @@ bool SupersededRecords::mark() {
   return explains_all;
 }
 
-void SupersededRecords::mark_deleted_keys() {
+void SupersededRecords::see_later_tombstone(std::uint64_t key) {
+  auto* known = find(key);
+  if (known == nullptr || known->end != Key::End::kept) return;
+  known->end = Key::End::deleted;
+  --undeleted_;
+}
+
+bool SupersededRecords::mark_deleted_keys() {
+  for (auto& key : keys_) key.has_tombstone = key.end == Key::End::deleted;
   for (auto& one : sightings_ | std::views::reverse) {
     auto* key = one.is_found() ? nullptr : find(one.key);
     if (key == nullptr || key->latest >= 0) continue;
-    key->is_deleted = key->is_deleted || one.is_tombstone;
-    one.is_superseded = key->is_deleted;
+    if (key->end == Key::End::unknown) key->end = one.is_tombstone ? Key::End::deleted : Key::End::kept;
+    key->has_tombstone = key->has_tombstone || one.is_tombstone;
+    one.is_superseded = key->has_tombstone;
   }
+  undeleted_ = static_cast<std::size_t>(std::ranges::count(keys_, Key::End::kept, &Key::end));
+  return !lacks_tombstones();
 }
 
 }  // namespace proxy::inspect

@@ -16,15 +16,20 @@ class SupersededRecords {
   // The destination's partitions that have the records' copies.
   const std::set<std::int32_t>& partitions() const { return partitions_; }
   void see(std::uint64_t key, std::int32_t partition, std::int64_t offset);
-  // After all records of those partitions.
-  void mark_deleted_keys();
+  // After all records of those partitions. Returns whether no later tombstone could explain more.
+  bool mark_deleted_keys();
+  // For the source's merged tombstones after these records. mark_deleted_keys() must be called before and after.
+  void see_later_tombstone(std::uint64_t key);
+  bool lacks_tombstones() const { return undeleted_ > 0; }
 
  private:
   struct Key {
     std::uint64_t hash;
     std::int64_t latest = -1;  // offset at the destination
     std::int32_t partition = -1;
-    bool is_deleted = false;
+    // Whether the key's last absent record is, or is followed by, a tombstone.
+    enum class End : std::uint8_t { unknown, kept, deleted } end = End::unknown;
+    bool has_tombstone = false;  // after the record that mark_deleted_keys() has reached
   };
 
   Key* find(std::uint64_t hash);
@@ -33,6 +38,7 @@ class SupersededRecords {
   std::optional<StoredCopy> previous_;
   std::vector<Key> keys_;  // of the absent records, sorted
   std::set<std::int32_t> partitions_;
+  std::size_t undeleted_ = 0;  // keys whose end is `kept`
 };
 
 }  // namespace proxy::inspect

@@ -46,22 +46,58 @@ Async<SurveyedPartition> measure(MergeClusters& clusters, SurveyedPartition part
                                std::max<std::int64_t>(clusters.scheduler.timestamp() - retention, 0)};
     partition.aged_to = co_await start_offset(route, view, oldest);
   }
+  // In this order, only an open transaction puts the two ends apart.
+  const auto end = co_await log.list_offset(leader, OffsetSpec::high_watermark);
   partition.stable_end = co_await log.list_offset(leader, OffsetSpec::last_stable);
-  partition.end = co_await log.list_offset(leader, OffsetSpec::high_watermark);
+  partition.end = std::max(end, partition.stable_end);
   co_return partition;
 }
 
-Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, SelectedTopic topic) {
+// An instance is in no group while all its topics are deleted.
+Async<bool> may_be_running(MergeClusters& clusters, const TopicList& list) {
+  try {
+    const auto members = co_await clusters.source.members(clusters.group);
+    co_return !members.empty() || !list.unlisted.empty();
+  } catch (const kafka::Error&) {
+    co_return false;  // measure() reports the error
+  }
+}
+
+// Waits until the topic's last partition has a position, or the merge must have seen it.
+Async<> await_first_position(MergeClusters& clusters, const SelectedTopic& topic, const TopicList& list) {
+  const PositionKey key{clusters.destination_of(topic.name), clusters.source_id, {topic.name, topic.partitions - 1}};
+  const kafka::Group group{clusters.group};
+  const auto deadline = clusters.scheduler.now() + idle_metadata_interval(clusters.source.metadata()) + patience;
+  const auto stored = clusters.positions.find(key);
+  for (bool has_begun = stored && stored->source_topic_id() == topic.id; !has_begun;) {
+    const bool may_begin = co_await may_be_running(clusters, list);
+    if (!may_begin || clusters.scheduler.now() > deadline) break;
+    const auto commits = co_await clusters.source.group_offsets(group);
+    has_begun = find_commit(*commits, key.source).has_value();
+    if (!has_begun)
+      co_await clusters.scheduler.sleep_until(clusters.scheduler.next_tick(std::chrono::milliseconds(500)));
+  }
+  const auto& listed = clusters.destination.metadata().topics;
+  const std::set names{key.destination};
+  if (!listed.contains(key.destination) ||
+      listed.at(key.destination).partitions() < clusters.partitions_for(topic.partitions))
+    co_await clusters.destination.refresh_metadata(names);
+}
+
+Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, SelectedTopic topic, const TopicList& list,
+                                                   NewTopics new_topics) {
+  if (topic.partitions == 0) throw RetriableError("the source does not list its partitions");
+  const auto config = co_await config_of(clusters.source, topic.name);
+  const auto renaming = co_await judge_renaming(clusters, topic, config.value_or(kafka::TopicConfig()));
+  const auto copy = co_await judge_mirror_copy(clusters, topic);
+  if (copy || renaming != Renaming::allowed) co_return std::vector<SurveyedPartition>();
+  if (new_topics == NewTopics::awaited) co_await await_first_position(clusters, topic, list);
   const auto& listed = clusters.destination.metadata().topics;
   const auto name = clusters.destination_of(topic.name);
   const auto target = listed.contains(name) ? listed.at(name) : kafka::TopicMetadata();
   const auto settings = std::make_shared<MergeSettings>();
   settings->source_id = topic.id;
   settings->destination_id = target.id;
-  const auto config = co_await config_of(clusters.source, topic.name);
-  const auto renaming = co_await judge_renaming(clusters, topic, config.value_or(kafka::TopicConfig()));
-  const auto copy = co_await judge_mirror_copy(clusters, topic);
-  if (copy || renaming != Renaming::allowed) co_return std::vector<SurveyedPartition>();
   std::optional<kafka::TopicConfig> target_config;
   if (target.partitions() > 0) target_config = co_await config_of(clusters.destination, name);
   read_configs(*settings, config.value_or(kafka::TopicConfig()), target_config);
@@ -85,14 +121,40 @@ Async<std::unique_ptr<MergeClusters>> open_clusters(const config::Merge& config,
   co_return std::make_unique<MergeClusters>(config, source, destination, nullptr, no_lease);
 }
 
-Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection) {
-  std::vector<Async<std::vector<SurveyedPartition>>> pending;
-  pending.reserve(selection.topics.size());
-  for (const auto& topic : selection.topics) pending.push_back(survey_topic(clusters, topic));
-  const auto topics = co_await gather(std::move(pending));
+Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
+                                             NewTopics new_topics) {
+  std::map<std::string, Async<std::vector<SurveyedPartition>>> pending;
+  for (const auto& topic : selection.topics) pending[topic.name] = survey_topic(clusters, topic, list, new_topics);
   std::vector<SurveyedPartition> all;
-  for (const auto& partitions : topics) all.insert(all.end(), partitions.begin(), partitions.end());
+  for (auto& entry : pending) {
+    list.listed.insert(entry.first);
+    try {
+      const auto partitions = co_await entry.second;
+      if (partitions.empty()) list.left_out.insert(entry.first);
+      all.insert(all.end(), partitions.begin(), partitions.end());
+    } catch (const std::runtime_error& error) {
+      list.add_failure(entry.first, error.what());
+    }
+  }
   co_return all;
+}
+
+Async<std::optional<Finding>> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {
+  if (partition.stable_end >= partition.end) co_return std::nullopt;
+  const auto route = partition.route(clusters);
+  const auto stored = clusters.positions.find(route.key());
+  if (stored && stored->transaction && stored->transaction->offset == partition.stable_end)
+    co_return long_transaction(route, *stored->transaction);
+  // The transaction did not hold the partition yet at its owner's last checkpoint.
+  if (partition.is_being_merged && stored && stored->backlog &&
+      (stored->transaction || stored->backlog->to <= partition.stable_end))
+    co_return std::nullopt;
+  const auto open = co_await read_open_transaction(route, partition.stable_end);
+  if (!long_transaction(route, open)) co_return std::nullopt;
+  // Records can have old timestamps, as when an application catches up. A short transaction ends meanwhile.
+  co_await clusters.scheduler.sleep(checkpoint_interval);
+  const auto stable = co_await clusters.source.offset(partition.from, kafka::OffsetSpec::last_stable);
+  co_return stable == open.offset ? long_transaction(route, open) : std::nullopt;
 }
 
 Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition) {
@@ -122,10 +184,11 @@ Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const Surve
 }
 
 Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition) {
+  if (!partition.position()) return loss_with_predecessor(partition.route(clusters));
   const auto* details = partition.details();
   const auto loss = details != nullptr && details->loss.until > clusters.scheduler.timestamp() ? details->loss : Loss();
   // The commit of a merge that runs trails what it has sent.
-  if (!partition.position() || (partition.is_being_merged && !(details != nullptr && details->is_stalled))) return loss;
+  if (partition.is_being_merged && !(details != nullptr && details->is_stalled)) return loss;
   return with_deletion(partition.route(clusters), loss, *partition.position(), partition.log_start);
 }
 

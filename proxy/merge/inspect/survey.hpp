@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/inspect/topic_list.hpp"
 #include "proxy/merge/position/position.hpp"
 
 // What `status` and `verify` first ask the two clusters of a merge.
@@ -37,8 +37,19 @@ struct SurveyedPartition {
 Async<std::unique_ptr<MergeClusters>> open_clusters(const config::Merge& config, kafka::Client& source,
                                                     kafka::Client& destination);
 
-// In the order of topics and partitions.
-Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection);
+// How long a command waits for a running merge, and for an open transaction that may not matter.
+inline constexpr std::chrono::seconds patience{10};
+
+// A running merge takes up a new topic or partition only with its next listing.
+enum class NewTopics { as_they_are, awaited };
+
+// In the order of topics and partitions. Every selected topic is entered in `list`, and one without partitions in the
+// result is either left out or has a failure there.
+Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
+                                             NewTopics new_topics);
+
+// The problem, if a transaction has held back the partition for too long.
+Async<std::optional<Finding>> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition);
 
 // What would keep a new owner from beginning.
 Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition);

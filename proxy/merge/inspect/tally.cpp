@@ -11,6 +11,14 @@ void extend(std::optional<Difference>& absent, std::int64_t offset) {
   ++absent->records;
 }
 
+// A move has replaced the IDs of what was merged the other way, so the stored record can be the source record's
+// original.
+bool can_be_original(const Sighting& sighting) {
+  return sighting.is_mirrored && sighting.copy.author == Author::client;
+}
+
+constexpr int lookalikes_in_a_row = 3;  // so many suggest a copying tool
+
 }  // namespace
 
 const char* name_of(Difference::Kind kind) {
@@ -25,10 +33,17 @@ const char* name_of(Difference::Kind kind) {
 
 void Tally::add_absent(const Sighting& sighting) {
   const auto offset = sighting.offset;
+  if (sighting.is_withheld) {
+    ++counts_.withheld;
+    return;
+  }
+  const bool follows_kept_copy =
+      last_copy_ && (last_copy_->partition != partition_ || last_copy_->offset >= excuses_.deleted_to);
   if (!last_copy_) extend(all_, offset);
   if (!last_copy_ && offset < excuses_.skipped_to) {
     ++counts_.skipped;
-  } else if (!last_copy_ && offset < excuses_.expired_to && counts_.expired < excuses_.expired_max) {
+  } else if (!follows_kept_copy && offset < excuses_.expired_to &&
+             std::cmp_less(counts_.expired, excuses_.deleted_to)) {
     ++counts_.expired;
     counts_.last_expired = offset;
   } else {
@@ -38,43 +53,57 @@ void Tally::add_absent(const Sighting& sighting) {
   }
 }
 
+rules::Facts Tally::facts_of(const Sighting& sighting, const Highest& highest) const {
+  using namespace rules;
+  const auto& copy = sighting.copy;
+  Facts facts{sighting.is_found() ? Copy::own : Copy::none, Place::home, Stage::earlier, Repeat::no, Early::no};
+  if (!sighting.is_found()) return facts;
+  if (copy.is_lookalike() && !can_be_original(sighting)) facts.copy = Copy::lookalike;
+  if (copy.is_by_content() && copy.author != Author::client) {
+    if (excuses_.has_rivals) facts.copy = Copy::contested;
+    if (copy.partition != partition_) facts.place = Place::elsewhere;
+  }
+  if (sighting.offset >= excuses_.position.value_or(0)) facts.stage = Stage::pending;
+  if (sighting.offset >= excuses_.merged_from) facts.stage = Stage::present;
+  if (sighting.undecided > 0 || (sighting.has_lookalike && lookalikes_ + 1 >= lookalikes_in_a_row))
+    facts.repeat = Repeat::possibly;
+  if (sighting.surplus > 0) facts.repeat = Repeat::yes;
+  if (copy.offset < highest.any && !sighting.has_twin)
+    facts.early = copy.offset > highest.certain ? Early::possibly : Early::yes;
+  return facts;
+}
+
 void Tally::add(const Sighting& sighting) {
-  constexpr int lookalikes_min = 3;  // so many in a row suggest a copying tool
+  using rules::Verdict;
   const auto offset = sighting.offset;
   const auto& copy = sighting.copy;
-  // A move has replaced the IDs of what was merged the other way.
-  const bool can_be_original = sighting.is_mirrored && copy.author == Author::client;
-  const bool is_merges = offset >= excuses_.merged_from && !can_be_original;
-  const bool is_elsewhere = copy.is_by_content() && copy.partition != partition_ && copy.author != Author::client;
-  if (!sighting.is_found() || (copy.is_lookalike() && is_merges) ||
-      (is_elsewhere && (is_merges || offset >= excuses_.position.value_or(0))))
-    return add_absent(sighting);
+  auto& highest = highest_[{copy.partition, can_be_original(sighting)}];
+  const auto facts = facts_of(sighting, highest);
+  const auto verdict = verdict_on(facts);
+  if (verdict == Verdict::absent) return add_absent(sighting);
+
   if (gap_.all) close_gap(gap_.if_followed, holes_before(copy));
   last_copy_ = copy;
   counts_.last_found = offset;
   if (copy.author == Author::client) counts_.last_foreign = offset;
   if (copy.is_by_content()) ++counts_.by_content;
-  const bool has_rival = excuses_.has_rivals && copy.is_by_content() && copy.author != Author::client;
-  counts_.has_rival = counts_.has_rival || has_rival;
-  lookalikes_ = sighting.has_lookalike ? std::min(lookalikes_ + 1, lookalikes_min) : 0;
-  auto& highest = highest_[{copy.partition, can_be_original}];
-  const bool is_early = copy.offset < highest.any && !sighting.has_twin;
-  const bool is_open = lookalikes_ == lookalikes_min ||
-                       (is_early && sighting.surplus == 0 && (has_rival || copy.offset > highest.certain));
-  const auto undecided = std::max(sighting.undecided, is_open ? 1U : 0U);
+  if (facts.copy == rules::Copy::contested) counts_.has_rival = true;
+  lookalikes_ = sighting.has_lookalike ? std::min(lookalikes_ + 1, lookalikes_in_a_row) : 0;
+  const auto undecided = std::max(sighting.undecided, verdict == Verdict::undecided ? 1U : 0U);
   counts_.undecided += undecided;
-  if (sighting.surplus > 0) {
+  if (verdict == Verdict::doubled) {
     counts_.doubled += sighting.surplus;
     note({Difference::Kind::doubled, offset, offset, sighting.surplus, sighting.again});
-  } else if (undecided > 0) {
+  } else if (verdict == Verdict::undecided) {
     note({Difference::Kind::undecided, offset, offset, undecided, std::max(sighting.again, copy.offset)});
-  } else if (is_early) {
+  } else if (verdict == Verdict::out_of_order) {
     ++counts_.out_of_order;
     note({Difference::Kind::out_of_order, offset, offset, 1, copy.offset});
   } else {
     ++counts_.records;
     continues_example_ = false;
-    if (!sighting.has_twin) highest = {copy.offset, has_rival ? highest.certain : copy.offset};
+    if (!sighting.has_twin)
+      highest = {copy.offset, facts.copy == rules::Copy::contested ? highest.certain : copy.offset};
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include <optional>
 
+#include "proxy/merge/inspect/record_rules.hpp"
 #include "proxy/merge/inspect/sighting.hpp"
 
 // The verdict on one partition of the source, from the sightings of its records.
@@ -27,7 +28,7 @@ struct Counts {
   std::uint64_t by_content = 0;  // of the records that were found: no label shows whose copies they are
   bool has_rival = false;        // one of those can be another source's or partition's
   // Absent for a reason, so not judged.
-  std::uint64_t skipped = 0, expired = 0, compacted = 0;
+  std::uint64_t skipped = 0, expired = 0, compacted = 0, withheld = 0;
   std::vector<Difference> examples = {};  // the first few
 
   // Offsets at the source; -1: there is none.
@@ -44,10 +45,11 @@ struct Counts {
 
 // Why a record may be absent. The merge's position only narrows the excuses, and never proves that a record is there.
 struct Excuses {
-  // These two hold only before the first record that is found.
-  std::int64_t skipped_to = 0;    // `start` may have left out the offsets before this one
-  std::int64_t expired_to = 0;    // the destination's retention may have deleted them
-  std::uint64_t expired_max = 0;  // that it has deleted in all
+  // `start` may have left out the offsets before this one. That holds only before the first record that is found.
+  std::int64_t skipped_to = 0;
+  // The destination's retention may have deleted the copies of the offsets before `expired_to`. That holds until a copy
+  // is found at or after its offset `deleted_to`.
+  std::int64_t expired_to = 0, deleted_to = 0;
   // The merge's position. Records from there on are not merged yet, so compaction does not excuse their absence.
   // Without a position, no excuse holds unless at least one record is found.
   std::optional<std::int64_t> position = {};
@@ -63,6 +65,8 @@ class Tally {
   Tally(const Excuses& excuses, std::int32_t partition, std::int64_t log_start)
       : excuses_(excuses), partition_(partition), log_start_(log_start) {}
 
+  // Retention can overtake a search.
+  void renew(const Excuses& excuses) { excuses_ = excuses; }
   // In the order of the source.
   void add(const Sighting& sighting);
   // `holes`: the offsets without a record in that whole log.
@@ -82,6 +86,7 @@ class Tally {
     std::int64_t any = 0, certain = 0;
   };
 
+  rules::Facts facts_of(const Sighting& sighting, const Highest& highest) const;
   void add_absent(const Sighting& sighting);
   std::optional<std::int64_t> holes_before(const std::optional<StoredCopy>& copy) const;
   std::int64_t close_gap(std::optional<Difference> missing, std::optional<std::int64_t> holes);

@@ -4,7 +4,7 @@
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/inspect/comparison.hpp"
 #include "proxy/merge/inspect/remedies.hpp"
-#include "proxy/merge/model/verdict.hpp"
+#include "proxy/merge/model/partition_findings.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/source_claim.hpp"
 
@@ -108,6 +108,9 @@ class TopicVerification {
     const auto loss = loss_of(clusters_, partition);
     verdict.lost = static_cast<std::uint64_t>(loss.offsets);
     if (const auto lost = loss_finding(clusters_, partition)) verdict.remedies.push_back(lost->explanation());
+    verdict.left_out += verdict.counts.withheld;
+    if (const auto withheld = withheld_records(route, verdict.counts.withheld))
+      verdict.remedies.push_back(withheld->explanation());
     add_remedies(route, partition, stored, verdict);
     return verdict;
   }
@@ -134,67 +137,80 @@ Async<Verdicts> verify_topic(Resources& resources, const Partitions& partitions)
 }
 
 // The source's end is fixed by then, so a merge that keeps up passes it within its next commit.
-Async<SurveyedPartition> await_merge(MergeClusters& clusters, SurveyedPartition partition) {
+Async<> await_merge(MergeClusters& clusters, SurveyedPartition& partition, TopicList& list) {
   const auto route = partition.route(clusters);
   const auto deadline = clusters.scheduler.now() + patience;
-  while (partition.is_being_merged && partition.has_destination && partition.position() < partition.stable_end &&
-         clusters.scheduler.now() < deadline) {
-    co_await clusters.scheduler.sleep_until(clusters.scheduler.next_tick(500ms));
-    partition.choice = co_await find_position(route);
+  try {
+    const auto held = co_await find_long_transaction(clusters, partition);
+    if (held) list.findings.add(of_topic(*held, partition.from));
+    while (partition.is_being_merged && partition.has_destination && partition.position() < partition.stable_end &&
+           clusters.scheduler.now() < deadline) {
+      co_await clusters.scheduler.sleep_until(clusters.scheduler.next_tick(500ms));
+      partition.choice = co_await find_position(route);
+    }
+  } catch (const std::runtime_error& error) {
+    list.add_failure(partition.from.topic, error.what());
   }
-  co_return partition;
 }
 
-// Otherwise another source's records would pass for this one's, or nothing would be judged.
-Async<> require_mergeable(MergeClusters& clusters, const Selection& selection) {
+// Otherwise another source's records would pass for this one's.
+Async<> require_own_source_id(MergeClusters& clusters, const Selection& selection) {
   co_await clusters.positions.refresh();
   co_await clusters.source_moves.refresh();
-  auto finding = co_await claim_source_id(clusters, selection, kafka::AdminMode::validate_only);
-  const auto is_problem = [&] { return finding && finding->severity == Severity::problem; };
-  for (const auto& topic : selection.topics)
-    if (!is_problem()) finding = co_await judge_mirror_copy(clusters, topic);
-  if (is_problem()) throw BlockedError(finding->text());
+  const auto finding = co_await claim_source_id(clusters, selection, kafka::AdminMode::validate_only);
+  if (finding && finding->severity == Severity::problem) throw BlockedError(finding->text());
+}
+
+Async<> add_verdicts(Resources& resources, const Partitions& partitions, MergeVerification& result) {
+  try {
+    auto verdicts = co_await verify_topic(resources, partitions);
+    for (auto& verdict : verdicts) {
+      if (verdict.failure.empty())
+        result.partitions.push_back(std::move(verdict));
+      else
+        result.add_failure(verdict.source.topic, verdict.failure);
+    }
+  } catch (const std::runtime_error& error) {
+    for (const auto& partition : partitions)
+      if (partition.from.partition == 0) result.add_failure(partition.from.topic, error.what());
+  }
 }
 
 }  // namespace
 
-bool is_ok(const Verdicts& verdicts) {
-  return std::ranges::all_of(verdicts, [](const PartitionVerdict& one) { return one.differences() == 0; });
-}
-
 Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
                                       std::size_t sought_max) {
   const auto clusters = co_await open_clusters(config, source, destination);
-  const auto selection = select_topics(config, "", source.metadata(), {});
-  if (!selection.unmatched.empty()) throw std::invalid_argument(selection.unmatched_message());
-  co_await require_mergeable(*clusters, selection);
-  const auto surveyed = co_await survey(*clusters, selection);
-  MergeVerification result;
-  for (const auto& topic : selection.topics) result.left_out.insert(topic.name);
-  for (const auto& partition : surveyed) result.left_out.erase(partition.from.topic);
-  std::vector<Async<SurveyedPartition>> waiting;
-  waiting.reserve(surveyed.size());
-  for (const auto& partition : surveyed) waiting.push_back(await_merge(*clusters, partition));
-  const auto partitions = co_await gather(std::move(waiting));
+  auto selection = select_topics(config, "", source.metadata(), {});
+  co_await require_own_source_id(*clusters, selection);
+  UnlistedTopics unlisted(*clusters, kafka::AdminMode::validate_only);
+  co_await unlisted.review(selection);
+  MergeVerification result{{.unlisted = unlisted.names()}};
+  if (auto refused = refused_positions(*clusters)) result.findings.add(std::move(*refused));
+  auto partitions = co_await survey(*clusters, selection, result, NewTopics::awaited);
+  for (const auto& topic : selection.topics) {
+    if (!result.left_out.contains(topic.name)) continue;
+    const auto copy = co_await judge_mirror_copy(*clusters, topic);
+    if (copy && copy->severity == Severity::problem) result.add_failure(topic.name, copy->message);
+  }
+  std::list<Async<>> waiting;
+  for (auto& partition : partitions) waiting.push_back(await_merge(*clusters, partition, result));
+  for (auto& one : waiting) co_await one;
 
   const auto has_rest = [](const SurveyedPartition& one) { return one.stable_end < one.end; };
   if (const auto first = std::ranges::find_if(partitions, has_rest); first != partitions.end())
-    log::warn(
-        "the source's last offsets are not compared, because they are newer than this command or follow an open "
-        "transaction",
-        {{"partitions", std::to_string(std::ranges::count_if(partitions, has_rest))},
-         {"first", to_string(first->from)},
-         {"offset", std::to_string(first->stable_end)}});
+    log::warn("the source's last offsets are not compared, because they follow an open transaction",
+              {{"partitions", std::to_string(std::ranges::count_if(partitions, has_rest))},
+               {"first", to_string(first->from)},
+               {"offset", std::to_string(first->stable_end)}});
 
   std::map<std::string, Partitions> by_destination;
   for (const auto& partition : partitions) by_destination[partition.to.topic].push_back(partition);
   Resources resources{*clusters, sought_max};
-  std::vector<Async<Verdicts>> pending;
-  pending.reserve(by_destination.size());
-  for (const auto& entry : by_destination) pending.push_back(verify_topic(resources, entry.second));
-  const auto topics = co_await gather(std::move(pending));
-  for (const auto& verdicts : topics)
-    result.partitions.insert(result.partitions.end(), verdicts.begin(), verdicts.end());
+  std::list<Async<>> pending;
+  for (const auto& entry : by_destination) pending.push_back(add_verdicts(resources, entry.second, result));
+  for (auto& one : pending) co_await one;
+  co_await complete_list(*clusters, unlisted, selection, result);
   std::ranges::sort(result.partitions, {}, &PartitionVerdict::source);
   result.reset_command = reset_all_command(*clusters, result.partitions);
   co_return result;

@@ -11,7 +11,8 @@ using namespace std::chrono_literals;
 // Beside the copying, which must not wait for these. What fails is tried again in the next round.
 Async<> Checkpointer::run() {
   for (;;) {
-    const auto tick = state_.scheduler.next_tick(5s);  // the same for all merges of the process, which share one read
+    // The same for all merges of the process, which share one read.
+    const auto tick = state_.scheduler.next_tick(checkpoint_interval);
     co_await state_.scheduler.sleep_until(tick);
     if (!state_.batches) continue;
     try {
@@ -81,8 +82,13 @@ Async<> Checkpointer::look_for_late_batches() {
 Async<> Checkpointer::store_position() {
   const auto checkpoint = state_.batches ? checkpoint_of(state_.status()) : std::nullopt;
   if (!checkpoint) co_return;
-  const kafka::CommittedOffset commit{checkpoint->offset, metadata_of(*checkpoint), state_.epoch};
-  co_await position_copy_.store(commit, state_.findings.all(state_.progress, state_.details.loss));
+  StoredPosition position{{checkpoint->offset, metadata_of(*checkpoint), state_.epoch},
+                          state_.route.settings.destination_id,
+                          state_.clusters.group};
+  position.findings = state_.findings.all(state_.progress, state_.details);
+  position.backlog = source_.update_backlog();
+  position.transaction = source_.transaction();
+  co_await position_copy_.store(std::move(position));
   co_await confirm_departure(state_.route, state_.details.serial);
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/merge/instance/partition_state.hpp"
+#include "proxy/merge/instance/source_watch.hpp"
 #include "proxy/merge/model/rings.hpp"
 #include "proxy/merge/position/position_copy.hpp"
 
@@ -8,7 +8,8 @@ namespace proxy {
 // Stores what a partition's next owner needs: the position at the destination, and the doubts that late requests raise.
 class Checkpointer {
  public:
-  explicit Checkpointer(PartitionState& state) : state_(state), position_copy_(state.route) {}
+  Checkpointer(PartitionState& state, SourceWatch& source)
+      : state_(state), source_(source), position_copy_(state.route) {}
 
   // Every few seconds, until it is cancelled.
   Async<> run();
@@ -24,6 +25,7 @@ class Checkpointer {
   Async<> store_position();
 
   PartitionState& state_;
+  SourceWatch& source_;
   PositionCopy position_copy_;
   StepPublisher steps_{state_.route};
   std::optional<Scheduler::Time> steps_read_at_;  // of those that await_steps() has stored

@@ -54,7 +54,9 @@ std::set<std::string> Merger::busy_topics() {
 }
 
 void Merger::retire(Slot& slot) {
-  if (slot.merger) retired_ += slot.merger->status();
+  if (!slot.merger) return;
+  retired_ += slot.merger->status();
+  slot.merger->note_backlog();
   slot.merger.reset();
 }
 
@@ -193,6 +195,8 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   if (topics_.selection())
     status.idle =
         status.refused_topics == topics_.topics().size() ? nothing_to_copy : membership_problem(membership_error);
+  // Between two nightly topics there is nothing to subscribe to.
+  if (topics_.selection() && topics_.selection()->unmatched.empty() && topics_.topics().empty()) status.idle.clear();
   std::map<std::string, TopicProblem> problems;  // the worst of each topic
   for (const auto& [name, topic] : topics_.topics()) {
     if (topic.is_left_out()) continue;
@@ -205,6 +209,7 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   }
   status.total = retired_;
   status.findings = topics_.findings();
+  std::ranges::copy(topics_.unlisted().findings(), std::back_inserter(status.findings));
   if (auto unmatched = topics_.selection() ? unmatched_topics(*topics_.selection()) : std::nullopt)
     status.findings.push_back(std::move(*unmatched));
   std::set<std::tuple<std::string, const FindingType*, Severity>> listed;  // one partition stands for its topic

@@ -16,12 +16,13 @@ PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& 
       destination_(std::make_unique<KafkaLog<>>(clusters.destination, state_.route.to)),
       recovery_(state_, first_listed),
       task_(run()),
+      watching_(watch_.run()),
       checkpoints_(checkpointer_.run()) {}
 
 std::vector<Finding> PartitionMerger::findings() const {
   std::vector<Finding> findings;
-  for (auto& dated : state_.findings.all(state_.progress, state_.details.loss))
-    findings.push_back(std::move(dated.finding));
+  for (auto& dated : state_.findings.all(state_.progress, state_.details)) findings.push_back(std::move(dated.finding));
+  if (auto held = watch_.finding()) findings.push_back(std::move(*held));
   return findings;
 }
 
@@ -29,6 +30,7 @@ Async<bool> PartitionMerger::close() {
   const Finally cancel([this] { task_ = {}; });
   co_await state_.writer.close();
   task_ = {};
+  watching_ = {};
   checkpoints_ = {};
   co_await checkpointer_.finish();
   // An owner that has sent nothing only passes on the uncertainty that it has found.
@@ -58,6 +60,7 @@ Async<> PartitionMerger::run() {
 
 void PartitionMerger::handle(const std::exception_ptr& error) {
   state_.findings.set_obstacle(merge_found::blocked);
+  note_backlog();
   if (state_.progress.source_end_age() > 2 * kafka::idle_fetch_interval) state_.progress.lost_source_end();
   try {
     std::rethrow_exception(error);

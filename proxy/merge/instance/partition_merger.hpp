@@ -15,6 +15,7 @@ class PartitionMerger {
   const std::shared_ptr<const TopicSettings>& settings() const { return state_.link.settings; }
   PartitionStatus status() const { return state_.status(); }
   std::vector<Finding> findings() const;
+  void note_backlog() { watch_.update_backlog(); }
 
   // Sends nothing more, and waits a few seconds for the run in flight. False: the destination may have stored batches
   // beyond the position.
@@ -29,9 +30,10 @@ class PartitionMerger {
   std::unique_ptr<PartitionLog> source_, destination_;
   kafka::Freshness freshness_ = kafka::Freshness::cached;
   PartitionRecovery recovery_;
-  Checkpointer checkpointer_{state_};
+  SourceWatch watch_{state_};
+  Checkpointer checkpointer_{state_, watch_};
   PartitionSender sender_{state_, checkpointer_};
-  Async<> task_, checkpoints_;
+  Async<> task_, watching_, checkpoints_;
 };
 
 }  // namespace proxy

@@ -46,6 +46,8 @@ Async<> PartitionRecovery::resume(LogPair logs, const Tail& tail) {
     for (const auto& dated : stored->findings)
       if (dated.until > 0 && !(takeover.is_reset && dated.finding.severity == Severity::problem))
         state_.findings.restore(dated);
+  if (const auto lost = source_deletion(state_.route, state_.details.loss); lost && takeover.is_recreated)
+    state_.findings.write_to_log(*lost);
   for (auto& finding : takeover.findings) state_.findings.add(std::move(finding));
   state_.note_recognized(takeover.recognized);
   if (!takeover.doubt.empty()) state_.note_doubt(takeover.doubt);

@@ -77,6 +77,7 @@ Async<> PartitionSender::run(LogPair logs, Tail tail) {
       co_await state_.scheduler.wait(changed_, state_.scheduler.next_tick(kafka::idle_fetch_interval));
     else
       co_await copy_run(reader, queue, lag, logs);
+    state_.details.withheld += state_.batches->take_withheld(state_.progress.status().position);
     if (state_.progress.status().position >= state_.progress.status().source_stable) lag.note_caught_up();
     if (lag.cause() != state_.findings.condition())
       state_.findings.set_condition(slowness(state_.clusters, lag.cause()));

@@ -86,6 +86,8 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   if (auto rest = value_of(text, "last"); !take_numbers(rest, details.last.offset, details.last.crc)) details.last = {};
   auto& loss = details.loss;
   if (auto rest = value_of(text, "lost"); !take_numbers(rest, loss.offsets, loss.from, loss.to, loss.until)) loss = {};
+  loss.is_of_deleted_topic = number("recreated") == 1;
+  details.withheld = static_cast<std::uint64_t>(std::max<std::int64_t>(number("withheld"), 0));
   details.is_stalled = number("stalled") == 1;
   return details;
 }
@@ -152,6 +154,8 @@ std::string text_of(const CommitDetails& details) {
   if (details.last.offset >= 0) fmt::format_to(out, " last={}:{}", details.last.offset, details.last.crc);
   if (const auto& loss = details.loss; loss.offsets > 0)
     fmt::format_to(out, " lost={}:{}:{}:{}", loss.offsets, loss.from, loss.to, loss.until);
+  if (details.loss.is_of_deleted_topic) text += " recreated=1";
+  if (details.withheld > 0) fmt::format_to(out, " withheld={}", details.withheld);
   if (details.is_stalled) text += " stalled=1";
   return text;
 }

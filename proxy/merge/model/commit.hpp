@@ -45,6 +45,8 @@ struct Loss {
   std::int64_t from = 0, to = 0;  // they lie within this range
   std::int64_t until = 0;         // when it is no longer reported, in milliseconds since 1970
 
+  bool is_of_deleted_topic = false;  // so the offsets are not those of a present topic of that name
+
   bool operator==(const Loss&) const = default;
 };
 
@@ -68,6 +70,7 @@ struct CommitDetails {
   std::int64_t id_changed_at = 0;            // the position at the last such change
   LastBatch last = {};
   Loss loss = {};
+  std::uint64_t withheld = 0;  // records before the position; see Passage::withheld
 
   bool operator==(const CommitDetails&) const = default;
 };

@@ -56,6 +56,9 @@ class MergeClusters {
   PositionStore positions;                              // at the destination
   PositionStore source_positions;                       // of the merges into the source
   Moves source_moves, destination_moves;
+  // What this instance last saw of its partitions, and in which topic. It is newer than the stored positions if a topic
+  // is deleted between two checkpoints, or while the destination is out of reach.
+  std::map<TopicPartition, std::pair<mapping::TopicId, Backlog>> backlogs;
   // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
   bool may_pipeline;
   Semaphore rebuilding{scheduler, 1};  // see BatchQueue::fill()

@@ -16,6 +16,8 @@ inline constexpr FindingType topic_left_out{"topic_left_out"};
 inline constexpr FindingType unmatched{"unmatched"};
 inline constexpr FindingType same_cluster_id{"same_cluster_id"};
 inline constexpr FindingType source_fenced{"source_moved"};
+inline constexpr FindingType topic_unreadable{"topic_unreadable"};
+inline constexpr FindingType repartition_topic{"repartition_topic"};
 
 // Of a partition.
 inline constexpr FindingType position_missing{"position_missing"};
@@ -37,14 +39,17 @@ inline constexpr FindingType records_would_return{"records_would_return"};
 inline constexpr FindingType records_skipped{"records_skipped"};
 inline constexpr FindingType future_timestamp{"future_timestamp"};
 inline constexpr FindingType throttled{"throttled"};
-// These are stored with the partition's position, for `status`.
+inline constexpr FindingType open_transaction{"open_transaction"};
+inline constexpr FindingType records_left_out{"records_left_out"};
+// `status` reads these from the partition's stored position, and derives the others itself.
 inline constexpr std::array of_partitions{
     &position_missing,      &source_moved,         &blocked,           &position_inferred, &source_truncated,
     &destination_truncated, &run_damaged,          &runs_unchecked,    &position_reset,    &records_deleted,
     &small_batches,         &same_cluster_id,      &source_id_changed, &stalled,           &position_unconfirmed,
     &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled};
 
-// Only of `status`.
+// Only of the commands.
+inline constexpr FindingType not_checked{"unchecked"};
 inline constexpr FindingType not_running{"not_running"};
 inline constexpr FindingType doubts{"doubts"};
 

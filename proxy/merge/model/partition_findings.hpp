@@ -45,9 +45,10 @@ class PartitionFindings {
     return progress.failing_for() >= stall_limit ? std::optional(stall(status.reason)) : std::nullopt;
   }
 
-  std::vector<DatedFinding> all(const PartitionProgress& progress, const Loss& loss) const {
+  std::vector<DatedFinding> all(const PartitionProgress& progress, const CommitDetails& details) const {
     std::vector<DatedFinding> all;
-    for (const auto& finding : {obstacle(progress), source_deletion(route_, loss)})
+    for (const auto& finding :
+         {obstacle(progress), source_deletion(route_, details.loss), withheld_records(route_, details.withheld)})
       if (finding) all.push_back({*finding});
     if (condition_) all.push_back({*condition_});
     for (const auto& entry : events_)
@@ -55,13 +56,13 @@ class PartitionFindings {
     return all;
   }
 
- private:
   void write_to_log(const Finding& finding) const {
     log::warn(
         finding.explanation(),
         {{"mirror", route_.clusters.config.name}, {"partition", to_string(route_.from)}, {"code", finding.type->code}});
   }
 
+ private:
   const MergeRoute& route_;
   const FindingType* obstacle_ = &merge_found::blocked;
   std::optional<Finding> condition_;

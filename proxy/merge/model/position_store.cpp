@@ -92,6 +92,9 @@ std::string serialize(const StoredPosition& position) {
                         {"remedy", finding.remedy},
                         {"until", until}});
   if (position.retention_bytes) json["retention_bytes"] = *position.retention_bytes;
+  if (const auto& backlog = position.backlog) json["backlog"] = {{"from", backlog->from}, {"to", backlog->to}};
+  if (const auto& open = position.transaction) json["transaction"] = {{"offset", open->offset}, {"since", open->since}};
+  if (position.deleted_at) json["deleted_at"] = *position.deleted_at;
   return boost::json::serialize(json);
 }
 
@@ -113,6 +116,11 @@ StoredPosition parse_position(const std::string& key, const std::string& text) {
     }
     if (const auto* bytes = json.as_object().if_contains("retention_bytes"))
       position.retention_bytes = bytes->as_int64();
+    if (const auto* backlog = json.as_object().if_contains("backlog"))
+      position.backlog = {backlog->at("from").as_int64(), backlog->at("to").as_int64()};
+    if (const auto* open = json.as_object().if_contains("transaction"))
+      position.transaction = {open->at("offset").as_int64(), open->at("since").as_int64()};
+    if (const auto* time = json.as_object().if_contains("deleted_at")) position.deleted_at = time->as_int64();
     return position;
   });
 }
@@ -190,6 +198,35 @@ PositionStore::Positions PositionStore::of_partition(const std::string& destinat
     if (found == nullptr) continue;
     auto position = position_if_understood(found->first, found->second);
     if (position && position->source_topic_id() == id) positions.emplace(key, std::move(*position));
+  }
+  return positions;
+}
+
+std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id) const {
+  std::vector<PositionKey> topics;
+  for (const auto* first = table_->first_from("", ""); first != nullptr;) {
+    const auto colon = first->first.find(':');
+    const auto destination = first->first.substr(0, colon);
+    const auto prefix = fmt::format("{}:{}:", destination, source_id);
+    for (const auto* at = table_->first_from(prefix, prefix); at != nullptr && !destination.empty();) {
+      const auto topic_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
+      topics.push_back({destination, source_id, {topic_prefix.substr(prefix.size()), 0}});
+      at = table_->first_from(topic_prefix + ";", prefix);
+    }
+    first = colon == std::string::npos ? table_->after(*first, "") : table_->first_from(destination + ";", "");
+  }
+  return topics;
+}
+
+PositionStore::Positions PositionStore::of_topic(const PositionKey& key) const {
+  Positions positions;
+  const auto prefix = fmt::format("{}:{}:{}:", key.destination, key.source_id, key.source.topic);
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr; at = table_->after(*at, prefix)) {
+    const auto& [text, value] = *at;
+    if (text.ends_with(departure_suffix)) continue;
+    auto own = key;
+    std::from_chars(text.data() + prefix.size(), text.data() + text.size(), own.source.partition);
+    positions.emplace(std::move(own), parse_position(text, value));
   }
   return positions;
 }

@@ -21,6 +21,19 @@ struct DatedFinding {
   std::int64_t until = 0;
 };
 
+// The offsets that were still to be merged when a partition's owner last saw the source.
+struct Backlog {
+  std::int64_t from = 0, to = 0;
+
+  auto operator<=>(const Backlog&) const = default;
+};
+
+// The oldest open transaction of a source partition.
+struct OpenTransaction {
+  std::int64_t offset = 0;
+  std::int64_t since = 0;  // when it began to hold back the partition, in milliseconds since 1970
+};
+
 // A copy of a partition's commit, which may lag behind it.
 struct StoredPosition {
   kafka::CommittedOffset commit;
@@ -29,6 +42,9 @@ struct StoredPosition {
   std::vector<std::string> patterns = {};  // those of the merge's `topics` that are no names
   std::vector<DatedFinding> findings = {};
   std::optional<std::int64_t> retention_bytes = {};  // of the source topic; -1: unlimited
+  std::optional<Backlog> backlog = {};               // none: a release before 0.7 has stored the position
+  std::optional<OpenTransaction> transaction = {};
+  std::optional<std::int64_t> deleted_at = {};  // when a merge found the source topic deleted
 
   mapping::TopicId source_topic_id() const;
 };
@@ -84,6 +100,10 @@ class PositionStore {
   // The positions of one source partition under any source id. None if its topic has no id.
   Positions of_partition(const std::string& destination, const TopicPartition& source,
                          const mapping::TopicId& id) const;
+  // The topics of this source that have a position, each as a key with partition 0.
+  std::vector<PositionKey> topics_of(const std::string& source_id) const;
+  // The positions of all partitions of the key's topic.
+  Positions of_topic(const PositionKey& key) const;
   // The first one in the log, so that of two sources that begin together one goes on.
   std::optional<SourceClaim> claim(const std::string& source_id) const;
   // Whether merges from that cluster write to `destination`, and none of them selects `source_topic`.

@@ -2,12 +2,26 @@
 
 #include <fmt/format.h>
 
+#include "codec/frame.hpp"
+#include "proxy/base/shell.hpp"
+#include "proxy/copy/model/transaction_age.hpp"
+
 namespace proxy {
 namespace {
 
 std::string how_to_accept_loss(const MergeRoute& route) {
   return "This is reported for a day. To end that sooner, stop the merge and confirm its position: " +
          route.reset_command("--to-current");
+}
+
+std::string how_to_avoid_loss(const MergeRoute& route, const Loss& loss) {
+  if (loss.is_of_deleted_topic) return "Delete a topic only when its lag is 0";
+  const auto retention = route.settings.source_retention;
+  if (retention.ms >= 0 || retention.bytes >= 0) return "Raise its retention";
+  return fmt::format(
+      "The topic's retention is unlimited. If an application deletes its records, as Kafka Streams does in a "
+      "repartition topic, add the topic to {}",
+      route.clusters.setting("exclude"));
 }
 
 }  // namespace
@@ -25,7 +39,7 @@ Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, st
     position = std::max(position, offset_of(record->initial_offsets, route.from.partition));
   if (position >= log_start) return loss;
   const auto now = route.clusters.scheduler.timestamp();
-  if (loss.until <= now) loss = {.from = position};
+  if (loss.until <= now || loss.is_of_deleted_topic) loss = {.from = position};
   const auto from = std::min(loss.from, position);
   return {std::min(loss.offsets + log_start - position, log_start - from), from, log_start, reported_until(now)};
 }
@@ -36,9 +50,93 @@ std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss
       &merge_found::records_deleted,
       Severity::problem,
       {},
-      fmt::format("the source deleted the offsets {} to {} before {} were merged, so up to {} records are lost",
-                  loss.from, loss.to - 1, loss.offsets == loss.to - loss.from ? "they" : "all of them", loss.offsets),
-      "Raise its retention" + (is_committed ? ". " + how_to_accept_loss(route) : ", and let the merge go on")};
+      loss.is_of_deleted_topic
+          ? deleted_topic_text(loss.offsets)
+          : fmt::format("the source deleted the offsets {} to {} before {} were merged, so up to {} records are lost",
+                        loss.from, loss.to - 1, loss.offsets == loss.to - loss.from ? "they" : "all of them",
+                        loss.offsets),
+      how_to_avoid_loss(route, loss) + (is_committed ? ". " + how_to_accept_loss(route) : ", and let the merge go on")};
+}
+
+std::optional<Backlog> last_backlog(const MergeClusters& clusters, const TopicPartition& partition,
+                                    const StoredPosition& stored) {
+  const auto seen = clusters.backlogs.find(partition);
+  if (!stored.backlog || seen == clusters.backlogs.end() || seen->second.first != stored.source_topic_id())
+    return stored.backlog;
+  return std::max(*stored.backlog, seen->second.second);
+}
+
+Loss loss_with_topic(const MergeClusters& clusters, const TopicPartition& partition, const StoredPosition& stored) {
+  const auto backlog = last_backlog(clusters, partition, stored);
+  if (!backlog) return {};
+  const auto now = clusters.scheduler.timestamp(), until = reported_until(stored.deleted_at.value_or(now));
+  // Deleting a topic does not end the report of its expired records.
+  auto loss = parse_commit(stored.commit).details.value_or(CommitDetails()).loss;
+  if (loss.until <= now) loss = {};
+  if (backlog->from < backlog->to && now < until)
+    loss = {loss.offsets + backlog->to - backlog->from, backlog->from, backlog->to, until};
+  loss.is_of_deleted_topic = loss.offsets > 0;
+  return loss;
+}
+
+Loss loss_with_predecessor(const MergeRoute& route) {
+  const auto& clusters = route.clusters;
+  const auto stored = clusters.positions.find(route.key());
+  // A topic that has moved has another id too, and still has its records.
+  if (!stored || stored->source_topic_id() == route.settings.source_id || clusters.positions.departure(route.key()) ||
+      clusters.source_moves.record_of(route.from.topic, route.settings.source_id))
+    return {};
+  return loss_with_topic(clusters, route.from, *stored);
+}
+
+std::string deleted_topic_text(std::int64_t lost_offsets) {
+  return fmt::format(
+      "the topic was deleted at the source before it was merged whole. The {} offsets that were last known to be "
+      "unmerged are lost, and so are any later records",
+      lost_offsets);
+}
+
+bool is_repartition_topic(std::string_view name) {
+  return name.ends_with("-repartition") || name.ends_with("-subscription-registration-topic") ||
+         name.ends_with("-subscription-response-topic");
+}
+
+Async<OpenTransaction> read_open_transaction(const MergeRoute& route, std::int64_t offset) {
+  const auto memory = co_await route.clusters.reserve_for_search(256 << 10);
+  const kafka::FetchRequest request{offset, kafka::FetchMode::uncommitted, 64 << 10};
+  auto fetched = co_await route.clusters.source.read(route.from, request);
+  const auto batch = codec::take_batch(fetched.records);
+  const std::int64_t timestamp =
+      batch.empty() ? -1 : codec::load<codec::RecordBatchHeader>(batch).max_timestamp.value();
+  const auto now = route.clusters.scheduler.timestamp();
+  co_return OpenTransaction{offset, timestamp > 0 ? std::min(timestamp, now) : now};
+}
+
+std::optional<Finding> long_transaction(const MergeRoute& route, const OpenTransaction& open) {
+  if (route.clusters.scheduler.timestamp() - open.since <= transaction_age_max.count()) return std::nullopt;
+  return Finding{
+      &merge_found::open_transaction,
+      Severity::problem,
+      {},
+      fmt::format("an open transaction at the source has held back the records from offset {} on for over 5 minutes",
+                  open.offset),
+      fmt::format(
+          "Let it commit, or abort it. This shows its producer: {} describe-producers --topic={} --partition {}",
+          route.clusters.source.cluster().tool_command("kafka-transactions.sh"), shell_word(route.from.topic),
+          route.from.partition)};
+}
+
+std::optional<Finding> withheld_records(const MergeRoute& route, std::uint64_t count) {
+  if (count == 0) return std::nullopt;
+  return Finding{&merge_found::records_left_out,
+                 Severity::warning,
+                 {},
+                 fmt::format("{} records are left out. They came from another topic of the destination cluster, and "
+                             "could circulate, because a further merge reads {} there",
+                             count, route.to.topic),
+                 fmt::format("If no merge leads from there back to their topic, set {} to copy for later records. To "
+                             "get all records, also merge into a new topic",
+                             route.clusters.setting("chained"))};
 }
 
 Finding source_truncation(std::int64_t offsets) {
@@ -72,6 +170,20 @@ Finding stall(const std::string& reason) {
 std::optional<Finding> unmatched_topics(const Selection& selection) {
   if (selection.unmatched.empty()) return std::nullopt;
   return Finding{&merge_found::unmatched, Severity::problem, {}, selection.unmatched_message()};
+}
+
+std::optional<Finding> refused_positions(const MergeClusters& clusters) {
+  if (clusters.positions.refusal().empty()) return std::nullopt;
+  return Finding{
+      &merge_found::position_not_kept,
+      Severity::warning,
+      {},
+      "positions cannot be kept at the destination, so they are lost if the group expires or the source moves. A "
+      "partition that is not recognised there then starts over. A topic that is deleted or loses its ACLs goes "
+      "unnoticed",
+      fmt::format(
+          "Grant Create, Read and Write on the topic {} there, as `mirrorpid check --connect` prints it. The cause: {}",
+          positions_topic_name, clusters.positions.refusal())};
 }
 
 std::string source_id_remedy(const MergeClusters& clusters) {

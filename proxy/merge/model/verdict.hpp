@@ -15,9 +15,14 @@ inline constexpr std::chrono::seconds stall_limit{30};
 // the stored position each time.
 std::int64_t reported_until(std::int64_t now);
 
-// Whether `--once` fails for it. Merging a fenced topic to its end is a step of a move, and is the one exception.
+// How often a partition's owner stores its position at the destination.
+inline constexpr std::chrono::seconds checkpoint_interval{5};
+
+// Whether `--once` fails for it. Merging a fenced topic to its end is a step of a move, and `--once` is only for the
+// records before an open transaction.
 inline bool fails_once(const Finding& finding) {
-  return finding.severity == Severity::problem && !finding.is(merge_found::source_fenced);
+  return finding.severity == Severity::problem && !finding.is(merge_found::source_fenced) &&
+         !finding.is(merge_found::open_transaction);
 }
 
 // Such a problem is about the past, and stops nothing.
@@ -31,6 +36,26 @@ Loss with_deletion(const MergeRoute& route, Loss loss, std::int64_t position, st
 // Nothing: no loss is reported now. It can be accepted only once the group's commit has it.
 std::optional<Finding> source_deletion(const MergeRoute& route, const Loss& loss, bool is_committed = true);
 
+// The stored backlog, or a later one that this instance has seen.
+std::optional<Backlog> last_backlog(const MergeClusters& clusters, const TopicPartition& partition,
+                                    const StoredPosition& stored);
+// What is lost if the position's source topic was deleted. Empty once that is no longer reported.
+Loss loss_with_topic(const MergeClusters& clusters, const TopicPartition& partition, const StoredPosition& stored);
+// The same for a partition without a position, if its topic has replaced another one of that name.
+Loss loss_with_predecessor(const MergeRoute& route);
+std::string deleted_topic_text(std::int64_t lost_offsets);
+
+// Whether Kafka Streams gives such names to topics whose records it deletes once it has processed them.
+bool is_repartition_topic(std::string_view name);
+
+// Dates a transaction by its first batch, for want of a merge that has seen it begin.
+Async<OpenTransaction> read_open_transaction(const MergeRoute& route, std::int64_t offset);
+// Nothing while its age is ordinary.
+std::optional<Finding> long_transaction(const MergeRoute& route, const OpenTransaction& open);
+
+// See Passage::withheld.
+std::optional<Finding> withheld_records(const MergeRoute& route, std::uint64_t count);
+
 Finding source_truncation(std::int64_t offsets);
 // For a truncation of the destination that the merge cannot repair in full: the log has lost even the oldest mark, or
 // may not be read.
@@ -39,6 +64,7 @@ Finding unrepaired_truncation(const MergeRoute& route);
 // Without a reason, it is for a command that sees only the commits.
 Finding stall(const std::string& reason = {});
 std::optional<Finding> unmatched_topics(const Selection& selection);
+std::optional<Finding> refused_positions(const MergeClusters& clusters);
 // What to do about two sources with one id.
 std::string source_id_remedy(const MergeClusters& clusters);
 

@@ -27,11 +27,10 @@ bool is_superseded(const MergeRoute& route, const kafka::CommittedOffset& commit
 
 }  // namespace
 
-Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFinding> findings) {
+Async<> PositionCopy::store(StoredPosition position) {
   auto& clusters = route_.clusters;
-  if (is_superseded(route_, commit)) co_return;
-  StoredPosition position{std::move(commit),   route_.settings.destination_id,        clusters.group, {},
-                          std::move(findings), route_.settings.source_retention.bytes};
+  if (is_superseded(route_, position.commit)) co_return;
+  position.retention_bytes = route_.settings.source_retention.bytes;
   std::ranges::copy_if(clusters.config.topics, std::back_inserter(position.patterns),
                        [](const std::string& pattern) { return !config::as_topic_name(pattern); });
   auto text = serialize(position);
@@ -44,7 +43,9 @@ Async<> PositionCopy::store(kafka::CommittedOffset commit, std::vector<DatedFind
 std::optional<Finding> PositionCopy::detect_other_merge(std::uint32_t own_broker) {
   const auto& clusters = route_.clusters;
   const auto stored = clusters.positions.find(route_.key());
-  if (!stored) stored_.clear();  // the topic of the positions was deleted, so an idle partition stores its own again
+  // An idle partition stores its position again if the topic of the positions was deleted, or if another instance has
+  // taken the source topic for deleted.
+  if (!stored || stored->deleted_at) stored_.clear();
   if (!stored || stored_.empty() || !clusters.positions.refusal().empty()) return std::nullopt;
   if (is_from_other_log(route_, *stored, own_broker)) {
     stored_.clear();

@@ -63,6 +63,7 @@ Async<> begin_without_position(const MergeRoute& route, LogPair logs, PositionCh
       start.kind == config::Start::Kind::latest && route.from.partition >= takeover.details.first_partitions;
   if (choice.outdated || is_added) start = {};
   takeover.position = co_await first_position(route, logs, choice, start);
+  takeover.details.loss = loss_with_predecessor(route);
   if (choice.outdated && may_have_unnoticed_duplicate(route, *choice.outdated, takeover.details.offset))
     takeover.doubt = "a topic was recreated while a request may have been in flight";
   if (start.kind != config::Start::Kind::latest) co_return;

@@ -183,9 +183,9 @@ class TraceSearch {
         const auto found = stored.find({&stored == &stamped_ ? replaced_timestamp : record.timestamp, record.content});
         if (found == stored.end()) continue;
         // The destination's own records are there without any copy.
-        bool is_left_out = false;
-        if (filter_.concerns(original.producer_id)) is_left_out = co_await filter_.is_returning(original.producer_id);
-        if (is_left_out) break;
+        auto passage = Passage::copied;
+        if (filter_.concerns(original.producer_id)) passage = co_await filter_.passage_of(original.producer_id);
+        if (passage != Passage::copied) break;
         for (const auto& header : found->second)
           if (is_copy_of(header, original, record)) co_return true;
       }

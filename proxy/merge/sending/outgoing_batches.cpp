@@ -25,12 +25,19 @@ bool OutgoingBatches::isolate(const Write& write) {
   return true;
 }
 
+std::uint64_t OutgoingBatches::take_withheld(std::int64_t position) {
+  std::uint64_t count = 0;
+  for (auto at = withheld_.begin(); at != withheld_.end() && at->first <= position; at = withheld_.erase(at))
+    count += at->second;
+  return count;
+}
+
 Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
   for (auto write = plan.next(); write; write = plan.next()) {
     const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
-    bool is_left_out = false;
-    if (filter_.concerns(header.producer_id)) is_left_out = co_await filter_.is_returning(header.producer_id);
-    if (!is_left_out) {
+    auto passage = Passage::copied;
+    if (filter_.concerns(header.producer_id)) passage = co_await filter_.passage_of(header.producer_id);
+    if (passage == Passage::copied) {
       label_batch(*write, route_.from, is_shifted_);
       co_return write;
     }
@@ -39,6 +46,7 @@ Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
       log::info("leaving out records that were merged into the source",
                 {{"mirror", route_.clusters.config.name}, {"partition", to_string(route_.from)}});
     returning_ += static_cast<std::uint64_t>(header.record_count);
+    if (passage == Passage::withheld) withheld_[write->to] = static_cast<std::uint64_t>(header.record_count);
     counted_to_ = write->to;
   }
   co_return std::nullopt;

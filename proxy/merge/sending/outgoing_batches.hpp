@@ -27,6 +27,8 @@ class OutgoingBatches {
   void isolate_first(const Write& write) { isolated_until_ = std::max(isolated_until_, write.from + 1); }
   // The records that were left out, as config::Chained says.
   std::uint64_t returning() const { return returning_; }
+  // How many records before the position were withheld since the last call.
+  std::uint64_t take_withheld(std::int64_t position);
   Scheduler::Time ways_read_at() const { return filter_.read_at(); }
 
  private:
@@ -36,7 +38,8 @@ class OutgoingBatches {
   std::int64_t isolated_until_ = 0;
   ReturnFilter filter_;
   std::uint64_t returning_ = 0;
-  std::int64_t counted_to_ = 0;  // a retry meets the same batches again
+  std::map<std::int64_t, std::uint64_t> withheld_;  // by the ends of their batches
+  std::int64_t counted_to_ = 0;                     // a retry meets the same batches again
 };
 
 }  // namespace proxy

@@ -57,11 +57,13 @@ Async<ReturnFilter::Ways> ReturnFilter::read_ways() {
   }
   ids.merge(confirmed);
   // Records cannot circulate if they have come from other topics, and no merge reads the destination topic.
+  const auto from_other_topics = ways.onward.source_ids.empty() ? Passage::copied : Passage::withheld;
   for (const auto& id : ids)
-    ways.destination_ids[id] = !ways.onward.source_ids.empty() ||
-                               !clusters.source_positions.is_fed_without(route_.from.topic, id, route_.to.topic);
+    ways.destination_ids[id] = clusters.source_positions.is_fed_without(route_.from.topic, id, route_.to.topic)
+                                   ? from_other_topics
+                                   : Passage::left_out;
   if (ways.ring)
-    for (const auto& id : ways.ring->destination_ids) ways.destination_ids[id] = true;
+    for (const auto& id : ways.ring->destination_ids) ways.destination_ids[id] = Passage::left_out;
   co_return ways;
 }
 
@@ -76,12 +78,12 @@ bool ReturnFilter::is_mirrored_back() const {
       route_.to.topic, records_topic_name, route_.clusters.setting("exclude")));
 }
 
-Async<bool> ReturnFilter::is_returning(std::int64_t producer_id) {
+Async<Passage> ReturnFilter::passage_of(std::int64_t producer_id) {
   using namespace std::chrono_literals;
   auto& clusters = route_.clusters;
   const bool is_mapped = producer_id < 0;
-  if (clusters.config.chained == config::Chained::copy) co_return false;
-  if (clusters.config.chained == config::Chained::skip && is_mapped) co_return true;
+  if (clusters.config.chained == config::Chained::copy) co_return Passage::copied;
+  if (clusters.config.chained == config::Chained::skip && is_mapped) co_return Passage::left_out;
   // A merge commits and stores its position before its first batch, so a reading after the fetch shows a new source.
   const mapping::ProducerId id{producer_id};
   const auto region = mapping::layout::region_of(id);
@@ -93,13 +95,13 @@ Async<bool> ReturnFilter::is_returning(std::int64_t producer_id) {
   constexpr std::size_t regions_max = 1000;
   if (regions_.size() == regions_max) regions_.clear();
   regions_.insert(region);
-  if (!is_mapped) co_return is_mirrored_back();
+  if (!is_mapped) co_return is_mirrored_back() ? Passage::left_out : Passage::copied;
 
   for (const auto& entry : ways_.destination_ids) {
     auto& origin = clusters.source_origins.of(entry.first);
     const bool is_destinations = co_await origin.has(route_.settings.source_id, route_.from.partition, id, fetched_at_);
     if (!is_destinations) continue;
-    if (entry.second && ways_.cloned_ids.contains(entry.first))
+    if (entry.second != Passage::copied && ways_.cloned_ids.contains(entry.first))
       throw BlockedError(fmt::format(
           "it has records of the source {0}, which is the destination at other addresses or a clone of its disk. "
           "For a clone set {1} to copy. Otherwise run the merge from the destination once, or set {1} to skip",
@@ -116,7 +118,7 @@ Async<bool> ReturnFilter::is_returning(std::int64_t producer_id) {
         route_.to.topic, ways_.is_two_way ? "merged" : "mirrored, and a copy from there is merged",
         clusters.setting("chained")));
   if (ways_.ring) co_await require_ring_member(id);
-  co_return false;
+  co_return Passage::copied;
 }
 
 // In a ring, only the merge into a batch's own cluster stops it.

@@ -5,6 +5,12 @@
 
 namespace proxy {
 
+enum class Passage {
+  copied,
+  left_out,  // `chained` is skip, or the batch may have come from the destination topic itself
+  withheld,  // it is left out although the destination topic lacks it, because a further merge reads that topic
+};
+
 // Decides which batches of a partition are left out because they have come from the destination, as `chained` says.
 class ReturnFilter {
  public:
@@ -19,7 +25,7 @@ class ReturnFilter {
            is_mirrored_from(route_.clusters.destination_region, producer_id);
   }
   // Throws BlockedError if an operator has to decide.
-  Async<bool> is_returning(std::int64_t producer_id);
+  Async<Passage> passage_of(std::int64_t producer_id);
   // When the ways into the source were last read.
   Scheduler::Time read_at() const { return read_at_; }
 
@@ -27,8 +33,8 @@ class ReturnFilter {
   // What the clusters say about the ways between the two topics.
   struct Ways {
     OnwardCopies onward = {};
-    // The source ids that stand for the destination, and whether their records would circulate if they were sent.
-    std::map<std::string, bool> destination_ids = {};
+    // The source ids that stand for the destination, and what becomes of their records.
+    std::map<std::string, Passage> destination_ids = {};
     std::set<std::string> cloned_ids = {};  // those among them that may stand for a clone of it instead
     std::optional<Ring> ring = {};
     bool is_two_way = false;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "proxy/base/shell.hpp"
 #include "proxy/copy/topics/topic_admin.hpp"
 #include "proxy/merge/model/commit.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
@@ -67,10 +68,26 @@ std::int64_t needed_retention_bytes(const MergeClusters& clusters, const Destina
     const bool is_own = own != sources.end() && (key.source_id == clusters.source_id ||
                                                  (details && is_same_topic(clusters, *own, position, *details)));
     // Release 0.5 does not store its source's limit.
-    if (details && !is_own && !(departure && departure->serial > details->serial))
+    if (details && !is_own && !position.deleted_at && !(departure && departure->serial > details->serial))
       add(details->partition, position.retention_bytes.value_or(usual));
   }
   return highest;
+}
+
+Finding missing_tiering(const MergeClusters& clusters, const SourceTopic& source) {
+  const auto name = clusters.destination_of(source.name);
+  std::string settings = "remote.storage.enable=true";
+  for (const auto* key : {"local.retention.ms", "local.retention.bytes"})
+    if (const auto limit = number_of(source.config, key, -1); limit >= 0) settings += fmt::format(",{}={}", key, limit);
+  return {
+      &merge_found::topics_differ,
+      Severity::warning,
+      {source.name},
+      fmt::format("the source topic is tiered, but topic {} at the destination keeps all records on its brokers' disks",
+                  name),
+      fmt::format("Give those disks room for that. Or, if the destination has tiered storage, tier the topic: {} "
+                  "--alter --entity-type topics --entity-name={} --add-config {}",
+                  clusters.destination.cluster().tool_command("kafka-configs.sh"), shell_word(name), settings)};
 }
 
 // Brokers list no topic that may not be described, so the topic may exist, and another merge may create it meanwhile.

@@ -9,6 +9,10 @@ namespace proxy {
 std::int64_t needed_retention_bytes(const MergeClusters& clusters, const DestinationTopic& destination,
                                     const std::vector<SourceTopic>& sources);
 
+// For a tiered source. A merge does not tier its destination, because that needs a store at the brokers, and rules out
+// compaction.
+Finding missing_tiering(const MergeClusters& clusters, const SourceTopic& source);
+
 // Creates a merge's topics at the destination, and alters those that a merge has created.
 class DestinationAdmin {
  public:

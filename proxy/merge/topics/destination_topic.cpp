@@ -37,6 +37,9 @@ kafka::Configs settings_to_keep(const kafka::TopicConfig& topic, const kafka::To
     else if (ends_compaction)
       settings[key] = own;
   }
+  if (const auto* key = "delete.retention.ms";
+      is_compacted(topic) && is_compacted(source) && number_of(topic, key, INT64_MAX) < number_of(source, key, 0))
+    settings[key] = source.value(key);
   return settings;
 }
 
@@ -50,6 +53,10 @@ kafka::Configs own_settings(const kafka::TopicConfig& source, std::int64_t repli
 
 bool is_stamped(const kafka::TopicConfig& topic) {
   return topic.value("message.timestamp.type") == "LogAppendTime";
+}
+
+bool is_tiered(const kafka::TopicConfig& topic) {
+  return topic.value("remote.storage.enable") == "true";
 }
 
 bool is_created_by_merge(const kafka::TopicConfig& topic) {

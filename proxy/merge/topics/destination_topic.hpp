@@ -28,6 +28,7 @@ std::optional<std::string> partition_difference(std::int32_t partitions, std::in
 
 // Whether brokers replace the timestamps of its records.
 bool is_stamped(const kafka::TopicConfig& topic);
+bool is_tiered(const kafka::TopicConfig& topic);
 
 // Takes what the partitions need from both topics' settings. Without `destination`, that may not be described.
 void read_configs(MergeSettings& settings, const kafka::TopicConfig& source,

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "proxy/copy/topics/topic_config.hpp"
-#include "proxy/merge/model/findings.hpp"
 #include "proxy/merge/model/groups.hpp"
+#include "proxy/merge/model/verdict.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/source_claim.hpp"
@@ -13,6 +13,30 @@ namespace proxy {
 
 using namespace std::chrono_literals;
 using kafka::AdminMode;
+
+namespace {
+
+// Why a step of a pass has failed. Both are empty if it has not.
+struct Setback {
+  std::string delay, refusal;
+};
+
+Async<Setback> setback_of(Async<> step) {
+  Setback setback;
+  try {
+    co_await step;
+  } catch (const kafka::Error& error) {
+    (error.is_retriable() && error.code() != kafka::Code::invalid_replication_factor ? setback.delay
+                                                                                     : setback.refusal) = error.what();
+  } catch (const BlockedError& error) {
+    setback.refusal = error.what();
+  } catch (const RetriableError& error) {
+    setback.delay = error.what();
+  }
+  co_return setback;
+}
+
+}  // namespace
 
 Async<> MergedTopics::run(std::function<std::set<std::string>()> busy_topics, std::function<void()> on_pass) {
   for (std::set<std::string> busy;;) {
@@ -58,9 +82,10 @@ Async<> MergedTopics::list_destination(const Selection& selection) {
 
 Async<> MergedTopics::pass(std::set<std::string> busy) {
   co_await clusters_.source.refresh_metadata();
-  const auto selection = select_topics(clusters_.config, "", clusters_.source.metadata(), {});
+  auto selection = select_topics(clusters_.config, "", clusters_.source.metadata(), {});
   co_await list_destination(selection);
   co_await judge_merge(selection);
+  co_await unlisted_.review(selection);
   const auto note = [this](const std::string& text) {
     if (mode_ == AdminMode::apply) log::warn(text, {{"mirror", clusters_.config.name}});
   };
@@ -131,50 +156,24 @@ Async<> MergedTopics::judge_merge(const Selection& selection) {
       claim_findings_ = claim ? std::vector{*claim} : std::vector<Finding>();
   }
   if (claim_findings_) found.insert(found.end(), claim_findings_->begin(), claim_findings_->end());
-  if (!clusters_.positions.refusal().empty())
-    found.push_back({&merge_found::position_not_kept,
-                     Severity::warning,
-                     {},
-                     "positions cannot be kept at the destination, so they are lost if the group expires or the source "
-                     "moves. A partition that is not recognised there then starts over",
-                     fmt::format("Grant Create, Read and Write on the topic {} there, as `mirrorpid check --connect` "
-                                 "prints it. The cause: {}",
-                                 positions_topic_name, clusters_.positions.refusal())});
+  if (auto refused = refused_positions(clusters_)) found.push_back(std::move(*refused));
   found_.publish(findings_, std::move(found));
 }
 
+// A source topic that cannot be described does not hold up the others with its destination.
 Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic> selected) {
-  std::string delay, refusal;
-  for (const auto& source : selected) found_.take(source.name);
-  const auto obstacle = std::ranges::find(findings_, Severity::problem, &Finding::severity);
-  try {
-    // A problem of the whole merge refuses every topic. Without their settings this instance ends its subscription,
-    // which matters if an application has members in the group.
-    if (obstacle != findings_.end()) {
-      for (const auto& source : selected) topics_.at(source.name).settings.reset();
-      throw BlockedError(obstacle->is(merge_found::same_cluster_id)
-                             ? "another source has the same id: set " + clusters_.setting("source_id")
-                             : obstacle->explanation());
-    }
-    std::vector<Async<SourceTopic>> describing;
-    describing.reserve(selected.size());
-    for (const auto& topic : selected) describing.push_back(describe_source(clusters_, topic));
-    const auto described = co_await gather(std::move(describing));
-    std::vector<SourceTopic> sources;
-    for (const auto& source : described) {
-      const bool is_skipped = co_await is_left_out(source);
-      if (!is_skipped) sources.push_back(source);
-    }
-    if (!sources.empty()) co_await prepare(destination, sources);
-    if (admin_.has_history(destination)) co_await follow_history(destination, sources);
-  } catch (const kafka::Error& error) {
-    (error.is_retriable() && error.code() != kafka::Code::invalid_replication_factor ? delay : refusal) = error.what();
-  } catch (const BlockedError& error) {
-    refusal = error.what();
-  } catch (const RetriableError& error) {
-    delay = error.what();
-  }
-  for (const auto& source : selected) {
+  std::vector<SourceTopic> sources;
+  std::vector<Async<Setback>> describing;
+  describing.reserve(selected.size());
+  for (const auto& source : selected) describing.push_back(setback_of(add_source(source, sources)));
+  const auto setbacks = co_await gather(std::move(describing));
+  std::ranges::sort(sources, {}, &SourceTopic::name);
+  auto preparing = setback_of(prepare_with_history(destination, sources));
+  const auto shared = co_await preparing;
+  for (auto own = setbacks.begin(); const auto& source : selected) {
+    const auto& setback = own->delay.empty() && own->refusal.empty() ? shared : *own;
+    const auto &delay = setback.delay, &refusal = setback.refusal;
+    ++own;
     auto& topic = topics_.at(source.name);
     // A topic that runs continues: its partitions report what stops them.
     topic.delay = topic.settings && !refusal.empty() ? refusal : delay;
@@ -182,6 +181,22 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
     auto found = found_.take(source.name);
     if (delay.empty()) found_.publish(topic.findings, std::move(found));
   }
+}
+
+Async<> MergedTopics::add_source(SelectedTopic selected, std::vector<SourceTopic>& sources) {
+  found_.take(selected.name);
+  // A problem of the whole merge refuses every topic. Without their settings this instance ends its subscription,
+  // which matters if an application has members in the group.
+  if (const auto obstacle = std::ranges::find(findings_, Severity::problem, &Finding::severity);
+      obstacle != findings_.end()) {
+    topics_.at(selected.name).settings.reset();
+    throw BlockedError(obstacle->is(merge_found::same_cluster_id)
+                           ? "another source has the same id: set " + clusters_.setting("source_id")
+                           : obstacle->explanation());
+  }
+  const auto source = co_await describe_source(clusters_, selected);
+  const bool is_skipped = co_await is_left_out(source);
+  if (!is_skipped) sources.push_back(source);
 }
 
 Async<bool> MergedTopics::is_left_out(const SourceTopic& source) {
@@ -271,6 +286,9 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
       differences.push_back(std::move(*difference));
     for (const auto& difference : differences)
       found_.add_difference(source.name, fmt::format("topic {} at the destination {}", name, difference));
+    if (is_tiered(source.config) && (is_planned || (destination.config && !is_tiered(*destination.config) &&
+                                                    keeps_as_much(*destination.config, needs))))
+      found_.add(missing_tiering(clusters_, source));
     topic.settings->shortage = shortage;
     read_configs(*topic.settings, source.config, destination.config);
     topic.partitions = source.partitions;
@@ -287,7 +305,10 @@ Async<> MergedTopics::admit(const SourceTopic& source, const DestinationTopic& d
   settings->is_readable = !permissions.lacks(kafka::Permission::read);
 }
 
-Async<> MergedTopics::follow_history(std::string destination, std::vector<SourceTopic> sources) {
+Async<> MergedTopics::prepare_with_history(std::string destination, std::vector<SourceTopic> sources) {
+  if (sources.empty()) co_return;
+  co_await prepare(destination, sources);
+  if (!admin_.has_history(destination)) co_return;
   History::Partitions partitions;
   for (const auto& source : sources)
     for (TopicPartition partition{source.name}; settings(partition); ++partition.partition)

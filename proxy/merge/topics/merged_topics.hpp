@@ -3,6 +3,7 @@
 #include "proxy/merge/model/context.hpp"
 #include "proxy/merge/topics/destination_admin.hpp"
 #include "proxy/merge/topics/renaming.hpp"
+#include "proxy/merge/topics/unlisted_topics.hpp"
 
 namespace proxy {
 
@@ -44,7 +45,9 @@ class MergedTopics {
   std::size_t refused_count() const;
   std::size_t pending_count() const;                                        // neither ready, refused nor left out
   const std::optional<Selection>& selection() const { return selection_; }  // nothing before the first listing
-  // Those of the merge as a whole, and then of its topics.
+  UnlistedTopics& unlisted() { return unlisted_; }
+  const UnlistedTopics& unlisted() const { return unlisted_; }
+  // Those of the merge as a whole, and then of the topics that the source lists.
   std::vector<Finding> findings() const;
   const std::string& problem() const { return problem_; }  // of the last pass
 
@@ -54,15 +57,17 @@ class MergedTopics {
   bool is_settled(const std::string& destination, const SelectedTopic& source) const;
   Async<bool> is_left_out(const SourceTopic& source);
   Async<> attempt(std::string destination, std::vector<SelectedTopic> selected);
+  Async<> add_source(SelectedTopic selected, std::vector<SourceTopic>& sources);
   Async<> prepare(const std::string& name, const std::vector<SourceTopic>& sources);
   Async<> admit(const SourceTopic& source, const DestinationTopic& destination);
-  Async<> follow_history(std::string destination, std::vector<SourceTopic> sources);
+  Async<> prepare_with_history(std::string destination, std::vector<SourceTopic> sources);
   void refuse(const std::string& topic, const std::string& reason);
 
   MergeClusters& clusters_;
   kafka::AdminMode mode_;
   TopicFindings found_{clusters_.config.name, mode_};
   DestinationAdmin admin_{clusters_, mode_, found_};
+  UnlistedTopics unlisted_{clusters_, mode_};
   std::optional<Selection> selection_;
   std::map<std::string, SelectedTopic> first_listed_;
   std::map<std::string, Topic> topics_;

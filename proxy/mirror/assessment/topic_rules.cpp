@@ -5,6 +5,7 @@
 
 #include "config/patterns.hpp"
 #include "proxy/base/shell.hpp"
+#include "proxy/copy/model/transaction_age.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
@@ -288,7 +289,6 @@ class TopicRules {
   }
 
   void assess_partition(const std::string& name, const PartitionFacts& partition) {
-    constexpr std::chrono::milliseconds transaction_age_max = std::chrono::minutes(5);
     const auto& report = partition.report;
     if (!partition.divergence.empty() && standing_ != Standing::foreign_copy)
       findings_.add(Kind::diverged, name, "it is not a copy: " + partition.divergence,

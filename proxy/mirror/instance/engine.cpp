@@ -169,6 +169,8 @@ Async<MirrorOutcome> Engine::copy_once() {
   log_start_task_ = {};
   access_task_ = {};
   co_await end_abandoned_backfills();
+  auto looking = clusters_.source.retry([this](kafka::Freshness) { return topics_.find_hidden_topics(); });
+  co_await looking;
   auto access = access_.sync_now();
   auto pending = sync_finally(clusters_, log_starts_, result.copied, "log start offsets", 120s);
   const bool has_groups = co_await sync_groups_finally(result.copied, 10s, 120s);

@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
+
 namespace proxy {
 
 using namespace std::chrono_literals;
@@ -61,6 +63,30 @@ Async<> TopicSync::start_round() {
   // Without a topic, nothing else reads the records.
   if (topics_.empty() && clusters_.destination.metadata().topics.contains(records_topic_name))
     co_await clusters_.records.refresh();
+  co_await find_hidden_topics();
+}
+
+// Kafka leaves a topic out of a listing whether it is deleted or forbidden.
+Async<> TopicSync::find_hidden_topics() {
+  std::map<std::string, Async<kafka::Permissions>> pending;
+  const auto& source = clusters_.source.metadata();
+  const auto& records = clusters_.records.all();
+  for (const auto& topic : select_recorded(clusters_.config, records, clusters_.destination.metadata())) {
+    if (source.topics.contains(topic.name) && source.topics.at(topic.name).partitions() > 0) continue;
+    const auto record = record_about(records, topic.destination_name, topic.destination_id);
+    if (record && record->source_cluster_id == source.cluster_id && record->is_copied())
+      pending[topic.name] = clusters_.source.topic_permissions(topic.name);
+  }
+  std::set<std::string> hidden;
+  for (auto& entry : pending) {
+    const auto permissions = co_await entry.second;
+    if (permissions.is_hidden) hidden.insert(entry.first);
+  }
+  for (const auto& name : hidden)
+    if (!hidden_.contains(name))
+      log::error("topic " + name + " has a copy, but may not be described at the source. Grant Read, or exclude it",
+                 {{"mirror", clusters_.config.name}});
+  hidden_ = std::move(hidden);
 }
 
 void TopicSync::start_due(const SelectedTopic& selected) {
@@ -94,7 +120,7 @@ std::size_t TopicSync::count(MirroredTopic::State state) const {
 }
 
 std::size_t TopicSync::refused_count() const {
-  return count(MirroredTopic::State::refused) + count(MirroredTopic::State::frozen) +
+  return count(MirroredTopic::State::refused) + count(MirroredTopic::State::frozen) + hidden_.size() +
          (selection_ ? selection_->reserved.size() : 0);
 }
 

@@ -19,6 +19,8 @@ class TopicSync final : public AwaitedTopics {
   const std::optional<Selection>& selection() const { return selection_; }
   std::size_t count(MirroredTopic::State state) const;
   std::size_t refused_count() const;
+  // Each round does this, by the topic records as last read. Such topics count as refused.
+  Async<> find_hidden_topics();
   Problem problem() const { return tasks_.problem(); }
 
   Async<std::vector<SelectedTopic>> list() override;
@@ -35,6 +37,7 @@ class TopicSync final : public AwaitedTopics {
   std::optional<Selection> selection_;
   std::map<std::string, MirroredTopic> topics_;
   std::map<std::string, int> missed_listings_;  // consecutive ones, by topic
+  std::set<std::string> hidden_;                // they have a copy, and may not be described at the source
   Scheduler::Time next_listing_;
   ItemTasks tasks_;
 };

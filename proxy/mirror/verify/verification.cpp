@@ -5,7 +5,7 @@
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
-#include "proxy/mirror/verify/discovery.hpp"
+#include "proxy/mirror/model/mirror_selection.hpp"
 
 namespace proxy::verification {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 using Topics = std::map<std::string, ComparedTopic>;
 
 Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& source, kafka::Client& destination,
-                              std::vector<SelectedTopic> selected) {
+                              std::vector<SelectedTopic> selected, Verdict& verdict) {
   const auto records = co_await load_records(destination, config.name);
   const auto source_records = co_await load_records(source, config.name);
   std::erase_if(selected, [&](const SelectedTopic& topic) {
@@ -21,7 +21,9 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
         topic.destination_partitions == 0 && returns_to({destination.metadata().cluster_id, {}}, config, topic,
                                                         record_about(source_records, topic.name, topic.id));
     if (returns) log::warn(fmt::format("topic {} is left out: {}", topic.name, returning_reason));
-    return returns;
+    if (returns) verdict.skipped[topic.name] = fmt::format("left out: {}", returning_reason);
+    if (topic.partitions == 0) verdict.failures[topic.name] = "the source reports no partitions of it";
+    return returns || topic.partitions == 0;
   });
   const auto recorded = select_recorded(config, records, destination.metadata());
   for (const auto& topic : recorded) {
@@ -31,8 +33,10 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
       continue;
     const auto permissions = co_await source.topic_permissions(topic.name);
     if (permissions.is_hidden)
-      throw std::runtime_error("topic " + topic.name +
-                               " has a copy, but may not be described at the source. Grant Describe, or exclude it");
+      verdict.failures[topic.name] =
+          "the topic has a copy, but may not be described at the source. Grant Describe, or exclude it";
+    else
+      verdict.skipped[topic.name] = "the source has deleted it";
   }
   JobPool<ComparedTopic> descriptions(source.scheduler(), selected.size(), [&](std::size_t i) {
     const auto& topic = selected[i];
@@ -42,8 +46,12 @@ Async<Topics> describe_topics(const config::Mirror& config, kafka::Client& sourc
   });
   Topics topics;
   for (std::size_t i = 0; i < selected.size(); ++i) {
-    auto topic = co_await descriptions.result(i);
-    topics.emplace(selected[i].name, std::move(topic));
+    try {
+      auto topic = co_await descriptions.result(i);
+      topics.emplace(selected[i].name, std::move(topic));
+    } catch (const std::runtime_error& error) {
+      verdict.failures[selected[i].name] = error.what();
+    }
   }
   co_return topics;
 }
@@ -79,11 +87,16 @@ Async<GroupComparison> verify_groups(config::Mirror config, kafka::Client& sourc
 
 Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka::Client& destination,
                              Observer observer) {
-  const auto selection = co_await discover_topics(config, source, destination, kafka::Use::read);
+  auto connecting = destination.connect(kafka::Use::read);
+  co_await source.connect(kafka::Use::read);
+  co_await connecting;
+  const auto selection = co_await fetch_selection(config, source, destination);
   if (const auto problem = same_cluster_problem(config, source.metadata(), destination.metadata()); !problem.empty())
     throw std::invalid_argument(problem);
   for (const auto& name : selection.left_out) log::warn(fmt::format("topic {} is left out: {}", name, left_out_reason));
-  const auto topics = co_await describe_topics(config, source, destination, selection.topics);
+  Verdict verdict;
+  if (!selection.unmatched.empty()) verdict.failures[""] = selection.unmatched_message();
+  const auto topics = co_await describe_topics(config, source, destination, selection.topics, verdict);
   std::vector<TopicPartition> partitions;
   for (const auto& [name, topic] : topics)
     for (std::int32_t index = 0; index < std::max(topic.selected.partitions, topic.selected.destination_partitions);
@@ -94,19 +107,27 @@ Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka
   JobPool<Comparison> comparisons(source.scheduler(), partitions.size(), [&](std::size_t i) {
     return compare_partition(source, destination, topics.at(partitions[i].topic), partitions[i].partition, budget);
   });
-  Verdict verdict;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     auto progress = observer.show_progress(partitions[i], budget);
-    auto result = co_await comparisons.result(i);
+    Comparison result;
+    try {
+      result = co_await comparisons.result(i);
+    } catch (const std::runtime_error& error) {
+      verdict.failures.try_emplace(partitions[i].topic, error.what());
+      continue;
+    }
     progress = {};
     const auto& topic = topics.at(partitions[i].topic);
     if (topic.record && topic.record->is_copied() && is_source_recreated(*topic.record, topic.selected))
       result.add_difference(result.from, "the source topic was deleted and recreated since the copy began");
-    verdict.differences += result.differences;
+    verdict.differences[partitions[i].topic] += result.differences;
     observer.on_compared(partitions[i], result);
   }
-  verdict.groups = co_await verify_groups(config, source, destination, topics);
-  verdict.differences += verdict.groups.differences.size() + verdict.groups.unchecked.size();
+  try {
+    verdict.groups = co_await verify_groups(config, source, destination, topics);
+  } catch (const std::runtime_error& error) {
+    verdict.failures.try_emplace("", error.what());
+  }
   co_return verdict;
 }
 

@@ -11,11 +11,14 @@ struct Observer {
 };
 
 struct Verdict {
-  std::uint64_t differences = 0;  // of records and of group offsets
+  std::map<std::string, std::uint64_t> differences;  // of records, for each topic that was compared
+  std::map<std::string, std::string> skipped;        // the topics that have nothing to compare, with the reason
+  // What could not be compared, with the reason. The empty name stands for the groups and for unmatched patterns.
+  std::map<std::string, std::string> failures;
   GroupComparison groups;
 };
 
-// Compares a mirror's topics and groups. Throws std::runtime_error if it cannot reach a verdict, and
+// Compares a mirror's topics and groups. Throws std::runtime_error if a cluster cannot be used, and
 // std::invalid_argument if each topic would be compared with itself.
 Async<Verdict> verify_mirror(config::Mirror config, kafka::Client& source, kafka::Client& destination,
                              Observer observer);

@@ -4,6 +4,7 @@
 
 #include "proxy/merge/model/findings.hpp"
 #include "proxy/merge/model/verdict.hpp"
+#include "tests/copy/verdicts.hpp"
 
 namespace standby {
 
@@ -24,19 +25,39 @@ TopicPartition partition_of(const Finding& finding) {
   return {*finding.subjects.begin(), static_cast<std::int32_t>(number_after(finding.message, "partition "))};
 }
 
+bool is_ok(const std::vector<PartitionVerdict>& verdicts) {
+  return std::ranges::all_of(verdicts, [](const PartitionVerdict& one) { return one.differences() == 0; });
+}
+
+// One file has all sites.
+void require_worst_exit_code(Hub& hub) {
+  std::vector<Route> file;
+  file.reserve(hub.sites.size());
+  for (const auto& site : hub.sites) file.push_back(site.route);
+  const auto answer = ask(hub.world, Question::status, file);
+  const auto passes = [](const auto& job) { return job.exit_code == 0; };
+  require(answer.jobs.size() == file.size() && passes(answer) == std::ranges::all_of(answer.jobs, passes),
+          "status of a file overlooks a merge");
+}
+
 }  // namespace
 
 MergeStatus ask_status(World& world, const Route& route) {
-  Clients clients(world, route);
-  auto status = world.clock.run(proxy::inspect::merge_status(*route.merge, clients.source, clients.destination));
+  const auto answer = ask(world, Question::status, {route});
+  if (!answer.errors.empty()) throw std::runtime_error(answer.errors);
+  auto status = std::get<MergeStatus>(answer.jobs.at(0).facts);
+  require(status.is_ok() == (answer.exit_code == 0), "status has the wrong exit code");
   for (const auto& finding : status.findings.all())
     world.note(fmt::format("status {}: {}", route.merge->name, finding.text()));
   return status;
 }
 
 std::vector<PartitionVerdict> ask_verify(World& world, const Route& route) {
-  Clients clients(world, route);
-  return world.clock.run(proxy::inspect::verify_merge(*route.merge, clients.source, clients.destination)).partitions;
+  const auto answer = ask(world, Question::verify, {route});
+  if (!answer.errors.empty()) throw std::runtime_error(answer.errors);
+  auto verdicts = std::get<proxy::inspect::MergeVerification>(answer.jobs.at(0).facts).partitions;
+  require(is_ok(verdicts) == (answer.exit_code == 0), "verify has the wrong exit code");
+  return verdicts;
 }
 
 void audit_all(Hub& hub) {
@@ -53,6 +74,8 @@ void audit_all(Hub& hub) {
     return !copies.has_expired && std::ranges::count_if(copies.originals, is_confirmed) > std::ssize(copies.offsets);
   });
   require(!lacks_record, "verify overlooks a missing twin that its source still has");
+  hub.any_site().cluster().append_aborted({"orders", 0}, 1);  // so that site lags
+  require_worst_exit_code(hub);
 }
 
 void MergeAudit::drain() {
@@ -276,7 +299,7 @@ void MergeAudit::judge(const PartitionVerdict& verdict, bool has_passed) {
 bool MergeAudit::follow(const std::string& remedy, const TopicPartition& partition) {
   // These leave the topic as it is, are for a late `start`, or are those of `status`.
   for (const auto* words : {"Let consumers pass over", "Write the missing ones", "No producer ID tells", "on purpose",
-                            "Raise its retention"})
+                            "Raise its retention", "retention is unlimited"})
     if (has_words(remedy, words)) return false;
   world_.note(fmt::format("verify {} at {}: {}", to_string(partition), site_.name, remedy));
   if (has_words(remedy, "--reset-offsets"))

@@ -121,7 +121,7 @@ class HubMishap {
     require_success(route);
     source_.commit(fmt::format("mirrorpid-merge-{}-both", destination_.id()), {"first", 0}, 1);
     require(world_.copy_once(route) == 0 && size_of("both") == 2, "a commit of the present position has done harm");
-    require(is_ok(ask_verify(world_, route)), "verify fails for an exact copy");
+    require(world_.verify(route) == 0, "verify fails for an exact copy");
     source_.commit(fmt::format("mirrorpid-merge-{}-both", destination_.id()), {"first", 0}, 0);
     require(world_.copy_once(route) == 0 && ask_verify(world_, route).at(0).counts.doubled == 1,
             "verify overlooks a duplicate");
@@ -232,7 +232,7 @@ class HubMishap {
     require(world_.copy_once(route) == 0, "--once fails without a reason");
     const auto problems = problems_of(route);
     require(problems.empty(), "status has a false alarm: " + problems);
-    require(is_ok(ask_verify(world_, route)), "verify has a false alarm");
+    require(world_.verify(route) == 0, "verify has a false alarm");
   }
 
   Metrics metrics() const {

@@ -1,17 +1,12 @@
 #include <fmt/ranges.h>
 
-#include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
-
-#include "proxy/clusters/wire/transport.hpp"
-#include "proxy/commands/mirror_common.hpp"
-#include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
+#include "proxy/commands/verdict/job.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/assessment/survey.hpp"
 
-namespace proxy {
+namespace proxy::verdict {
 namespace {
 
 using assessment::Facts;
@@ -140,37 +135,23 @@ boost::json::object to_json(const Facts& result, const Verdict& verdict) {
 
 }  // namespace
 
-int status(MirrorCommand command) {
-  log::configure(command.log_level, command.format == Format::json);
-  if (!prepare(command)) return exit_usage;
-  try {
-    EventLoop loop;
-    kafka::WireClient source(loop, command.mirror.source, "source"),
-        destination(loop, command.destination, "destination");
-    std::list<kafka::WireClient> probes;
-    const auto probe = [&](const config::HostPort& server) {
-      auto cluster = command.mirror.source;
-      cluster.bootstrap_servers = {server};
-      return probes.emplace_back(loop, cluster, "source").refresh_metadata();
-    };
-    const assessment::Request request{.config = command.mirror, .purpose = assessment::Purpose::status};
-    const auto result = loop.run(assessment::survey(request, source, destination, probe));
-    const Verdict verdict(assess(result));
-    const auto is_no_copy = [](const Finding& one) { return one.type->code == std::string_view("diverged"); };
-    if (!command.mirror.is_from_file() && std::ranges::any_of(verdict.reasons, is_no_copy))
-      log::info("the topics are judged as a mirror's copies. If a merge writes them, add --merged");
-    if (command.format == Format::json)
-      print(boost::json::serialize(to_json(result, verdict)));
-    else
-      std::fputs(to_text(result, verdict).c_str(), stdout);
-    return verdict.reasons.empty() ? exit_done : exit_findings;
-  } catch (const std::invalid_argument& error) {
-    complain(error.what());
-    return exit_usage;
-  } catch (const std::runtime_error& error) {
-    complain(error.what());
-    return exit_failed;
+Async<> report_status(const MirrorCommand& command, Connections& clusters, const Printer& print, JobReport& report) {
+  const assessment::Probe probe = [&](const config::HostPort& server) { return clusters.probe(server); };
+  const assessment::Request request{.config = command.mirror, .purpose = assessment::Purpose::status};
+  const auto result = co_await assessment::survey(request, clusters.source(), clusters.destination(), probe);
+  auto findings = assess(result);
+  const Verdict verdict(findings);
+  const auto is_no_copy = [](const Finding& one) { return one.type->code == std::string_view("diverged"); };
+  if (!command.mirror.is_from_file() && std::ranges::any_of(verdict.reasons, is_no_copy)) log::info(merged_hint);
+  print(to_text(result, verdict));
+  report.json = to_json(result, verdict);
+  for (const auto& topic : result.topics) {
+    report.checklist.expect(topic.topic.name);
+    report.checklist.note(topic.topic.name, Outcome::good);
   }
+  for (const auto& finding : findings.all()) report.checklist.note(finding);
+  report.exit_code = verdict.reasons.empty() ? exit_done : exit_findings;
+  report.facts = std::move(findings);
 }
 
-}  // namespace proxy
+}  // namespace proxy::verdict

@@ -1,25 +1,31 @@
 // `status` and `verify` for merges.
 #include <fmt/format.h>
-
 #include <fmt/ranges.h>
-#include <boost/json/serialize.hpp>
 
-#include "proxy/clusters/wire/transport.hpp"
-#include "proxy/commands/mirror_common.hpp"
-#include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
-#include "proxy/merge/inspect/status.hpp"
-#include "proxy/merge/inspect/verify.hpp"
-#include "proxy/merge/model/identity.hpp"
+#include "proxy/commands/verdict/job.hpp"
+#include "proxy/merge/model/findings.hpp"
 
-namespace proxy {
+namespace proxy::verdict {
 namespace {
 
-struct MergeReport {
-  std::string text;
-  boost::json::object json;
-  bool is_ok;
-};
+// The caller adds the topics that were measured or compared.
+Checklist checklist_of(const inspect::TopicList& list) {
+  Checklist checklist;
+  for (const auto* topics : {&list.listed, &list.unlisted})
+    for (const auto& topic : *topics) checklist.expect(topic);
+  for (const auto& finding : list.findings.all()) checklist.note(finding);
+  for (const auto& topic : list.left_out) checklist.note(topic, Outcome::good, "the merge leaves it out as a copy");
+  for (const auto& topic : list.unlisted)
+    checklist.note(topic, Outcome::good, "the source no longer lists it, and no record is known to be lost");
+  return checklist;
+}
+
+std::string findings_text(const Findings& findings) {
+  return list_text("Notes", texts_of(findings.with(Severity::warning))) +
+         list_text("Problems", texts_of(findings.with(Severity::problem))) +
+         list_text("Not checked", texts_of(findings.with(Severity::failure)));
+}
 
 std::string lag_row(const std::string& name, const auto&... cells) {
   constexpr std::size_t name_width = 28;
@@ -46,19 +52,13 @@ boost::json::object lag_json(const inspect::MergedTopicStatus& topic) {
           {"partitions", std::move(partitions)}};
 }
 
-MergeReport report_of(const inspect::MergeStatus& status) {
+std::string status_text(const inspect::MergeStatus& status) {
   auto text = lag_row("topic", "state", "partitions", "lag", "behind", "doubts");
-  boost::json::array topics;
-  for (const auto& topic : status.topics) {
+  for (const auto& topic : status.topics)
     text += lag_row(topic.name, topic.is_being_merged ? "running" : "stopped", topic.partitions.size(),
                     count_text(static_cast<std::uint64_t>(topic.lag()), 10), age_text(topic.behind_ms(), "?"),
                     topic.doubts());
-    topics.push_back(lag_json(topic));
-  }
-  const auto problems = status.findings.with(Severity::problem);
-  text += list_text("Notes", texts_of(status.findings.with(Severity::warning))) +
-          (problems.empty() ? "\nNo problems.\n" : list_text("Problems", texts_of(problems)));
-  return {text, {{"topics", std::move(topics)}, {"findings", findings_json(status.findings.all())}}, status.is_ok()};
+  return text + findings_text(status.findings) + (status.is_ok() ? "\nNo problems.\n" : "");
 }
 
 std::string difference_text(const inspect::Difference& one) {
@@ -145,13 +145,11 @@ boost::json::object verdict_json(const inspect::PartitionVerdict& verdict) {
           {"remedies", boost::json::array(verdict.remedies.begin(), verdict.remedies.end())}};
 }
 
-MergeReport report_of(const inspect::MergeVerification& result) {
+std::string verification_text(const inspect::MergeVerification& result) {
   std::string text;
-  boost::json::array partitions;
   std::uint64_t differences = 0, records = 0, by_content = 0;
   for (const auto& verdict : result.partitions) {
     text += verdict_text(verdict);
-    partitions.push_back(verdict_json(verdict));
     differences += verdict.differences();
     records += verdict.counts.records;
     by_content += verdict.counts.by_content;
@@ -163,67 +161,49 @@ MergeReport report_of(const inspect::MergeVerification& result) {
     open.push_back(fmt::format("the writer of {} records that were found by content alone", by_content));
   if (!result.left_out.empty())
     open.push_back(fmt::format("the topics that the merge leaves out ({})", list_of(result.left_out)));
+  if (!result.unlisted.empty())
+    open.push_back(fmt::format("the topics that the source no longer lists ({})", list_of(result.unlisted)));
   text += differences > 0 ? fmt::format("{} difference{}", differences, differences == 1 ? "" : "s")
                           : fmt::format("{} records once and in order", records);
   text += open.empty() ? "\n" : fmt::format("; not judged: {}\n", fmt::join(open, ", "));
-  return {text,
-          {{"partitions", std::move(partitions)},
-           {"left_out_topics", boost::json::array(result.left_out.begin(), result.left_out.end())}},
-          inspect::is_ok(result.partitions)};
-}
-
-// A merge that cannot be inspected does not hide the others.
-template <typename Inspect>
-int report_on_merges(std::vector<MergeCommand> commands, const Inspect& inspect) {
-  const auto format = commands.front().format;
-  boost::json::array merges;
-  bool has_failed = false, has_findings = false;
-  for (auto& command : commands) {
-    if (!prepare(command, command.merge)) return exit_usage;
-    const auto& name = command.merge.name;
-    const auto prefix = commands.size() > 1 ? fmt::format("merge {}: ", name) : "";
-    boost::json::object entry{{"name", name}, {"ok", false}};
-    try {
-      EventLoop loop;
-      kafka::WireClient source(loop, command.merge.source, "source"),
-          destination(
-              loop, command.destination, "destination",
-              {.target = kafka::Target::either, .listener_of = &source_id_of(command.merge, source.metadata())});
-      const auto report = report_of(loop.run(inspect(command.merge, source, destination)));
-      entry["ok"] = report.is_ok;
-      entry.insert(report.json.begin(), report.json.end());
-      has_findings = has_findings || !report.is_ok;
-      if (format == Format::text && !prefix.empty()) print(fmt::format("{}Merge {}", merges.empty() ? "" : "\n", name));
-      if (format == Format::text) std::fputs(report.text.c_str(), stdout);
-    } catch (const std::invalid_argument& error) {
-      complain(prefix + error.what());
-      return exit_usage;
-    } catch (const std::runtime_error& error) {
-      std::fflush(stdout);  // keeps the order where both streams go to one file
-      complain(prefix + error.what());
-      entry["error"] = log::printable(error.what());
-      has_failed = true;
-    }
-    merges.push_back(std::move(entry));
-  }
-  if (format == Format::json)
-    print(boost::json::serialize(
-        boost::json::object{{"ok", !has_failed && !has_findings}, {"merges", std::move(merges)}}));
-  if (has_failed) return exit_failed;
-  return has_findings ? exit_findings : exit_done;
+  return text + findings_text(result.findings);
 }
 
 }  // namespace
 
-int status(std::vector<MergeCommand> commands) {
-  return report_on_merges(std::move(commands), inspect::merge_status);
+Async<> report_status(const MergeCommand& command, Connections& clusters, const Printer& print, JobReport& report) {
+  auto status = co_await inspect::merge_status(command.merge, clusters.source(), clusters.destination());
+  print(status_text(status));
+  report.checklist = checklist_of(status);
+  auto& topics = report.json["topics"].emplace_array();
+  for (const auto& topic : status.topics) {
+    topics.push_back(lag_json(topic));
+    report.checklist.note(topic.name, Outcome::good);
+  }
+  report.json["findings"] = findings_json(status.findings.all());
+  if (!status.findings.has(Severity::failure)) report.exit_code = status.is_ok() ? exit_done : exit_findings;
+  report.facts = std::move(status);
 }
 
-int verify(std::vector<MergeCommand> commands) {
-  return report_on_merges(std::move(commands),
-                          [](const config::Merge& merge, kafka::Client& source, kafka::Client& destination) {
-                            return inspect::verify_merge(merge, source, destination);
-                          });
+Async<> report_verification(const MergeCommand& command, Connections& clusters, const Printer& print,
+                            JobReport& report) {
+  auto result = co_await inspect::verify_merge(command.merge, clusters.source(), clusters.destination());
+  print(verification_text(result));
+  report.checklist = checklist_of(result);
+  auto& partitions = report.json["partitions"].emplace_array();
+  for (const auto& one : result.partitions) {
+    partitions.push_back(verdict_json(one));
+    if (one.differences() == 0)
+      report.checklist.note(one.source.topic, Outcome::good);
+    else
+      report.checklist.note(one.source.topic, Outcome::bad,
+                            fmt::format("partition {} has differences", one.source.partition));
+  }
+  report.json["left_out_topics"] = boost::json::array(result.left_out.begin(), result.left_out.end());
+  report.json["findings"] = findings_json(result.findings.all());
+  const bool is_mistyped = !command.merge.is_from_file() && result.findings.has(merge_found::unmatched);
+  report.exit_code = is_mistyped ? exit_usage : exit_code_of(report.checklist.summary().outcome);
+  report.facts = std::move(result);
 }
 
-}  // namespace proxy
+}  // namespace proxy::verdict

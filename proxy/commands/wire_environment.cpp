@@ -1,0 +1,61 @@
+#include "proxy/commands/wire_environment.hpp"
+
+#include "proxy/clusters/wire/transport.hpp"
+#include "proxy/commands/mirror_common.hpp"
+#include "proxy/commands/output.hpp"
+#include "proxy/commands/switch.hpp"
+
+namespace proxy {
+namespace {
+
+class WireConnections final : public verdict::Connections {
+ public:
+  explicit WireConnections(const MirrorCommand& command)
+      : source_config_(command.mirror.source), destination_(loop_, command.destination, "destination") {}
+  explicit WireConnections(const MergeCommand& command)
+      : source_config_(command.merge.source),
+        destination_(
+            loop_, command.destination, "destination",
+            {.target = kafka::Target::either, .listener_of = &source_id_of(command.merge, source_.metadata())}) {}
+
+  kafka::Client& source() override { return source_; }
+  kafka::Client& destination() override { return destination_; }
+  Async<> probe(const config::HostPort& server) override {
+    auto cluster = source_config_;
+    cluster.bootstrap_servers = {server};
+    return probes_.emplace_back(loop_, cluster, "source").refresh_metadata();
+  }
+  void run(Async<> task) override { loop_.run(std::move(task)); }
+
+ private:
+  const config::Cluster& source_config_;
+  EventLoop loop_;
+  kafka::WireClient source_{loop_, source_config_, "source"}, destination_;
+  std::list<kafka::WireClient> probes_;
+};
+
+template <typename Command>
+std::unique_ptr<verdict::Connections> connections_of(Command& command, config::Copy& copy) {
+  if (const auto loaded = load_client_files(command, copy); !loaded) throw std::invalid_argument(loaded.error().reason);
+  return std::make_unique<WireConnections>(command);
+}
+
+}  // namespace
+
+std::unique_ptr<verdict::Connections> WireEnvironment::connect(verdict::Job& job) {
+  if (auto* command = std::get_if<MergeCommand>(&job)) return connections_of(*command, command->merge);
+  auto& command = std::get<MirrorCommand>(job);
+  command = from_active_cluster(command);
+  return connections_of(command, command.mirror);
+}
+
+void WireEnvironment::write(const std::string& text) {
+  std::fputs(text.c_str(), stdout);
+}
+
+void WireEnvironment::write_error(const std::string& message) {
+  std::fflush(stdout);  // keeps the order where both streams go to one file
+  complain(message);
+}
+
+}  // namespace proxy

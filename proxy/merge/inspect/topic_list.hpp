@@ -1,0 +1,21 @@
+#pragma once
+#include "proxy/merge/topics/unlisted_topics.hpp"
+
+namespace proxy::inspect {
+
+// Every topic that a verdict on a merge has to account for.
+struct TopicList {
+  std::set<std::string> listed = {};    // by the source
+  std::set<std::string> left_out = {};  // those among them that the merge does not copy
+  std::set<std::string> unlisted = {};  // see UnlistedTopics
+  Findings findings = {};
+
+  void add_failure(const std::string& topic, const std::string& reason);
+  bool has_objection() const { return findings.has(Severity::problem) || findings.has(Severity::failure); }
+};
+
+// Adds the unlisted topics and the unmatched patterns. If the command has objected to anything, the source is listed
+// again, and a topic that has disappeared meanwhile is judged as unlisted instead.
+Async<> complete_list(MergeClusters& clusters, UnlistedTopics& unlisted, Selection selection, TopicList& list);
+
+}  // namespace proxy::inspect

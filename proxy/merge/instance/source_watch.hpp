@@ -1,0 +1,31 @@
+#pragma once
+#include "proxy/merge/instance/partition_state.hpp"
+
+namespace proxy {
+
+// Follows what waits at the source of a partition, also while nothing can be sent. A deleted topic can no longer tell
+// what was lost with it, and the timestamps in a transaction need not tell its age.
+class SourceWatch {
+ public:
+  explicit SourceWatch(const PartitionState& state) : state_(state) {}
+
+  // Until it is cancelled.
+  Async<> run();
+  // Also notes it in MergeClusters::backlogs. Nothing while the partition has no position.
+  std::optional<Backlog> update_backlog();
+  // At first it is the one that the partition's last owner has stored.
+  std::optional<OpenTransaction> transaction() const;
+  std::optional<Finding> finding() const;
+
+ private:
+  Async<> request_end();
+  Async<> follow_transaction();
+
+  const PartitionState& state_;
+  std::int64_t end_ = -1;
+  Scheduler::Time requested_at_ = Scheduler::Time::min();
+  std::optional<OpenTransaction> transaction_;
+  bool has_looked_ = false;  // for a transaction
+};
+
+}  // namespace proxy

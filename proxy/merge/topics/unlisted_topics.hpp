@@ -1,0 +1,34 @@
+#pragma once
+#include "proxy/copy/model/selection.hpp"
+#include "proxy/merge/model/context.hpp"
+
+namespace proxy {
+
+// The selected topics that have a stored position, and that the source does not list. Kafka leaves a topic out of a
+// listing whether it is deleted or forbidden, and tells which only if a request names it.
+class UnlistedTopics {
+ public:
+  // With `apply`, the time of a deletion is stored with the topic's positions, and new findings are logged.
+  UnlistedTopics(MergeClusters& clusters, kafka::AdminMode mode) : clusters_(clusters), mode_(mode) {}
+
+  // Goes by the source's listing and the positions as last read. A pattern that matches one of these topics is then
+  // no longer unmatched.
+  Async<> review(Selection& selection);
+
+  const std::set<std::string>& names() const { return names_; }
+  const std::vector<Finding>& findings() const { return findings_; }
+
+ private:
+  PositionStore::Positions positions_of(const std::string& topic) const;
+  // Returns whether the topic belongs to `names()`.
+  Async<bool> judge(std::string topic, std::vector<Finding>& found);
+  Async<> store_deletion(PositionStore::Positions positions);
+
+  MergeClusters& clusters_;
+  kafka::AdminMode mode_;
+  std::set<std::string> names_;
+  std::set<std::string> long_gone_;  // deleted over a day ago, so their positions are not parsed again
+  std::vector<Finding> findings_;
+};
+
+}  // namespace proxy

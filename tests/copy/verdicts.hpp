@@ -1,0 +1,17 @@
+#pragma once
+#include "proxy/commands/verdict/verdict.hpp"
+#include "tests/copy/world.hpp"
+
+namespace standby {
+
+using proxy::verdict::Question;
+
+struct Answer : proxy::verdict::Report {
+  std::string output = {}, errors = {};
+};
+
+// Runs `status` or `verify` with a file that has these jobs, which must differ in their names.
+Answer ask(World& world, Question question, const std::vector<Route>& jobs,
+           const proxy::cli::Arguments& arguments = {});
+
+}  // namespace standby

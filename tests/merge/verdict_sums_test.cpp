@@ -1,0 +1,178 @@
+// Whatever sums up jobs, topics or partitions gets three of them, with the bad one in each place.
+#include <boost/json/parse.hpp>
+
+#include "tests/merge/merging.hpp"
+
+namespace standby {
+namespace {
+
+using Result = proxy::verdict::Outcome;
+
+std::string topic_number(int index) {
+  return "topic" + std::to_string(index);
+}
+
+// Three topics of three partitions, copied whole.
+struct ThreeByThree : Merging {
+  explicit ThreeByThree(std::string_view kind) : Merging(secured, secured) {
+    if (kind == "mirror") forth = mirror_route(a, b, ".*");
+    if (kind == "merge into one") options().into = "all";
+    for (int topic = 0; topic < 3; ++topic) {
+      a.create_topic(topic_number(topic), 3, 1);
+      for (int partition = 0; partition < 3; ++partition) fill(a, {topic_number(topic), partition}, 10);
+    }
+    start_merge();
+    run_for(30s);
+    REQUIRE(is_metric_good());
+  }
+
+  bool is_metric_good() const {
+    Metrics metrics;
+    mirror->add_metrics(metrics);
+    return forth.merge ? metrics.sum("merge_problem") == 0 : metrics.sum("mirror_failover_ready") == 1;
+  }
+
+  void expect_only(int bad) {
+    for (const auto question : {Question::status, Question::verify}) {
+      const auto answer = ask(*this, question, {forth});
+      INFO(answer.output << answer.errors);
+      CHECK(answer.exit_code != 0);
+      const auto entries = answer.jobs.at(0).checklist.entries();
+      for (int topic = 0; topic < 3; ++topic)
+        CHECK((entries.at(topic_number(topic)).outcome == Result::good) == (topic != bad));
+    }
+  }
+};
+
+// Running jobs from three sites, of which the first are mirrors.
+struct ThreeJobs : Merging {
+  explicit ThreeJobs(int mirrors) {
+    for (int index = 0; index < 3; ++index) {
+      auto& site = add({.name = "site" + std::to_string(index)});
+      site.create_topic(topic_number(index), 1, 1);
+      fill(site, {topic_number(index), 0}, 1);
+      auto& job =
+          file.emplace_back(index < mirrors ? mirror_route(site, b, topic_number(index)) : merge_route(*this, site, b));
+      if (job.merge) job.merge->topics = {topic_number(index)};
+      if (job.merge) job.merge->origin = config::Origin::mirrors;
+      instances.push_back(start_mirror(*this, job));
+    }
+    run_for(30s);
+  }
+
+  void fall_behind(std::size_t index) {
+    instances.at(index).reset();
+    fill(*file.at(index).from, {topic_number(static_cast<int>(index)), 0}, 10);
+    run_for(1min);
+  }
+
+  std::vector<Route> file;
+  std::vector<std::unique_ptr<MirrorProcess>> instances;
+};
+
+}  // namespace
+
+TEST_CASE("one job of three fails the verdict on a file, and the others are checked") {
+  const int mirrors = GENERATE(0, 1, 3);
+  const std::size_t bad = GENERATE(0U, 1U, 2U);
+  const std::string fault = GENERATE("lag", "outage", "no topic");
+  CAPTURE(mirrors, bad, fault);
+  ThreeJobs hub(mirrors);
+  auto& job = hub.file[bad];
+  if (fault == "lag") hub.fall_behind(bad);
+  if (fault == "outage") job.from->stop();
+  if (fault == "no topic") (job.merge ? job.merge->topics : job.config.topics) = {"absent"};
+  for (const auto question : {Question::status, Question::verify}) {
+    const auto answer = ask(hub, question, hub.file);
+    INFO(answer.output << answer.errors);
+    REQUIRE(answer.jobs.size() == 3);
+    CHECK(answer.exit_code != 0);
+    for (std::size_t index = 0; index < 3; ++index)
+      CHECK((answer.jobs[index].checklist.summary().outcome == Result::good) == (index != bad));
+    if (question == Question::verify) {
+      CHECK(answer.exit_code == (fault == "lag" ? 3 : 1));
+      CHECK_THAT(answer.output, mentions(job.copy().name + (fault == "lag" ? ": bad" : ": not checked")));
+    }
+    const auto good = (bad + 1) % 3;
+    const auto& other = hub.file[good].copy();
+    CHECK(ask(hub, question, hub.file, {{{std::string("--") + other.kind(), {other.name}}}, {}}).exit_code == 0);
+    CHECK(ask(hub, question, hub.file, {{}, {topic_number(static_cast<int>(good))}}).exit_code == 0);
+  }
+}
+
+TEST_CASE("the JSON of a mirror keeps its form beside merges, and shows their differences") {
+  ThreeJobs hub(1);
+  hub.fall_behind(1);
+  hub.file[2].from->stop();
+  const auto json_of = [&](Question question) {
+    return boost::json::parse(ask(hub, question, hub.file, as_json()).output);
+  };
+  const auto status = json_of(Question::status);
+  CHECK(status.at("ready").as_bool());
+  CHECK_FALSE(status.at("ok").as_bool());
+  CHECK(status.at("merges").at(1).as_object().contains("error"));
+  CHECK((status.at("jobs").at(1).at("topics").at(0).at("result") == "bad"));
+  const auto rows = json_of(Question::verify);
+  std::vector<std::int64_t> differences;
+  for (const auto& row : rows.as_array()) differences.push_back(row.at("differences").as_int64());
+  CHECK(differences == std::vector<std::int64_t>{0, 10, 1});
+  hub.file[0].config.groups = {".*"};
+  CHECK(json_of(Question::verify).at("partitions").as_array().size() == 1);
+}
+
+TEST_CASE("a misspelt topic does not pass beside one that does") {
+  ThreeByThree pair("merge");
+  const auto answer = ask(pair, Question::verify, {pair.forth}, {{}, {"topic0", "topik1"}});
+  CHECK(answer.exit_code == 1);
+  CHECK_THAT(answer.errors, mentions("topik1"));
+}
+
+TEST_CASE("one topic of three that cannot be read fails every verdict, and the others are checked") {
+  const std::string kind = GENERATE("mirror", "merge", "merge into one");
+  const int bad = GENERATE(0, 1, 2);
+  const auto operation = GENERATE(Operation::read, Operation::all);
+  CAPTURE(kind, bad, operation);
+  ThreeByThree pair(kind);
+  pair.a.add_acl(deny(mirror_user, operation, topic_number(bad)));
+  pair.run_for(10s);
+  pair.fill(pair.a, {topic_number(bad), 0}, 10);
+  pair.run_for(2min);
+  CHECK_FALSE(pair.is_metric_good());
+  pair.expect_only(bad);
+  pair.mirror.reset();
+  CHECK(pair.merge_once() == 1);
+}
+
+TEST_CASE("one partition of three that cannot be copied fails every verdict") {
+  const std::string kind = GENERATE("mirror", "merge", "merge into one");
+  const int topic = GENERATE(0, 1, 2), partition = GENERATE(0, 1, 2);
+  CAPTURE(kind, topic, partition);
+  ThreeByThree pair(kind);
+  const TopicPartition bad{topic_number(topic), partition};
+  pair.mirror.reset();
+  pair.fill(pair.a, bad, 10);
+  if (kind == "mirror")
+    pair.fill(pair.b, bad, 1);
+  else
+    pair.a.delete_records(bad, 15);
+  CHECK(pair.merge_once() == 1);
+  pair.start_merge();
+  pair.run_for(1min);
+  CHECK_FALSE(pair.is_metric_good());
+  pair.expect_only(topic);
+  if (kind == "mirror") pair.expect(3, Verb::promote, pair.forth);
+}
+
+TEST_CASE("one unfinished first copy among three topics of three partitions fails a failover") {
+  Pair pair;
+  const TopicPartition bad{topic_number(GENERATE(0, 1, 2)), GENERATE(0, 1, 2)};
+  for (int topic = 0; topic < 3; ++topic) pair.a.create_topic(topic_number(topic), 3, 1);
+  REQUIRE(pair.a.produce_in_transaction("User:admin", "pay", bad, {{pair.clock.timestamp(), "key", "value"}}));
+  pair.fill(pair.a, bad, 10);
+  pair.copy_once(pair.forth);
+  CHECK(pair.status(pair.forth).reasons.contains("incomplete_copy"));
+  pair.a.stop();
+  CHECK_THAT(pair.expect(1, Verb::failover, pair.forth), mentions("first copy is not finished"));
+}
+
+}  // namespace standby
