@@ -17,6 +17,7 @@ from tests.bench.mirror import (
     partition_loads,
     record_loads,
     small_batch_load,
+    verify_load,
 )
 from tests.bench.mirror.cluster import VERSION, DistantCluster
 from tests.bench.mirror.harness import HEADER, Copy, Harness
@@ -33,6 +34,9 @@ LOADS = {
     "merge-single": partial(small_batch_load.interleaved, round_trip=0),
     "merge-single-1ms": partial(small_batch_load.interleaved, round_trip=0.001),
     "merge-distant": distant_merge_loads.distant,
+    "verify-1": partial(verify_load.plain, partitions=1),
+    "verify-6": partial(verify_load.plain, partitions=6),
+    "verify-compacted": verify_load.compacted,
     "distant": record_loads.distant,
     "live": record_loads.live,
     "fairness": record_loads.fairness,
