@@ -98,6 +98,7 @@ merges:
     source:
       bootstrap_servers: [kafka.africa.example:9092]
     topics: [orders]
+    exclude: ['.*-repartition']       # Kafka Streams deletes their records within seconds
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
@@ -105,7 +106,7 @@ merges:
     # batches: join                   # small batches become large ones, under one ID instead of their producers'
     # origin_header: origin           # each record gets this header, with the merge's name
     # pipelining: off                 # one acknowledged request per batch, for gateways that drop acks=0 requests
-    # A mirror's exclude, group, rate_max, memory_max, session_timeout and replication_factor apply too.
+    # A mirror's group, rate_max, memory_max, session_timeout and replication_factor apply too.
 
 # Topics that are copied with the same records at the same offsets.
 mirrors:
