@@ -120,6 +120,16 @@ TEST_CASE("the JSON of a mirror keeps its form beside merges, and shows their di
   CHECK(json_of(Question::verify).at("partitions").as_array().size() == 1);
 }
 
+TEST_CASE("a job that the command line narrows to nothing is left out, unless it is the only one") {
+  ThreeJobs hub(1);
+  hub.file[1].merge->topics = {"topic.*"};
+  for (const auto question : {Question::status, Question::verify}) {
+    CHECK(ask(hub, question, hub.file, {{}, {".*0"}}).exit_code == 0);
+    CHECK(ask(hub, question, hub.file, {{{"--exclude", {"topic0,topic2"}}}, {}}).exit_code == 0);
+    CHECK(ask(hub, question, hub.file, {{{"--exclude", {".*"}}}, {}}).exit_code != 0);
+  }
+}
+
 TEST_CASE("a misspelt topic does not pass beside one that does") {
   ThreeByThree pair("merge");
   const auto answer = ask(pair, Question::verify, {pair.forth}, {{}, {"topic0", "topik1"}});

@@ -71,6 +71,8 @@ std::vector<Job> jobs_of_file(const cli::Arguments& arguments, const config::Con
 }  // namespace
 
 std::vector<Job> list_jobs(const cli::Arguments& arguments, const std::optional<config::Config>& file) {
+  if (arguments.has("--mirror") && arguments.has("--merge"))
+    throw UsageError("--mirror cannot be combined with --merge: leave out both to check all jobs");
   const bool is_only_merges =
       names_merges(arguments) || (file && !file->merges.empty() && file->mirrors.empty() && !file->switching);
   for (const auto* name : {"--mirror", "--prefix", "--groups", "--acls", "--quotas"})

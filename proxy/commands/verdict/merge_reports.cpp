@@ -58,6 +58,7 @@ std::string status_text(const inspect::MergeStatus& status) {
     text += lag_row(topic.name, topic.is_being_merged ? "running" : "stopped", topic.partitions.size(),
                     count_text(static_cast<std::uint64_t>(topic.lag()), 10), age_text(topic.behind_ms(), "?"),
                     topic.doubts());
+  if (!status.unlisted.empty()) text += "\n" + wrap_text("No longer listed by the source: ", list_of(status.unlisted));
   return text + findings_text(status.findings) + (status.is_ok() ? "\nNo problems.\n" : "");
 }
 

@@ -150,6 +150,9 @@ Async<> report_status(const MirrorCommand& command, Connections& clusters, const
     report.checklist.note(topic.topic.name, Outcome::good);
   }
   for (const auto& finding : findings.all()) report.checklist.note(finding);
+  for (const auto& topic : result.topics)
+    if (!result.has_source() && !verdict.reasons.empty())
+      report.checklist.note(topic.topic.name, Outcome::not_checked, "the source is unreachable");
   report.exit_code = verdict.reasons.empty() ? exit_done : exit_findings;
   report.facts = std::move(findings);
 }

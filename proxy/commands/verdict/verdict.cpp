@@ -17,7 +17,9 @@ int worse_exit_code(int one, int other) {
   return *std::max(std::ranges::find(order, one), std::ranges::find(order, other));
 }
 
-JobReport check_job(Question question, Job& job, Environment& environment, const Printer& print) {
+// `whole` is the job as its file has it, if the command line may have narrowed it to nothing. Then there is no report.
+std::optional<JobReport> check_job(Question question, Job& job, const config::Copy* whole, Environment& environment,
+                                   const Printer& print) {
   JobReport report{copy_of(job).kind(), copy_of(job).name};
   try {
     const auto clusters = environment.connect(job);
@@ -26,6 +28,10 @@ JobReport check_job(Question question, Job& job, Environment& environment, const
                                           : report_verification(command, *clusters, print, report);
     };
     clusters->run(std::visit(start, job));
+    if (const auto entries = report.checklist.entries();
+        whole != nullptr && entries.size() == entries.count("") &&
+        select_topics(*whole, "", clusters->source().metadata(), {}).unmatched.empty())
+      return std::nullopt;
   } catch (const std::invalid_argument& error) {
     report.checklist.note("", Outcome::not_checked, error.what());
     report.exit_code = exit_usage;
@@ -56,9 +62,15 @@ void write_failures(const JobReport& job, const std::string& prefix, Environment
 std::string summary_text(const Report& report) {
   std::string text = "\n";
   for (const auto& job : report.jobs) {
+    const auto lead = fmt::format("{} {}: ", job.kind, log::printable(job.name));
+    std::map<Outcome, std::set<std::string>> topics;
+    for (const auto& [topic, entry] : job.checklist.entries())
+      topics[entry.outcome].insert(topic.empty() ? "the job" : topic);
     const auto [outcome, reason] = job.checklist.summary();
-    text += wrap_text(fmt::format("{} {}: ", job.kind, log::printable(job.name)),
-                      outcome == Outcome::not_checked ? "not checked: " + reason : name_of(outcome));
+    if (outcome == Outcome::good) text += lead + "good\n";
+    if (topics.contains(Outcome::bad)) text += wrap_text(lead, "bad: " + list_of(topics[Outcome::bad]));
+    if (const auto count = topics[Outcome::not_checked].size(); count > 0)
+      text += wrap_text(lead, "not checked: " + reason + (count > 1 ? fmt::format(" (and {} more)", count - 1) : ""));
   }
   return text;
 }
@@ -67,26 +79,41 @@ std::string summary_text(const Report& report) {
 
 Report give_verdict(Question question, const cli::Arguments& arguments, const std::optional<config::Config>& file,
                     Environment& environment) {
-  auto jobs = list_jobs(arguments, file);
-  const bool is_text = arguments.format() == Format::text, has_several = jobs.size() > 1;
+  auto candidates = list_jobs(arguments, file);
+  const bool is_text = arguments.format() == Format::text, has_several = candidates.size() > 1;
+  const bool is_narrowed = has_several && (!arguments.operands.empty() || arguments.has("--exclude"));
   const Printer print = [&](const std::string& text) {
     if (is_text) environment.write(text);
   };
   Report report;
-  for (auto& job : jobs) {
+  std::vector<Job> jobs;
+  for (auto& job : candidates) {
+    const config::Copy* whole = nullptr;
+    if (is_narrowed && !(jobs.empty() && &job == &candidates.back()))
+      for (const auto* copy : copies_of(*file))
+        if (copy->name == copy_of(job).name) whole = copy;
+    std::string held;
+    const auto print_job = whole == nullptr ? print : Printer([&](const std::string& text) { held += text; });
     if (has_several)
-      print(fmt::format("{}{} {}\n", report.jobs.empty() ? "" : "\n",
-                        std::holds_alternative<MirrorCommand>(job) ? "Mirror" : "Merge",
-                        log::printable(copy_of(job).name)));
-    auto& checked = report.jobs.emplace_back(check_job(question, job, environment, print));
-    if (file && &job == &jobs.back() && report.exit_code == exit_done && checked.exit_code == exit_done)
-      for (const auto& operand : unknown_operands(arguments, report)) {
-        checked.checklist.note(operand, Outcome::not_checked, "no source has such a topic to copy");
-        checked.exit_code = exit_failed;
-      }
+      print_job(fmt::format("{}{} {}\n", jobs.empty() ? "" : "\n",
+                            std::holds_alternative<MirrorCommand>(job) ? "Mirror" : "Merge",
+                            log::printable(copy_of(job).name)));
+    const auto result = check_job(question, job, whole, environment, print_job);
+    if (!result) continue;
+    print(held);
+    jobs.push_back(job);
+    const auto& checked = report.jobs.emplace_back(*result);
     if (checked.exit_code != exit_findings)
       write_failures(checked, has_several ? fmt::format("{} {}: ", checked.kind, checked.name) : "", environment);
     report.exit_code = worse_exit_code(report.exit_code, checked.exit_code);
+  }
+  if (file && report.exit_code == exit_done) {
+    auto& last = report.jobs.back();
+    for (const auto& operand : unknown_operands(arguments, report)) {
+      last.checklist.note(operand, Outcome::not_checked, "no source has such a topic to copy");
+      report.exit_code = last.exit_code = exit_failed;
+    }
+    write_failures(last, "", environment);
   }
   if (has_several && report.exit_code != exit_done) print(summary_text(report));
   if (const auto json = is_text ? boost::json::value() : report_json(question, jobs, report); !json.is_null())

@@ -119,8 +119,8 @@ std::string CopyReport::topic_of(const Finding& finding) const {
     return std::ranges::binary_search(selection.topics, name, {}, &SelectedTopic::name);
   };
   if (is_selected(subject) || finding.is(found::reserved)) return subject;
-  const auto of_partition = subject.substr(0, subject.rfind('-'));
-  return is_selected(of_partition) ? of_partition : "";
+  const auto of_partition = subject.substr(0, subject.find_last_not_of("0123456789"));
+  return is_selected(of_partition) && subject.starts_with(of_partition + "-") ? of_partition : "";
 }
 
 }  // namespace proxy::preflight
