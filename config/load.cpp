@@ -227,6 +227,7 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
     if (config.switching && config.switching->peer)
       check_half_tls(reader, *config.switching->peer, "switch.peer", sources->key->place);
   }
+  note_other_sources(config);
   check_logins(reader, config);
   config.fingerprint_without_users = config.fingerprint;
   for (const auto& source : config.sources)

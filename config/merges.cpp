@@ -28,9 +28,10 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
 
 Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
   const Section section(reader, node, node.place,
-                        {"name", "source", "topics", "exclude", "into", "partitions", "start", "chained", "region",
-                         "listener", "group", "rate_max", "memory_max", "session_timeout", "replication_factor",
-                         "pipelining", "batches", "origin_header", "source_id"});
+                        {"name",       "source",   "topics",        "exclude",         "into",
+                         "partitions", "start",    "chained",       "region",          "listener",
+                         "group",      "rate_max", "memory_max",    "session_timeout", "replication_factor",
+                         "pipelining", "batches",  "origin_header", "source_id",       "earlier_copies"});
   Merge merge;
   read_copy(reader, node, section, config, names, merge);
   merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
@@ -40,6 +41,9 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
   section.read("batches", merge.batches, parse_batches);
   section.read("origin_header", merge.origin_header, parse_header_name);
   section.read("source_id", merge.source_id, parse_source_id);
+  if (const auto choice = section.read("earlier_copies", merge.earlier_copies, parse_earlier_copies);
+      choice && !start_conflict(merge).empty())
+    reader.complain(choice->place, "'earlier_copies' " + start_conflict(merge));
   const auto region = section.read("region", merge.region, parse_region);
   if (const Entry* listener = section.find("listener"))
     merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
@@ -85,6 +89,23 @@ void read_merges(Reader& reader, const Section& root, Config& config, std::set<s
   for (const auto& item : items_of(reader, root.find("merges"), "merge"))
     config.merges.push_back(read_merge(reader, *item, config, names));
   for (const auto& merge : config.merges) check_merge(reader, config, merge);
+}
+
+std::string start_conflict(const Merge& merge) {
+  if (merge.earlier_copies != EarlierCopies::resume || merge.start.kind != Start::Kind::latest) return "";
+  return "is continue, but a start at latest would skip what was written since the last copy: start at earliest or at "
+         "a time";
+}
+
+void note_other_sources(Config& config) {
+  for (auto& merge : config.merges) {
+    for (const auto& listener : config.sources) merge.other_source_ids.push_back(listener.cluster_id);
+    for (const auto& other : config.merges) {
+      if (&other == &merge) continue;
+      merge.other_merges.push_back(other.name);
+      if (!other.source_id.empty()) merge.other_source_ids.push_back(other.source_id);
+    }
+  }
 }
 
 const Cluster& destination_of(const Config& config, const Merge& merge) {
@@ -146,6 +167,11 @@ Parsed<std::int32_t> parse_partition_count(std::string_view text) {
 
 Parsed<Chained> parse_chained(std::string_view text) {
   return parse_choice<Chained>(text, {{"auto", Chained::automatic}, {"copy", Chained::copy}, {"skip", Chained::skip}});
+}
+
+Parsed<EarlierCopies> parse_earlier_copies(std::string_view text) {
+  return parse_choice<EarlierCopies>(
+      text, {{"ask", EarlierCopies::ask}, {"continue", EarlierCopies::resume}, {"none", EarlierCopies::none}});
 }
 
 Parsed<Start> parse_start(std::string_view text) {

@@ -15,6 +15,12 @@ void read_merges(Reader& reader, const Section& root, Config& config, std::set<s
 Parsed<std::string> parse_merged_topic(std::string_view text);
 Parsed<std::int32_t> parse_partition_count(std::string_view text);
 Parsed<Chained> parse_chained(std::string_view text);
+Parsed<EarlierCopies> parse_earlier_copies(std::string_view text);
+
+// Why `start` and `earlier_copies` contradict each other. Empty if they do not.
+std::string start_conflict(const Merge& merge);
+// Tells each merge the file's other merges and listeners.
+void note_other_sources(Config& config);
 Parsed<Batches> parse_batches(std::string_view text);
 Parsed<std::string> parse_source_id(std::string_view text);
 Parsed<std::string> parse_header_name(std::string_view text);

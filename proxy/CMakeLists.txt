@@ -29,7 +29,7 @@ add_part(merge common_headers
   HOT merge/matching/*.cpp merge/model/hashed_records.cpp merge/model/labels.cpp merge/sending/batch_queue.cpp
       merge/sending/merge_plan.cpp merge/sending/outgoing_batches.cpp merge/sending/run_writer.cpp
       merge/inspect/destination_search.cpp merge/inspect/sought_records.cpp merge/inspect/tally.cpp
-      merge/inspect/comparison.cpp merge/inspect/superseded.cpp
+      merge/inspect/comparison.cpp merge/inspect/superseded.cpp merge/inspect/overlap.cpp
   LINKS copy)
 
 add_part(mirror common_headers SOURCES mirror/*/*.cpp HOT mirror/replication/*.cpp mirror/verify/*.cpp LINKS copy)

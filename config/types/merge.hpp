@@ -13,6 +13,9 @@ enum class Chained { automatic, copy, skip };
 // Whether a merge sends small batches as they are, with their producers' IDs, or joins their records.
 enum class Batches { keep, join };
 
+// Whether the destination may have a source's records from before the merge. `resume` is written "continue".
+enum class EarlierCopies { ask, resume, none };
+
 // A copy with mapped producer IDs, into topics that have other writers.
 struct Merge final : Copy {
   std::string into = {};                        // see topic_template.hpp; empty: each topic keeps its name
@@ -23,6 +26,10 @@ struct Merge final : Copy {
   std::optional<std::uint32_t> region = {};  // as a source's
   std::optional<Cluster> listener = {};      // of a proxy, in a file; unset there: the merge maps the IDs itself
   std::string source_id = {};  // replaces the source's cluster id in all that a merge stores; empty: nothing does
+
+  EarlierCopies earlier_copies = EarlierCopies::ask;
+  // What else the file names. Those are different sources, so their equal records are no copies.
+  std::vector<std::string> other_merges = {}, other_source_ids = {};
 
   const char* kind() const override { return "merge"; }
 };

@@ -8,6 +8,7 @@
 
 #include "config/types/merge.hpp"
 #include "proxy/copy/model/finding_json.hpp"
+#include "proxy/merge/model/findings.hpp"
 #include "proxy/mirror/assessment/instance_view.hpp"
 
 namespace proxy {
@@ -87,6 +88,8 @@ class CopySeries {
 void add_progress(CopySeries& series, const MirrorStatus& status, Date now) {
   const PartitionTotals totals(status, now);
   const bool is_lag_known = status.is_lag_known();
+  const auto is_search = [](const Finding& one) { return one.is(merge_found::searching); };
+  const bool is_searching = status.trouble().empty() && std::ranges::any_of(status.findings, is_search);
   const auto unless_unknown = [&](double value) { return value > 0 || is_lag_known ? value : std::nan(""); };
   for (std::size_t i = 0; i < totals.partitions.size(); ++i)
     series.gauge("partitions", "Partitions that this instance owns, by how they are.", totals.partitions[i],
@@ -99,7 +102,7 @@ void add_progress(CopySeries& series, const MirrorStatus& status, Date now) {
       "problem",
       "1 while a cluster does not answer, topics or groups cannot be looked after, or it has not begun: the lag "
       "says nothing. Also while a finding of a merge is a problem.",
-      !is_lag_known || status.has_problem_finding());
+      (!is_lag_known && !is_searching) || status.has_problem_finding());
   for (std::size_t i = 1; i < std::size(bottleneck_names); ++i)
     series.gauge("limited", "1 for the limit that a copy with a backlog has hit.",
                  i == static_cast<std::size_t>(status.bottleneck), {{"limit", bottleneck_names[i]}});

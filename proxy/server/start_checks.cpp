@@ -17,7 +17,7 @@ Async<preflight::Report> report_on_mirror(config::Mirror mirror, kafka::Client& 
 }
 
 Async<preflight::Report> report_on_merge(config::Merge merge, kafka::Client& source, kafka::Client& destination) {
-  auto report = co_await preflight::check_merge(merge, source, destination);
+  auto report = co_await preflight::check_merge(merge, source, destination, preflight::Positions::left_to_merge);
   co_await preflight::check_brokers(destination, destination.metadata().brokers, report);
   co_return preflight::Report{report.findings};
 }

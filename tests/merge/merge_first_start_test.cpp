@@ -18,6 +18,9 @@ TEST_CASE("a merge waits in a topic that another tool has filled, and verify nam
     CHECK(pair.verify_merge().at(1).reset_to == 20);
     pair.follow_verify();
   }
+  SECTION("by the flag") {
+    pair.options().earlier_copies = config::EarlierCopies::resume;
+  }
   SECTION("at the tool's own offsets") {
     pair.a.commit(pair.group(), filled, 20);
   }

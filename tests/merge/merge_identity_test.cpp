@@ -174,6 +174,57 @@ TEST_CASE("a clone with an id of its own does not take a position that nothing c
   CHECK(pair.has_each_once(30));
 }
 
+TEST_CASE("a clone at its original's address takes no position that only a deleted record could prove") {
+  TwoSites pair;
+  pair.twin.copy_disks(pair.a);
+  pair.fill(pair.a, orders, 90);
+  pair.aim(pair.a, "eu");
+  REQUIRE(pair.merge_once() == 0);
+  pair.twin.delete_records(orders, 10);
+  pair.rebuild(pair.a, pair.twin.id());
+  pair.a.copy_disks(pair.twin);
+  pair.a.alter_config("orders",
+                      {{{"cleanup.policy", "compact"}, {"segment.ms", "1"}, {"min.cleanable.dirty.ratio", "0"}}});
+  pair.fill(pair.a, orders, 90);
+  for (const auto* key : {"190", "x", "y"}) {
+    REQUIRE(pair.a.produce("User:admin", orders, {{pair.clock.timestamp(), key, "newer"}}));
+    pair.run_for(10s);
+  }
+  REQUIRE(pair.a.read(orders).size() == 92);
+  pair.aim(pair.a, "us");
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_each_once(192));
+}
+
+TEST_CASE("two clusters with one id and one address are told apart, or the merge says that it cannot") {
+  Merging pair(secured);
+  const bool may_describe = GENERATE(true, false);
+  for (const bool is_second : {false, true}) {
+    if (is_second) pair.rebuild(pair.a, "a");
+    if (!may_describe) pair.a.add_acl(deny(mirror_user, Operation::all, "__consumer_offsets"));
+    pair.create_orders();
+    CHECK(pair.check_merge().contains("same_cluster_id") == is_second);
+    CHECK(pair.merge_once() == (is_second && may_describe ? 1 : 0));
+    CHECK(pair.status_codes().contains("same_cluster_id") == is_second);
+  }
+  CHECK(pair.has_logged("--source-id"));
+  CHECK(pair.has_logged("cannot tell") == !may_describe);
+}
+
+TEST_CASE("a site that is formatted anew is told the steps for a rebuilt and for a moved site") {
+  TwoSites pair;
+  pair.aim(pair.a, "eu");
+  REQUIRE(pair.merge_once() == 0);
+  pair.rebuild(pair.a, GENERATE("a", "new"));
+  pair.create_orders();
+  CHECK(pair.merge_once() == 1);
+  CHECK(pair.has_logged("rebuilt without its records, give it a new --source-id, such as eu-2"));
+  CHECK(pair.has_logged("set --earlier-copies to continue"));
+  pair.aim(pair.a, "eu-2");
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.has_each_once(20));
+}
+
 TEST_CASE("a source skips nothing for a position that its clone has stored") {
   TwoSites pair;
   REQUIRE(pair.merge_once() == 0);
@@ -219,7 +270,7 @@ TEST_CASE("a topic without an id that is recreated between two runs stops and as
   CHECK(pair.verifies());
 }
 
-TEST_CASE("two sources with an equal record both start over in a recreated destination") {
+TEST_CASE("two sources of one file with an equal record both start over in a recreated destination") {
   Merging pair;
   auto& other = pair.add(named("other"));
   for (auto* cluster : {&pair.a, &other}) {
@@ -227,7 +278,12 @@ TEST_CASE("two sources with an equal record both start over in a recreated desti
     REQUIRE(cluster->produce("User:admin", orders, {{pair.clock.timestamp(), "equal", "v"}}));
   }
   for (int round = 0; round < 2; ++round) {
-    for (auto* cluster : {&pair.a, &other}) REQUIRE(pair.copy_once(merge_route(pair, *cluster, pair.b)) == 0);
+    for (auto* cluster : {&pair.a, &other}) {
+      auto site = merge_route(pair, *cluster, pair.b);
+      site.merge->origin = config::Origin::mirrors;
+      site.merge->other_merges = {cluster == &other ? "a>b" : "other>b"};
+      REQUIRE(pair.copy_once(site) == 0);
+    }
     CHECK(pair.b.log_end(orders) == 2);
     CHECK(pair.verifies());
     pair.b.delete_topic("orders");
@@ -237,7 +293,7 @@ TEST_CASE("two sources with an equal record both start over in a recreated desti
 TEST_CASE("a commit keeps the format of its source's ids, its last batch and its loss") {
   const std::string text =
       " partition=0 offset=3 shifted=0 clean=0 complete=0 first=1 source=us former=a,b changed=2 broker=4000000000 "
-      "last=6:4000000001 lost=2:3:5:1798000000000 stalled=1";
+      "last=6:4000000001 lost=2:3:5:1798000000000 recreated=1 withheld=4 earlier=continue stalled=1";
   CHECK(text_of(proxy::parse_commit({7, "dgBbuQQyQMieIszxSu7PrQ" + text}).details.value()) == text);
 }
 

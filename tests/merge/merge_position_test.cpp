@@ -145,10 +145,8 @@ TEST_CASE("a partition that was merged and has no position stops, until the grou
   pair.a.delete_group(pair.group());
   pair.b.delete_topic(proxy::positions_topic_name);
   pair.fill(pair.a, orders, 10);
-  pair.options().start.kind = GENERATE(config::Start::Kind::earliest, config::Start::Kind::latest);
   CHECK(pair.merge_once() == 1);
-  CHECK(pair.has_logged(
-      "mirrorpid verify --from a-1:9092,a-2:9092,a-3:9092 --to b-1:9092,b-2:9092,b-3:9092 --merged '.*'"));
+  CHECK(pair.has_logged("written by an earlier merge of this source"));
   CHECK(codes_of(pair.merge_status().findings.all()).contains("position_missing"));
   CHECK(pair.check_merge().contains("position_missing"));
   REQUIRE(pair.b.log_end(orders) == 10);
@@ -304,7 +302,7 @@ TEST_CASE("a merge that is killed with its source is in doubt after the failover
   CHECK(codes_of(pair.merge_status().findings.all()) == Codes{"source_truncated", "doubts"});
 }
 
-TEST_CASE("a late start asks before it skips records for a merged topic that has moved") {
+TEST_CASE("a late start reports the records that it skips for a merged topic that has moved") {
   Moving pair;
   REQUIRE(pair.merge_once() == 0);
   pair.expect(0, Verb::promote, pair.copy_to_c(pair.b));
@@ -313,8 +311,8 @@ TEST_CASE("a late start asks before it skips records for a merged topic that has
   pair.a.delete_records(orders, 20);
   pair.options().start.kind = config::Start::Kind::latest;
   pair.aim(pair.a, pair.c);
-  CHECK(pair.merge_once() == 1);
-  CHECK(pair.has_logged("the partition has no position"));
+  CHECK(pair.merge_once() == 0);
+  CHECK(pair.has_logged("are left out, because --start is latest"));
 }
 
 TEST_CASE("a merge in another group waits for the one that runs, and goes on at its position") {

@@ -52,8 +52,7 @@ TEST_CASE_METHOD(Nightly, "a topic that is deleted with a backlog is a loss for 
   fill(a, {night.topic, GENERATE(0, 1, 2)}, 25);
   run_for(1min);
   a.delete_topic(night.topic);
-  const bool is_recreated = GENERATE(false, true);
-  if (is_recreated) a.create_topic(night.topic, 3, 1);
+  if (const int partitions = GENERATE(0, 1, 3)) a.create_topic(night.topic, partitions, 1);
   run_for(1min);
   mirror->faults->decide = nullptr;
   run_for(1min);
@@ -97,6 +96,28 @@ TEST_CASE_METHOD(Nightly, "a topic that was gone before release 0.7 is no proble
   a.delete_topic(night.topic);
   if (GENERATE(true, false)) a.add_acl(deny(mirror_user, Operation::describe, night.topic));
   expect_all_to_say({});
+}
+
+TEST_CASE_METHOD(Nightly, "a named topic is a note once it is deleted, and a problem if it returns without its ACL") {
+  options().topics = {"orders", night.topic};
+  a.delete_topic(night.topic);
+  start_merge();
+  run_for(30s);
+  CHECK(status_codes() == Codes{"topic_deleted"});
+  a.add_acl(deny(mirror_user, Operation::describe, night.topic));
+  a.create_topic(night.topic, 1, 1);
+  run_for(30s);
+  expect_all_to_say({"topic_unreadable"});
+}
+
+TEST_CASE_METHOD(Nightly, "a refused topic that is deleted with a backlog is a loss") {
+  a.add_acl(deny(mirror_user, Operation::describe_configs, night.topic));
+  start_merge();
+  fill(a, night, 7);
+  run_for(30s);
+  a.delete_topic(night.topic);
+  run_for(30s);
+  expect_all_to_say({"records_deleted"});
 }
 
 TEST_CASE("nightly topics raise no alarm, and the merged topic's retention.bytes stops growing") {

@@ -13,6 +13,9 @@ std::vector<Option> merge_options() {
       {"--source-id", "ID", "Tells this source from others with the same cluster ID (default: its cluster ID)"},
       {"--partitions", "K", "Send partition n to partition n modulo K (default: to n)"},
       {"--start", "earliest|latest|TIME", "Where partitions begin that have no position yet (default: earliest)"},
+      {"--earlier-copies", "ask|continue|none",
+       "If the destination has equal records before the first start: wait, continue after them, or take them for no "
+       "copies (default: ask)"},
       {"--chained", "auto|copy|skip",
        "Records that were merged into the source (default: auto, which skips the destination's)"},
       {"--batches", "keep|join", "Join small batches, which is faster and loses their producers' IDs (default: keep)"},

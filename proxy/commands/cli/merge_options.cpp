@@ -11,7 +11,8 @@
 namespace proxy::cli {
 namespace {
 
-constexpr std::array settings_of_merges{"--into", "--partitions", "--start", "--chained", "--source-id"};
+constexpr std::array settings_of_merges{"--into",    "--partitions", "--start",
+                                        "--chained", "--source-id",  "--earlier-copies"};
 
 }  // namespace
 
@@ -27,6 +28,8 @@ MergeCommand merge_of_flags(const Arguments& arguments) {
   arguments.read("--source-id", merge.source_id, config::parse_source_id);
   arguments.read("--batches", merge.batches, config::parse_batches);
   arguments.read("--origin-header", merge.origin_header, config::parse_header_name);
+  arguments.read("--earlier-copies", merge.earlier_copies, config::parse_earlier_copies);
+  if (const auto conflict = start_conflict(merge); !conflict.empty()) throw UsageError("--earlier-copies " + conflict);
   return command;
 }
 
@@ -56,6 +59,7 @@ std::vector<Option> merge_selection_options() {
       {"--start", "earliest|latest|TIME", "As given to `merge`"},
       {"--chained", "auto|copy|skip", "As given to `merge`"},
       {"--source-id", "ID", "As given to `merge`"},
+      {"--earlier-copies", "ask|continue|none", "As given to `merge`"},
       {"--batches", "keep|join", "As given to `merge`"},
       {"--origin-header", "NAME", "As given to `merge`"},
       {"--pipelining", "on|off", unused}};

@@ -26,6 +26,7 @@ Async<CatchUp::Result> CatchUp::run() {
     follow_topics();
     const bool is_copied = std::ranges::all_of(waits_, [](const auto& entry) { return entry.second.is_done(); });
     if (is_copied && !subject_.has_pending_topics(failed_topics_)) break;
+    if (subject_.is_preparing()) advanced_at_ = scheduler_.now();
     if (scheduler_.now() - advanced_at_ > stall_max) {
       const auto cause = is_copied ? subject_.topics_problem() : last_error_;
       log::error(fmt::format("nothing was copied for {} minutes. {}", stall_max.count(), cause), {{"mirror", name_}});

@@ -28,6 +28,8 @@ class CatchUp {
     // Whether more has to happen than the copying of those. `failed` has the topics with a failed partition.
     virtual bool has_pending_topics(const std::set<std::string>& failed) const = 0;
     virtual std::string topics_problem() const = 0;  // what holds that up
+    // Whether work goes on that has to end before a partition can advance, and that has time limits of its own.
+    virtual bool is_preparing() const { return false; }
     // Nothing while the partition is not assigned to this instance.
     virtual std::optional<PartitionStatus> owned(const TopicPartition& partition) const = 0;
     // -1: not known yet. Nothing: the partition will not reach `target`, and the log says why. Throws FatalError if the

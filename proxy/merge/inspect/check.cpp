@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/copy/preflight/permissions.hpp"
-#include "proxy/merge/inspect/survey.hpp"
+#include "proxy/merge/inspect/obstacles.hpp"
 #include "proxy/merge/model/partition_findings.hpp"
 #include "proxy/merge/topics/merged_topics.hpp"
 
@@ -58,12 +58,17 @@ Async<> check_positions(MergeClusters& clusters, CopyReport& report) {
     for (const auto& failure : list.findings.all())
       report.add(found::unchecked, Severity::warning, failure.subjects,
                  "the positions are not checked: " + failure.message);
+    inspect::Obstacles finder(clusters);
     std::vector<Async<std::optional<Finding>>> pending;
     pending.reserve(partitions.size());
-    for (const auto& partition : partitions) pending.push_back(inspect::find_obstacle(clusters, partition));
+    for (const auto& partition : partitions) pending.push_back(finder.find(partition));
     const auto obstacles = co_await gather(std::move(pending));
     for (std::size_t index = 0; index < partitions.size(); ++index)
-      if (const auto& obstacle = obstacles[index]) report.findings.add(of_topic(*obstacle, partitions[index].from));
+      if (const auto& obstacle = obstacles[index]) {
+        auto finding = of_topic(*obstacle, partitions[index].from);
+        if (finding.is(merge_found::searching)) finding.severity = Severity::warning;
+        report.findings.add(std::move(finding));
+      }
   } catch (const std::runtime_error& error) {
     report.add(found::unchecked, Severity::warning, {}, fmt::format("the positions are not checked: {}", error.what()));
   }
@@ -104,7 +109,8 @@ MergeReach reach_of(const MergeClusters& clusters, const Selection& selection) {
 
 }  // namespace
 
-Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination) {
+Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
+                               Positions positions) {
   MergeReport report;
   report.names_admin_file = source.cluster().advises_admin_file() || destination.cluster().advises_admin_file();
   try {
@@ -118,7 +124,8 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
     co_await check_record_formats(source, report);
     report.reach = reach_of(*clusters, report.selection);
     co_await check_merge_acls(*clusters, report);
-    if (!report.has(Severity::problem) && !report.has(Severity::failure)) co_await check_positions(*clusters, report);
+    if (positions == Positions::checked && !report.has(Severity::problem) && !report.has(Severity::failure))
+      co_await check_positions(*clusters, report);
   } catch (const std::runtime_error& error) {
     report.add_error(error, Severity::failure, error.what());
   }

@@ -16,8 +16,12 @@ struct MergeReport : CopyReport {
   MergeReach reach = {};
 };
 
+// A merge that starts searches the destination itself, and must not read it twice.
+enum class Positions { checked, left_to_merge };
+
 // Takes the steps with which the merge would begin, without changing either cluster.
-Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination);
+Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
+                               Positions positions = Positions::checked);
 
 // Reports two merges of one file whose sources have the same id, before either has claimed it.
 void check_distinct_sources(const MergeReach& earlier, MergeReport& report);

@@ -19,11 +19,30 @@ Excuses Comparison::excuses_of(const SurveyedPartition& partition) {
   return excuses;
 }
 
+std::tuple<Copiers, std::int64_t, Copiers> Comparison::copiers_of(const SurveyedPartition& partition) const {
+  using config::EarlierCopies;
+  const auto position = partition.position();
+  if (!position && resources_.purpose == Resources::Purpose::first_start)
+    return {Copiers::anybody, 0, Copiers::anybody};
+  const auto* details = partition.details();
+  const auto stored = stored_choice(partition.choice);
+  switch (stored != EarlierCopies::ask ? stored : resources_.clusters.config.earlier_copies) {
+    case EarlierCopies::none: return {Copiers::nobody, 0, Copiers::nobody};
+    case EarlierCopies::resume:
+      return {Copiers::anybody,
+              details && !details->marks.empty() ? details->marks.front().position : position.value_or(INT64_MAX),
+              Copiers::clients};
+    case EarlierCopies::ask: break;
+  }
+  return {Copiers::clients, 0, Copiers::clients};
+}
+
 Async<Comparison::Result> Comparison::run() {
   for (const auto& partition : partitions_)
     capacity_ += static_cast<std::size_t>(partition.stable_end - partition.log_start);
   capacity_ = std::min(capacity_, resources_.sought_max);
-  std::int64_t merged_to = 0;
+  const bool is_first_start = resources_.purpose == Resources::Purpose::first_start;
+  std::int64_t merged_to = is_first_start ? INT64_MAX : 0;
   for (const auto& partition : partitions_)
     if (const auto* details = partition.details(); details && !details->marks.empty())
       merged_to = std::max(merged_to, details->marks.back().offset);
@@ -31,6 +50,8 @@ Async<Comparison::Result> Comparison::run() {
   const auto memory = co_await resources_.sought.acquire(capacity_);
   auto& home = search_of(home_);
   if (partitions_.front().has_destination) co_await home.open(merged_to);
+  if (is_first_start && home.range().is_held)
+    throw RetriableError("an open transaction at the destination may hide earlier copies");
   sought_.emplace(natural_source(resources_.clusters.source.metadata().cluster_id).region, rivals_, capacity_);
   Result result;
   for (const auto& partition : partitions_) {
@@ -41,8 +62,10 @@ Async<Comparison::Result> Comparison::run() {
   }
   co_await search();
   sought_.reset();
-  for (std::size_t index = 0; index < partitions_.size(); ++index)
+  for (std::size_t index = 0; index < partitions_.size(); ++index) {
     result.verdicts[index].counts = tallies_[index].finish(home.holes());
+    result.verdicts[index].last_copy = tallies_[index].last_copy();
+  }
   const bool has_undecided =
       std::ranges::any_of(result.verdicts, [](const auto& one) { return one.counts.undecided > 0; });
   for (auto& verdict : result.verdicts) {
@@ -58,6 +81,9 @@ Async<> Comparison::read_source(const SurveyedPartition& partition, PartitionVer
   ReturnFilter filter(route);
   const verification::Log log{route.clusters.source, partition.from, "source", route.settings.is_source_compacted};
   const auto position = partition.position().value_or(INT64_MAX);
+  Copiers early{}, late{};
+  std::int64_t began_at = 0;
+  std::tie(early, began_at, late) = copiers_of(partition);
   verification::LogScanner scanner(log, share_, verdict.from, verdict.to);
   for (std::vector<HashedRecord> records; !scanner.is_at_end(); scanner.skip_batch()) {
     auto passage = Passage::copied;
@@ -80,8 +106,10 @@ Async<> Comparison::read_source(const SurveyedPartition& partition, PartitionVer
       sought_->clear();
     }
     sought_->add(partition.from, scanner.header(), records, position);
-    if (passage == Passage::withheld)
-      for (auto& sighting : sought_->sightings().last(records.size())) sighting.is_withheld = true;
+    for (auto& sighting : sought_->sightings().last(records.size())) {
+      sighting.is_withheld = passage == Passage::withheld;
+      sought_->allow(sighting, sighting.offset < began_at ? early : late);
+    }
   }
   verdict.from = scanner.start();
 }

@@ -10,11 +10,21 @@ namespace proxy::inspect {
 
 // What all comparisons of a command share.
 struct Resources {
+  enum class Purpose { verify, first_start };
+
+  // `readers`: how many comparisons may fetch large responses at a time.
+  Resources(MergeClusters& its_clusters, std::size_t records, Purpose its_purpose, std::size_t its_readers)
+      : clusters(its_clusters), sought_max(records), purpose(its_purpose), readers(its_readers) {}
+  static constexpr std::size_t readers_max = 32;  // as ReadBudget allows
+
   MergeClusters& clusters;
   std::size_t sought_max;
+  Purpose purpose;
+  std::size_t readers;
   verification::ReadBudget reads{clusters.scheduler};
   Semaphore sought{clusters.scheduler, 2 * sought_max};
-  Semaphore comparisons{clusters.scheduler, 512};
+  Semaphore comparisons{clusters.scheduler, 16 * readers};
+  Semaphore::Permit unused_readers = reads.large_partitions.take(readers_max - readers);
 };
 
 // One reading of the source's partitions that are merged into one partition of the destination.
@@ -45,6 +55,8 @@ class Comparison {
   Async<> find_superseded(std::size_t partition, std::span<Sighting> sightings);
   Async<> find_later_tombstones(const SurveyedPartition& partition, std::int64_t from, SupersededRecords& superseded);
   Excuses excuses_of(const SurveyedPartition& partition);
+  // Who can have copied the records before the returned offset, and who the later ones.
+  std::tuple<Copiers, std::int64_t, Copiers> copiers_of(const SurveyedPartition& partition) const;
 
   Resources& resources_;
   const std::vector<SurveyedPartition>& partitions_;

@@ -45,7 +45,7 @@ bool DestinationSearch::has_untaken(Scope scope) const {
 }
 
 Async<> DestinationSearch::search(SoughtRecords& sought, Scope scope, verification::ReadShare& share) {
-  if (const auto needed = sought.has_chained() ? Index::all_ids : Index::own_ids; index_ < needed) {
+  if (const auto needed = sought.needs_all_ids() ? Index::all_ids : Index::own_ids; index_ < needed) {
     index_ = needed;
     stretches_.clear();
     const Stretch whole{range_.from, range_.to, 0};
@@ -99,7 +99,8 @@ Async<> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, Scope sc
     if (scanner.batch().empty()) continue;
     const auto header = scanner.header();
     copy.author = author_of(header.producer_id);
-    if (index_ == Index::own_ids && (copy.author == Author::other_source || copy.author == Author::chain) &&
+    if (index_ == Index::own_ids &&
+        (copy.author == Author::other_source || copy.author == Author::named_source || copy.author == Author::chain) &&
         !scanner.whole_batch().empty()) {
       copy.ordinal += header.record_count;
       continue;

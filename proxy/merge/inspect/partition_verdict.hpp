@@ -8,6 +8,7 @@ struct PartitionVerdict {
   kafka::TopicPartition source, destination;
   std::int64_t from = 0, to = 0;  // the source's offsets that were read
   Counts counts = {};
+  std::optional<StoredCopy> last_copy = {};  // of `counts.last_found`
   // Records that another merge wrote to the source, and that this one does not copy because of its `chained` setting.
   std::uint64_t left_out = 0;
   std::uint64_t lost = 0;  // offsets that the source has deleted before they were merged

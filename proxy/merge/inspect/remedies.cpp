@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "proxy/base/shell.hpp"
+#include "proxy/merge/inspect/start_rules.hpp"
 
 namespace proxy::inspect {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 // Why the merge must not simply run on. Null: it may.
 const char* fault_of_position(const SurveyedPartition& partition, const Counts& counts) {
   const auto position = partition.position();
-  if (!position) return counts.last_found >= 0 ? "The partition has no position" : nullptr;
+  if (!position) return counts.last_found >= 0 ? "If they are copies, you can also set the position yourself" : nullptr;
   if (counts.next_missing >= 0 && counts.next_missing < *position)
     return "The position is past the last records that are missing";
   // A merge recognises its own records behind its own commit.
@@ -79,6 +80,9 @@ void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, c
         fmt::format("Setting the position back to the missing records would repeat later ones that have arrived. Write "
                     "the missing ones again, or merge into a new topic with {}",
                     clusters.setting("into")));
+  if (!partition.position() && counts.last_found >= 0)
+    remedies.push_back("The partition has no position, and the destination has equal records. " +
+                       earlier_copies_remedy(clusters));
   if (partition.choice.departure || (partition.choice.contradicted && !partition.position()))
     remedies.emplace_back("The partition cannot be merged from this source as it is. `mirrorpid status` says why");
   else if (const auto* fault = fault_of_position(partition, counts))

@@ -12,6 +12,13 @@ enum class Proof : std::uint8_t {
   none,             // another tool wrote it, or a mirror has replaced its label
 };
 
+// Whose records without a fitting label can be copies, beside those of mirrors.
+enum class Copiers : std::uint8_t {
+  nobody,
+  clients,
+  anybody,  // also merges of other sources, unless the file names them
+};
+
 // A record of the destination.
 struct StoredCopy {
   std::int64_t offset = -1;
@@ -23,6 +30,9 @@ struct StoredCopy {
   bool can_be_surplus = true;  // false: it may well be another record's copy
 
   bool is_by_content() const { return proof >= Proof::source_id; }
+  bool is_other_merges() const {
+    return proof == Proof::none && (author == Author::other_source || author == Author::chain);
+  }
   // Applications often write equal keys and values, so without a timestamp that means little.
   bool is_lookalike() const { return author == Author::client && is_stamped; }
 };
@@ -42,7 +52,14 @@ struct Sighting {
   bool has_twin = false;       // an equal record is sought too, so `copy` may be that one's
   bool is_superseded = false;  // it is absent, and compaction would remove it
 
+  Copiers copiers = Copiers::clients;
+
   bool is_found() const { return copy.offset >= 0; }
+  // After a move between two directions, a client's record can be the original of a mirrored one.
+  bool admits(const StoredCopy& stored) const {
+    if (stored.is_other_merges()) return copiers == Copiers::anybody && !is_found();
+    return stored.author != Author::client || copiers != Copiers::nobody || is_mirrored;
+  }
 };
 
 }  // namespace proxy::inspect

@@ -94,7 +94,10 @@ void SoughtRecords::begin_batch(const codec::RecordBatchHeader& header, std::int
   if (author == Author::source &&
       mapping::layout::producer_of({header.producer_id}) == mapping::layout::producer_of({source_region_.value}))
     return;
-  unlabelled_ = has_mirrored_ && author != Author::other_source ? std::optional(Proof::source_id) : std::nullopt;
+  if (has_mirrored_ && (author == Author::source || author == Author::chain))
+    unlabelled_ = Proof::source_id;
+  else if (!allows_anybody_ || author == Author::source || author == Author::named_source)
+    unlabelled_.reset();
 }
 
 bool SoughtRecords::is_equal(std::size_t index, std::uint64_t content, std::optional<std::uint32_t> timestamp) const {
@@ -182,6 +185,7 @@ void SoughtRecords::see(const HashedRecord& record, StoredCopy copy, bool is_els
   const auto place = wrapped(record.offset - base_offset_);
   const auto take = [&](std::size_t index, Proof proof) {
     copy.proof = proof;
+    if (!sightings_[index].admits(copy)) return;
     const bool is_stand_in = is_elsewhere && copy.is_by_content();
     if (is_stand_in) copy.can_be_surplus = false;
     if (!is_stand_in || !sightings_[index].is_found()) assign(index, copy);
@@ -214,7 +218,7 @@ void SoughtRecords::see(const HashedRecord& record, StoredCopy copy, bool is_els
 // A record keeps the copy with the stronger proof. The other one goes to an equal record that has none.
 void SoughtRecords::assign(std::size_t index, StoredCopy copy) {
   auto& sighting = sightings_[index];
-  if (!sighting.is_found()) {
+  if (!sighting.is_found() || sighting.copy.is_other_merges()) {
     sighting.copy = copy;
     next_ = index + 1;
     return;

@@ -27,6 +27,11 @@ class SoughtRecords {
   void add(const TopicPartition& source, const codec::RecordBatchHeader& header, std::span<const HashedRecord> records,
            std::int64_t position);
 
+  void allow(Sighting& sighting, Copiers copiers) {
+    sighting.copiers = copiers;
+    allows_anybody_ = allows_anybody_ || copiers == Copiers::anybody;
+  }
+
   // Keeps the memory of the records.
   void clear();
 
@@ -39,8 +44,8 @@ class SoughtRecords {
 
   // Whether a record with a timestamp between these two can be one of them.
   bool overlaps(std::int64_t earliest, std::int64_t latest) const { return earliest <= latest_ && latest >= earliest_; }
-  // Whether some can be stored with a third cluster's ID.
-  bool has_chained() const { return has_chained_; }
+  // Whether some can be stored with another cluster's ID.
+  bool needs_all_ids() const { return has_chained_ || allows_anybody_; }
   // Whether a surplus copy could belong to an equal record that is sought another time.
   bool has_unsure_surplus() const { return has_unsure_surplus_; }
   std::span<Sighting> sightings() { return sightings_; }
@@ -91,7 +96,7 @@ class SoughtRecords {
   std::unordered_set<std::int64_t> producers_;
   std::uint32_t compacted_max_ = 0;
   std::int64_t earliest_ = INT64_MAX, latest_ = INT64_MIN;
-  bool has_chained_ = false, has_mirrored_ = false, has_unsure_surplus_ = false;
+  bool has_chained_ = false, allows_anybody_ = false, has_mirrored_ = false, has_unsure_surplus_ = false;
   // These two are built when a record comes out of turn.
   std::vector<std::uint32_t> contents_;  // a hash table of indexes plus one
   std::array<std::vector<Entry>, proofs> sorted_;

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "proxy/copy/reading/log_scanner.hpp"
-#include "proxy/merge/inspect/survey.hpp"
+#include "proxy/merge/inspect/obstacles.hpp"
 #include "proxy/merge/model/partition_findings.hpp"
 #include "proxy/merge/position/takeover.hpp"
 #include "proxy/merge/topics/merged_topics.hpp"
@@ -17,7 +17,7 @@ struct PartitionReport {
 };
 
 Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition& partition,
-                                verification::ReadBudget& budget) {
+                                verification::ReadBudget& budget, Obstacles& obstacles) {
   PartitionReport state;
   auto& lag = state.lag;
   const auto next = std::max(partition.position().value_or(partition.first_offset), partition.log_start);
@@ -37,12 +37,12 @@ Async<PartitionReport> state_of(MergeClusters& clusters, const SurveyedPartition
   if (auto lost = loss_finding(clusters, partition)) state.findings.push_back(std::move(*lost));
   if (auto withheld = withheld_records(route, partition.details() ? partition.details()->withheld : 0))
     state.findings.push_back(std::move(*withheld));
-  const auto held = co_await find_long_transaction(clusters, partition);
+  const auto held = find_long_transaction(clusters, partition);
   if (held) state.findings.push_back(*held);
-  const auto obstacle = co_await find_obstacle(clusters, partition);
+  const auto obstacle = co_await obstacles.find(partition);
   if (obstacle) state.findings.push_back(*obstacle);
   // A stored finding without an expiry time describes the state of a running instance. So it is shown only while the
-  // topic is being merged, and only if find_obstacle() has found no more recent cause.
+  // topic is being merged, and only if this command has found no more recent cause.
   const bool is_reset = partition.choice.position && !partition.choice.position->commit.pair;
   bool is_explained = obstacle.has_value();
   if (const auto stored = clusters.positions.find(route.key()); stored && !partition.choice.outdated)
@@ -130,8 +130,10 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
   const auto& selection = *topics.selection();
   const auto partitions = co_await survey(*clusters, selection, status, NewTopics::awaited);
   verification::ReadBudget budget(clusters->scheduler);
+  Obstacles obstacles(*clusters);
   const verification::JobPool<PartitionReport> states(clusters->scheduler, partitions.size(), [&](std::size_t index) {
-    return source.retry([&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget); });
+    return source.retry(
+        [&, index](kafka::Freshness) { return state_of(*clusters, partitions[index], budget, obstacles); });
   });
   std::map<TopicPartition, std::int64_t> overdue;
   std::set<std::string> unmeasured;
@@ -154,10 +156,11 @@ Async<MergeStatus> merge_status(const config::Merge& config, kafka::Client& sour
   std::erase_if(status.topics, [&](const MergedTopicStatus& topic) { return unmeasured.contains(topic.name); });
   for (const auto& topic : status.topics) judge_topic(topic, status.findings);
   bool is_advancing = true;
-  for (const auto& problem : status.findings.with(Severity::problem))
-    std::erase_if(overdue, [&](const auto& entry) {
-      return problem.subjects.empty() || problem.subjects.contains(entry.first.topic);
-    });
+  for (const auto& problem : status.findings.all())
+    if (problem.severity != Severity::warning)
+      std::erase_if(overdue, [&](const auto& entry) {
+        return problem.subjects.empty() || problem.subjects.contains(entry.first.topic);
+      });
   if (!overdue.empty()) is_advancing = co_await makes_progress(*clusters, overdue);
   if (!is_advancing) {
     auto finding = stall();

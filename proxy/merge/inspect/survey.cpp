@@ -4,8 +4,6 @@
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/model/verdict.hpp"
-#include "proxy/merge/position/after_move.hpp"
-#include "proxy/merge/position/first_start.hpp"
 #include "proxy/merge/position/takeover.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
@@ -139,48 +137,12 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
   co_return all;
 }
 
-Async<std::optional<Finding>> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {
-  if (partition.stable_end >= partition.end) co_return std::nullopt;
+std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {
+  if (partition.stable_end >= partition.end || !partition.position()) return std::nullopt;
   const auto route = partition.route(clusters);
   const auto stored = clusters.positions.find(route.key());
-  if (stored && stored->transaction && stored->transaction->offset == partition.stable_end)
-    co_return long_transaction(route, *stored->transaction);
-  // The transaction did not hold the partition yet at its owner's last checkpoint.
-  if (partition.is_being_merged && stored && stored->backlog &&
-      (stored->transaction || stored->backlog->to <= partition.stable_end))
-    co_return std::nullopt;
-  const auto open = co_await read_open_transaction(route, partition.stable_end);
-  if (!long_transaction(route, open)) co_return std::nullopt;
-  // Records can have old timestamps, as when an application catches up. A short transaction ends meanwhile.
-  co_await clusters.scheduler.sleep(checkpoint_interval);
-  const auto stable = co_await clusters.source.offset(partition.from, kafka::OffsetSpec::last_stable);
-  co_return stable == open.offset ? long_transaction(route, open) : std::nullopt;
-}
-
-Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition) {
-  const auto route = partition.route(clusters);
-  try {
-    if (const auto& departure = partition.choice.departure) throw source_has_moved(route, *departure);
-    if (partition.position() > partition.end && !partition.choice.position->source)
-      co_return Finding{&merge_found::blocked,
-                        Severity::problem,
-                        {},
-                        beyond_log_end(clusters.group, *partition.position(), partition.end).what()};
-    if (partition.choice.position) co_await require_complete_move(route, *partition.choice.position);
-    if (partition.position() || !partition.has_destination) co_return std::nullopt;
-    KafkaLog<> source(clusters.source, route.from), destination(clusters.destination, route.to);
-    const auto source_leader = co_await source.leader(kafka::Freshness::cached);
-    const auto destination_leader = co_await destination.leader(kafka::Freshness::cached);
-    const LogPair logs{{clusters.scheduler, source, source_leader, route.settings.is_source_compacted, "source"},
-                       {clusters.scheduler, destination, destination_leader, false, "destination"}};
-    const auto start = partition.choice.outdated ? config::Start() : clusters.config.start;
-    co_await first_position(route, logs, partition.choice, start);
-  } catch (const FindingError& error) {
-    co_return Finding{&error.type(), Severity::problem, {}, error.what()};
-  } catch (const BlockedError& error) {
-    co_return Finding{&merge_found::blocked, Severity::problem, {}, error.what()};
-  }
-  co_return std::nullopt;
+  if (!stored || !stored->transaction || stored->transaction->offset != partition.stable_end) return std::nullopt;
+  return long_transaction(route, *stored->transaction);
 }
 
 Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition) {

@@ -21,6 +21,8 @@ struct SurveyedPartition {
   std::optional<std::int64_t> position() const {
     return choice.position ? std::optional(std::min(surviving_position(*choice.position), kept_to)) : std::nullopt;
   }
+  // Where it would begin without a position and without earlier copies.
+  std::int64_t start() const { return choice.outdated ? log_start : first_offset; }
   // Whether a merge's commit in its present group has that position.
   bool is_committed() const {
     const auto& known = choice.position;
@@ -48,11 +50,8 @@ enum class NewTopics { as_they_are, awaited };
 Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
                                              NewTopics new_topics);
 
-// The problem, if a transaction has held back the partition for too long.
-Async<std::optional<Finding>> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition);
-
-// What would keep a new owner from beginning.
-Async<std::optional<Finding>> find_obstacle(MergeClusters& clusters, const SurveyedPartition& partition);
+// The problem, if merges have seen a transaction hold back the partition for too long.
+std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition);
 
 // What the source has deleted before it was merged, also since the last commit.
 Loss loss_of(MergeClusters& clusters, const SurveyedPartition& partition);

@@ -84,6 +84,7 @@ void Tally::add(const Sighting& sighting) {
 
   if (gap_.all) close_gap(gap_.if_followed, holes_before(copy));
   last_copy_ = copy;
+  ++counts_.found;
   counts_.last_found = offset;
   if (copy.author == Author::client) counts_.last_foreign = offset;
   if (copy.is_by_content()) ++counts_.by_content;

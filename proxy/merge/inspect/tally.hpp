@@ -23,6 +23,7 @@ const char* name_of(Difference::Kind kind);
 
 struct Counts {
   std::uint64_t records = 0;  // that are there once, and in order
+  std::uint64_t found = 0;    // that are there at all
   std::uint64_t missing = 0, doubled = 0, out_of_order = 0;
   std::uint64_t undecided = 0;   // see Sighting
   std::uint64_t by_content = 0;  // of the records that were found: no label shows whose copies they are

@@ -87,7 +87,7 @@ Async<> Checkpointer::store_position() {
                           state_.clusters.group};
   position.findings = state_.findings.all(state_.progress, state_.details);
   position.backlog = source_.update_backlog();
-  position.transaction = source_.transaction();
+  position.transaction = source_.update_transaction();
   co_await position_copy_.store(std::move(position));
   co_await confirm_departure(state_.route, state_.details.serial);
 }

@@ -36,9 +36,19 @@ void Merger::update_slots() {
     if (slot.is_closed || (slot.merger && slot.merger->settings() == settings)) continue;
     retire(slot);
     if (settings)
-      slot.merger =
-          std::make_shared<PartitionMerger>(clusters_, partition, settings, topics_.first_listed(partition.topic));
+      slot.merger = std::make_shared<PartitionMerger>(
+          clusters_, partition, settings,
+          FirstStart{topics_.first_listed(partition.topic), std::bind_front(&Merger::find_beginning, this)});
   }
+}
+
+// After a long search the takeover starts over, because another merge may have begun meanwhile. The result is kept.
+Async<Beginning> Merger::find_beginning(const MergeRoute& route) {
+  const auto began_at = clusters_.scheduler.now();
+  const auto beginning = co_await first_starts_.find(route);
+  if (clusters_.scheduler.now() - began_at > inspect::patience)
+    throw RetriableError("the search for earlier copies has ended");
+  co_return beginning;
 }
 
 // The topics whose partitions have advanced since the last call, or have something left to do.
@@ -212,14 +222,25 @@ MirrorStatus Merger::status(const std::string& membership_error) const {
   std::ranges::copy(topics_.unlisted().findings(), std::back_inserter(status.findings));
   if (auto unmatched = topics_.selection() ? unmatched_topics(*topics_.selection()) : std::nullopt)
     status.findings.push_back(std::move(*unmatched));
+  const auto searches = first_starts_.progress();
+  for (const auto& entry : searches) status.findings.push_back(entry.second);
   std::set<std::tuple<std::string, const FindingType*, Severity>> listed;  // one partition stands for its topic
   for (const auto& [partition, slot] : slots_) {
     auto& one = status.partitions.try_emplace(status.partitions.end(), partition)->second;
     if (slot.merger) one = slot.merger->status();
     status.total += one;
-    for (auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>())
-      if (listed.emplace(partition.topic, finding.type, finding.severity).second)
-        status.findings.push_back(of_topic(std::move(finding), partition));
+    // An error from before the search is no stall.
+    if (one.position < 0 && !one.is_stuck && searches.contains(clusters_.destination_of(partition.topic))) continue;
+    for (auto& finding : slot.merger ? slot.merger->findings() : std::vector<Finding>()) {
+      if (!listed.emplace(partition.topic, finding.type, finding.severity).second) continue;
+      if (finding.is(merge_found::not_merged)) {
+        ++status.refused_topics;
+        problems[partition.topic] = {partition.topic, TopicProblem::State::refused, finding.message};
+        for (auto& topic : status.topics)
+          if (topic.name == partition.topic) topic.state = TopicStatus::State::refused;
+      }
+      status.findings.push_back(of_topic(std::move(finding), partition));
+    }
     if (one.reason.empty()) continue;
     const auto state =
         one.state == PartitionStatus::State::stopped ? TopicProblem::State::stopped : TopicProblem::State::waiting;

@@ -1,6 +1,7 @@
 #pragma once
 #include "proxy/copy/model/job.hpp"
 #include "proxy/copy/reading/catch_up.hpp"
+#include "proxy/merge/inspect/first_starts.hpp"
 #include "proxy/merge/instance/partition_merger.hpp"
 #include "proxy/merge/topics/merged_topics.hpp"
 
@@ -36,6 +37,7 @@ class Merger final : public Instance, private CatchUp::Subject {
   };
 
   void update_slots();
+  Async<Beginning> find_beginning(const MergeRoute& route);
   std::set<std::string> busy_topics();
   void retire(Slot& slot);
   Async<std::size_t> close(std::vector<TopicPartition> partitions);
@@ -43,12 +45,14 @@ class Merger final : public Instance, private CatchUp::Subject {
   std::map<std::string, CatchUp::Topic> ready_topics() override;
   bool has_pending_topics(const std::set<std::string>&) const override { return !first_topics_; }
   std::string topics_problem() const override { return "The topics are not ready: " + topics_.problem(); }
+  bool is_preparing() const override { return !first_starts_.progress().empty(); }
   std::optional<PartitionStatus> owned(const TopicPartition& partition) const override;
   Async<std::optional<std::int64_t>> position_of(TopicPartition partition, std::int64_t target) override;
 
   MergeClusters clusters_;
   const Scheduler::Time began_at_ = clusters_.scheduler.now();
   MergedTopics topics_;
+  inspect::FirstStarts first_starts_{clusters_};
   std::map<TopicPartition, Slot> slots_;  // the assigned partitions
   Copied retired_;                        // by the mergers that are gone
   std::size_t unacknowledged_ = 0;        // partitions with a batch in doubt, after close()

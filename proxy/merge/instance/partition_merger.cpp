@@ -10,11 +10,11 @@ using kafka::Code;
 using kafka::Freshness;
 
 PartitionMerger::PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                                 const std::shared_ptr<const MergeSettings>& settings, std::int32_t first_listed)
+                                 const std::shared_ptr<const MergeSettings>& settings, FirstStart first)
     : state_(clusters, partition, settings),
       source_(std::make_unique<KafkaLog<>>(clusters.source, partition)),
       destination_(std::make_unique<KafkaLog<>>(clusters.destination, state_.route.to)),
-      recovery_(state_, first_listed),
+      recovery_(state_, std::move(first)),
       task_(run()),
       watching_(watch_.run()),
       checkpoints_(checkpointer_.run()) {}

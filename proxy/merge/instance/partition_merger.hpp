@@ -8,9 +8,8 @@ namespace proxy {
 // for it there, and has not found it.
 class PartitionMerger {
  public:
-  // `first_listed`: see MergedTopics.
   PartitionMerger(MergeClusters& clusters, const TopicPartition& partition,
-                  const std::shared_ptr<const MergeSettings>& settings, std::int32_t first_listed);
+                  const std::shared_ptr<const MergeSettings>& settings, FirstStart first);
 
   const std::shared_ptr<const TopicSettings>& settings() const { return state_.link.settings; }
   PartitionStatus status() const { return state_.status(); }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
-#include "proxy/merge/position/takeover.hpp"
 #include "proxy/merge/recovery/recognition.hpp"
 
 namespace proxy {
@@ -24,7 +23,7 @@ Async<Tail> PartitionRecovery::run(LogPair logs) {
 
 // Nothing changes unless all requests succeed.
 Async<> PartitionRecovery::resume(LogPair logs, const Tail& tail) {
-  auto takeover = co_await take_over(state_.route, logs, first_listed_);
+  auto takeover = co_await take_over(state_.route, logs, first_);
   std::vector<std::shared_ptr<LateBatches>> late_batches;
   const auto watches = std::exchange(takeover.details.watches, {});
   for (const auto& watch : watches) {

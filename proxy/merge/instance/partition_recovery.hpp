@@ -1,13 +1,13 @@
 #pragma once
 #include "proxy/merge/instance/partition_state.hpp"
+#include "proxy/merge/position/takeover.hpp"
 
 namespace proxy {
 
 // Finds out where a partition stands, at its takeover and after each failure.
 class PartitionRecovery {
  public:
-  // `first_listed`: see MergedTopics.
-  PartitionRecovery(PartitionState& state, std::int32_t first_listed) : state_(state), first_listed_(first_listed) {}
+  PartitionRecovery(PartitionState& state, FirstStart first) : state_(state), first_(std::move(first)) {}
 
   // Afterwards the records from the position on are the ones to send.
   Async<Tail> run(LogPair logs);
@@ -19,7 +19,7 @@ class PartitionRecovery {
   Async<> recognize(LogPair logs, std::int64_t source_end);
 
   PartitionState& state_;
-  std::int32_t first_listed_;
+  const FirstStart first_;
   // The position before the destination was truncated, until the search ends.
   std::optional<std::int64_t> rewound_from_;
 };

@@ -11,8 +11,7 @@ Async<> SourceWatch::run() {
       if (status.state != PartitionStatus::State::copying || state_.progress.failing_for() > Scheduler::Duration() ||
           state_.progress.source_end_age() > 3 * kafka::idle_fetch_interval)
         co_await request_end();
-      else
-        co_await follow_transaction();
+      update_transaction();
     } catch (const std::runtime_error& error) {
       log::debug("the source's end is not known", {{"reason", error.what()}});
     }
@@ -31,17 +30,22 @@ std::optional<Backlog> SourceWatch::update_backlog() {
   return backlog;
 }
 
-std::optional<OpenTransaction> SourceWatch::transaction() const {
-  if (const auto& status = state_.progress.status();
-      has_looked_ && !transaction_ && status.source_stable < status.source_end)
-    return OpenTransaction{status.source_stable, state_.scheduler.timestamp()};
-  if (has_looked_) return transaction_;
-  const auto stored = state_.clusters.positions.find(state_.route.key());
-  return stored && stored->source_topic_id() == state_.route.settings.source_id ? stored->transaction : std::nullopt;
+std::optional<OpenTransaction> SourceWatch::update_transaction() {
+  const auto& status = state_.progress.status();
+  const auto stable = status.source_stable;
+  if (stable >= status.source_end || status.state == PartitionStatus::State::waiting) {
+    transaction_.reset();
+  } else if (!transaction_ || transaction_->offset != stable) {
+    const auto stored = state_.clusters.positions.find(state_.route.key());
+    const bool is_known = stored && stored->source_topic_id() == state_.route.settings.source_id &&
+                          stored->transaction && stored->transaction->offset == stable;
+    transaction_ = {stable, is_known ? stored->transaction->since : state_.scheduler.timestamp()};
+  }
+  return transaction_;
 }
 
 std::optional<Finding> SourceWatch::finding() const {
-  return has_looked_ && transaction_ ? long_transaction(state_.route, *transaction_) : std::nullopt;
+  return transaction_ ? long_transaction(state_.route, *transaction_) : std::nullopt;
 }
 
 Async<> SourceWatch::request_end() {
@@ -52,22 +56,6 @@ Async<> SourceWatch::request_end() {
   end_ = co_await source.list_offset(route.from, leader, kafka::OffsetSpec::high_watermark);
   requested_at_ = state_.scheduler.now();
   update_backlog();
-  if (!transaction_) co_return;
-  const auto stable = co_await source.list_offset(route.from, leader, kafka::OffsetSpec::last_stable);
-  if (stable != transaction_->offset) transaction_.reset();
-}
-
-Async<> SourceWatch::follow_transaction() {
-  transaction_ = transaction();
-  const auto stable = state_.progress.status().source_stable;
-  if (stable >= state_.progress.status().source_end) {
-    transaction_.reset();
-  } else if (!transaction_ || transaction_->offset != stable) {
-    OpenTransaction open{stable, state_.scheduler.timestamp()};
-    if (!has_looked_) open = co_await read_open_transaction(state_.route, stable);
-    transaction_ = open;
-  }
-  has_looked_ = true;
 }
 
 }  // namespace proxy

@@ -13,19 +13,17 @@ class SourceWatch {
   Async<> run();
   // Also notes it in MergeClusters::backlogs. Nothing while the partition has no position.
   std::optional<Backlog> update_backlog();
-  // At first it is the one that the partition's last owner has stored.
-  std::optional<OpenTransaction> transaction() const;
+  // It dates from when this owner, or the last one, first saw it.
+  std::optional<OpenTransaction> update_transaction();
   std::optional<Finding> finding() const;
 
  private:
   Async<> request_end();
-  Async<> follow_transaction();
 
   const PartitionState& state_;
   std::int64_t end_ = -1;
   Scheduler::Time requested_at_ = Scheduler::Time::min();
   std::optional<OpenTransaction> transaction_;
-  bool has_looked_ = false;  // for a transaction
 };
 
 }  // namespace proxy

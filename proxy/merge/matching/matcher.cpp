@@ -55,14 +55,6 @@ std::uint64_t batch_key(const Header& header, std::int64_t stored_id) {
   return std::hash<std::string_view>()({reinterpret_cast<const char*>(parts.data()), sizeof parts});
 }
 
-std::vector<std::span<const std::byte>> batches_with_records(std::span<std::byte> records) {
-  std::vector<std::span<const std::byte>> batches;
-  for (auto batch = codec::take_batch(records); !batch.empty(); batch = codec::take_batch(records))
-    if (codec::load<codec::RecordsEntryHead>(batch).magic == 2 && !codec::load<Header>(batch).is_control())
-      batches.emplace_back(batch);
-  return batches;
-}
-
 Async<std::optional<std::int64_t>> Matcher::stored_id(std::int64_t id) {
   if (!stored_ids_.contains(id)) {
     const auto stored = co_await route_.stored_id(leader_, id);
@@ -78,16 +70,6 @@ std::optional<OffsetRange> Matcher::joined_offsets(const Header& stored, std::in
   const auto from = span->covers(sequence) ? near - sequences_between(span->sequence, sequence)
                                            : near + sequences_between(sequence, span->sequence);
   return OffsetRange{from, from + span->length};
-}
-
-std::optional<std::int64_t> Matcher::sent_id(const Header& stored, const Header& original, std::int64_t offset,
-                                             bool is_shifted) const {
-  if (const auto offsets = joined_offsets(stored, offset); offsets && offsets->contains(offset))
-    return joined_producer_id;
-  const auto label = label_of(original, original.base_offset, route_.from, is_shifted);
-  const bool fits = stored.producer_epoch == label.epoch &&
-                    sequences_between(label.sequence, stored.base_sequence) <= original.last_offset_delta;
-  return fits ? std::optional(label.producer_id) : std::nullopt;
 }
 
 }  // namespace proxy

@@ -4,8 +4,8 @@
 #include "proxy/merge/model/hashed_records.hpp"
 #include "proxy/merge/model/labels.hpp"
 
-// Whether a stored batch is a copy of the source's. The search after a failure, the watch for late requests and the
-// check of a first start all decide that here. `verify` does not, so that it can find their mistakes.
+// Whether a stored batch is a copy of the source's. The search after a failure and the watch for late requests
+// decide that here. `verify` does not, so that it can find their mistakes.
 namespace proxy {
 
 struct Likeness {
@@ -26,9 +26,6 @@ std::uint64_t batch_key(const codec::RecordBatchHeader& header, std::int64_t sto
 bool is_same_record(const HashedRecord& stored, const codec::RecordBatchHeader& stored_header,
                     const HashedRecord& sent);
 
-// The batches of a Fetch response that have records in the present format.
-std::vector<std::span<const std::byte>> batches_with_records(std::span<std::byte> records);
-
 // Reads the labels of stored batches for one partition. It caches IDs, so it must not outlive one stretch of a log.
 class Matcher {
  public:
@@ -40,10 +37,6 @@ class Matcher {
   // The source's offsets that a joined batch stands for, if it is this partition's. Sequences wrap, so these are the
   // first ones that contain or follow `near`. Nothing: it is not joined.
   std::optional<OffsetRange> joined_offsets(const codec::RecordBatchHeader& stored, std::int64_t near) const;
-
-  // The producer ID with which `stored` was sent, if its epoch and sequence make it a copy of the record at `offset`.
-  std::optional<std::int64_t> sent_id(const codec::RecordBatchHeader& stored, const codec::RecordBatchHeader& original,
-                                      std::int64_t offset, bool is_shifted) const;
 
  private:
   const MergeRoute& route_;

@@ -34,6 +34,10 @@ Async<Authors> Authors::read(const MergeRoute& route, std::set<std::string> sour
   }
   for (const auto& [id, region] : regions)
     if (!source_ids.contains(id)) authors.others_.push_back({id, region});
+  const auto& config = route.clusters.config;
+  authors.named_ids_.insert(config.other_source_ids.begin(), config.other_source_ids.end());
+  for (const auto& [key, position] : route.clusters.positions.sources_of(route.to.topic, route.settings.destination_id))
+    if (std::ranges::count(config.other_merges, position.merge) > 0) authors.named_ids_.insert(key.source_id);
   co_return authors;
 }
 
@@ -49,15 +53,22 @@ Author Authors::of(std::int32_t partition, std::int64_t producer_id) const {
         return Author::source;
     is_registered = is_registered || table->is_registered();
   }
-  const auto region = mapping::layout::region_of(id);
-  if (std::ranges::count(others_, region, &mapping::Source::region) > 0) return Author::other_source;
-  const auto producer = mapping::layout::producer_of(id);
-  for (const auto& other : others_) {
-    const mapping::SaltKey key{identities_.front().topics.front(), partition, other.cluster_id, producer};
-    if (mapping::salted(other.region, mapping::draw_salt(key, 0)) == region) return Author::other_source;
-  }
-  if (identities_.front().table->has_large_id(id)) return Author::other_source;
+  if (const auto other = other_source_of(partition, producer_id); !other.empty())
+    return named_ids_.contains(other) ? Author::named_source : Author::other_source;
   return is_registered ? Author::chain : Author::source;
+}
+
+std::string Authors::other_source_of(std::int32_t partition, std::int64_t producer_id) const {
+  const mapping::ProducerId id{producer_id};
+  const auto region = mapping::layout::region_of(id);
+  if (const auto owner = std::ranges::find(others_, region, &mapping::Source::region); owner != others_.end())
+    return owner->cluster_id;
+  for (const auto& other : others_) {
+    const mapping::SaltKey key{identities_.front().topics.front(), partition, other.cluster_id,
+                               mapping::layout::producer_of(id)};
+    if (mapping::salted(other.region, mapping::draw_salt(key, 0)) == region) return other.cluster_id;
+  }
+  return identities_.front().table->source_of_large_id(id);
 }
 
 }  // namespace proxy

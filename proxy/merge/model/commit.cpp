@@ -88,6 +88,8 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   if (auto rest = value_of(text, "lost"); !take_numbers(rest, loss.offsets, loss.from, loss.to, loss.until)) loss = {};
   loss.is_of_deleted_topic = number("recreated") == 1;
   details.withheld = static_cast<std::uint64_t>(std::max<std::int64_t>(number("withheld"), 0));
+  if (value_of(text, "earlier") == "continue") details.earlier_copies = config::EarlierCopies::resume;
+  if (value_of(text, "earlier") == "none") details.earlier_copies = config::EarlierCopies::none;
   details.is_stalled = number("stalled") == 1;
   return details;
 }
@@ -156,6 +158,8 @@ std::string text_of(const CommitDetails& details) {
     fmt::format_to(out, " lost={}:{}:{}:{}", loss.offsets, loss.from, loss.to, loss.until);
   if (details.loss.is_of_deleted_topic) text += " recreated=1";
   if (details.withheld > 0) fmt::format_to(out, " withheld={}", details.withheld);
+  if (details.earlier_copies == config::EarlierCopies::resume) text += " earlier=continue";
+  if (details.earlier_copies == config::EarlierCopies::none) text += " earlier=none";
   if (details.is_stalled) text += " stalled=1";
   return text;
 }

@@ -1,4 +1,5 @@
 #pragma once
+#include "config/types/merge.hpp"
 #include "proxy/copy/reading/context.hpp"
 
 // The commits of a merge's group; docs/internals/formats.md describes their metadata.
@@ -71,6 +72,7 @@ struct CommitDetails {
   LastBatch last = {};
   Loss loss = {};
   std::uint64_t withheld = 0;  // records before the position; see Passage::withheld
+  config::EarlierCopies earlier_copies = config::EarlierCopies::ask;  // with which the partition began
 
   bool operator==(const CommitDetails&) const = default;
 };

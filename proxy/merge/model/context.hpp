@@ -66,6 +66,10 @@ class MergeClusters {
   const ReplicationContext& context() const { return context_; }
   // Waits until the merge and its process have room for a search that fetches so many bytes at a time.
   Async<std::array<Semaphore::Permit, 2>> reserve_for_search(std::size_t bytes);
+  // The lower of the merge's own limit and its share of the process's.
+  std::size_t memory_max() const {
+    return std::min<std::size_t>(config.memory_max, searches_ != nullptr ? searches_->share() : SIZE_MAX);
+  }
 
  private:
   RecordBudget::Account* searches_;

@@ -18,6 +18,8 @@ inline constexpr FindingType same_cluster_id{"same_cluster_id"};
 inline constexpr FindingType source_fenced{"source_moved"};
 inline constexpr FindingType topic_unreadable{"topic_unreadable"};
 inline constexpr FindingType repartition_topic{"repartition_topic"};
+inline constexpr FindingType topic_deleted{"topic_deleted"};
+inline constexpr FindingType searching{"searching"};
 
 // Of a partition.
 inline constexpr FindingType position_missing{"position_missing"};
@@ -39,6 +41,7 @@ inline constexpr FindingType records_would_return{"records_would_return"};
 inline constexpr FindingType records_skipped{"records_skipped"};
 inline constexpr FindingType future_timestamp{"future_timestamp"};
 inline constexpr FindingType throttled{"throttled"};
+inline constexpr FindingType not_searched{"not_searched"};
 inline constexpr FindingType open_transaction{"open_transaction"};
 inline constexpr FindingType records_left_out{"records_left_out"};
 // `status` reads these from the partition's stored position, and derives the others itself.
@@ -46,7 +49,8 @@ inline constexpr std::array of_partitions{
     &position_missing,      &source_moved,         &blocked,           &position_inferred, &source_truncated,
     &destination_truncated, &run_damaged,          &runs_unchecked,    &position_reset,    &records_deleted,
     &small_batches,         &same_cluster_id,      &source_id_changed, &stalled,           &position_unconfirmed,
-    &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled};
+    &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled,
+    &not_searched};
 
 // Only of the commands.
 inline constexpr FindingType not_checked{"unchecked"};

@@ -43,6 +43,13 @@ Kinship kinship(const ClusterTraits& traits, const kafka::Metadata& cluster) {
                                                                         : Kinship::other;
 }
 
+bool is_known_only_by_address(const ClusterTraits& traits, const kafka::Metadata& cluster) {
+  auto without_addresses = traits;
+  without_addresses.brokers.clear();
+  return !traits.topic_ids.empty() && kinship(traits, cluster) == Kinship::same &&
+         kinship(without_addresses, cluster) == Kinship::other;
+}
+
 std::uint32_t broker_checksum(const kafka::Metadata& cluster) {
   return cluster.brokers.empty() ? 0 : checksum_of(cluster.brokers.begin()->second);
 }

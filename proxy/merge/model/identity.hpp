@@ -25,6 +25,9 @@ enum class Kinship {
 };
 Kinship kinship(const ClusterTraits& traits, const kafka::Metadata& cluster);
 
+// Whether the kinship is `same` although no topic id shows that, of a cluster that has topic ids.
+bool is_known_only_by_address(const ClusterTraits& traits, const kafka::Metadata& cluster);
+
 // A checksum of one broker's address. It shows whether a commit was made at this cluster, or came with a cloned disk.
 std::uint32_t broker_checksum(const kafka::Metadata& cluster);
 // False for 0, which stands for an unknown one.

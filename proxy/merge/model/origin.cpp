@@ -29,8 +29,8 @@ void OriginTable::apply(std::int32_t log_partition, const mapping::Decoded& reco
   const bool is_large = salt->key.original_pid.value > mapping::layout::producer_max;
   if (const auto region = regions_.find(salt->key.source_cluster_id);
       is_large && region != regions_.end() && large_ids_.size() < entries_max)
-    large_ids_.insert(
-        mapping::layout::pack(mapping::salted(region->second, salt->value->salt), salt->key.original_pid));
+    large_ids_[mapping::layout::pack(mapping::salted(region->second, salt->value->salt), salt->key.original_pid)] =
+        region->first;
   if (salt->key.source_cluster_id != cluster_id_) return;
   if (salted_topics_.size() < entries_max) salted_topics_.insert(salt->key.topic_id);
   if (is_large) {

@@ -22,8 +22,10 @@ class OriginTable {
   const std::set<mapping::TopicId>& salted_topics() const { return salted_topics_; }
   // Of all registered clusters.
   const std::map<std::string, mapping::Region>& regions() const { return regions_; }
-  // Whether any cluster's ID from 2^31 up is mapped to this one.
-  bool has_large_id(mapping::ProducerId mapped) const { return large_ids_.contains(mapped); }
+  // The cluster whose ID from 2^31 up is mapped to this one. Empty if there is none.
+  std::string source_of_large_id(mapping::ProducerId mapped) const {
+    return large_ids_.contains(mapped) ? large_ids_.at(mapped) : "";
+  }
   bool is_registered() const { return region_.has_value(); }
 
  private:
@@ -34,7 +36,7 @@ class OriginTable {
   std::int32_t log_partitions_ = 1;
   std::map<std::pair<std::int32_t, mapping::Region>, bool> is_owner_;  // by log partition
   std::map<std::string, mapping::Region> regions_;
-  std::set<mapping::ProducerId> large_ids_;
+  std::map<mapping::ProducerId, std::string> large_ids_;
   std::set<mapping::TopicId> salted_topics_;
   // Of IDs from 2^31 up, whose salts cannot be drawn again from a mapped ID.
   std::map<Place, std::map<mapping::ProducerId, std::int64_t>> salts_;

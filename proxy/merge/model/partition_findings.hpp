@@ -72,6 +72,8 @@ class PartitionFindings {
 // A partition's finding as one of its topic.
 inline Finding of_topic(Finding finding, const TopicPartition& partition) {
   finding.subjects = {partition.topic};
+  if (finding.is(merge_found::searching) || finding.is(merge_found::not_merged))
+    return finding;  // about all partitions
   finding.message = "partition " + std::to_string(partition.partition) + ": " + finding.message;
   return finding;
 }

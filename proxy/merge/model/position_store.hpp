@@ -45,6 +45,7 @@ struct StoredPosition {
   std::optional<Backlog> backlog = {};               // none: a release before 0.7 has stored the position
   std::optional<OpenTransaction> transaction = {};
   std::optional<std::int64_t> deleted_at = {};  // when a merge found the source topic deleted
+  std::string merge = {};                       // its name, if it is from a file
 
   mapping::TopicId source_topic_id() const;
 };

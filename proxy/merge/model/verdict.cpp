@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "codec/frame.hpp"
 #include "proxy/base/shell.hpp"
 #include "proxy/copy/model/transaction_age.hpp"
 
@@ -86,12 +85,26 @@ Loss loss_with_predecessor(const MergeRoute& route) {
   if (!stored || stored->source_topic_id() == route.settings.source_id || clusters.positions.departure(route.key()) ||
       clusters.source_moves.record_of(route.from.topic, route.settings.source_id))
     return {};
-  return loss_with_topic(clusters, route.from, *stored);
+  auto loss = loss_with_topic(clusters, route.from, *stored);
+  const auto& listed = clusters.source.metadata().topics;
+  if (route.from.partition > 0 || !listed.contains(route.from.topic)) return loss;
+  // Partition 0 also reports for the partitions that the new topic lacks.
+  for (const auto& [key, other] : clusters.positions.of_topic(route.key())) {
+    if (key.source.partition < listed.at(route.from.topic).partitions() ||
+        other.source_topic_id() != stored->source_topic_id())
+      continue;
+    auto more = loss_with_topic(clusters, key.source, other);
+    if (more.offsets == 0) continue;
+    more.offsets += loss.offsets;
+    loss = more;
+  }
+  return loss;
 }
 
 std::string deleted_topic_text(std::int64_t lost_offsets) {
   return fmt::format(
-      "the topic was deleted at the source before it was merged whole. The {} offsets that were last known to be "
+      "the topic was deleted or recreated at the source before it was merged whole. The {} offsets that were last "
+      "known to be "
       "unmerged are lost, and so are any later records",
       lost_offsets);
 }
@@ -99,17 +112,6 @@ std::string deleted_topic_text(std::int64_t lost_offsets) {
 bool is_repartition_topic(std::string_view name) {
   return name.ends_with("-repartition") || name.ends_with("-subscription-registration-topic") ||
          name.ends_with("-subscription-response-topic");
-}
-
-Async<OpenTransaction> read_open_transaction(const MergeRoute& route, std::int64_t offset) {
-  const auto memory = co_await route.clusters.reserve_for_search(256 << 10);
-  const kafka::FetchRequest request{offset, kafka::FetchMode::uncommitted, 64 << 10};
-  auto fetched = co_await route.clusters.source.read(route.from, request);
-  const auto batch = codec::take_batch(fetched.records);
-  const std::int64_t timestamp =
-      batch.empty() ? -1 : codec::load<codec::RecordBatchHeader>(batch).max_timestamp.value();
-  const auto now = route.clusters.scheduler.timestamp();
-  co_return OpenTransaction{offset, timestamp > 0 ? std::min(timestamp, now) : now};
 }
 
 std::optional<Finding> long_transaction(const MergeRoute& route, const OpenTransaction& open) {

@@ -48,8 +48,6 @@ std::string deleted_topic_text(std::int64_t lost_offsets);
 // Whether Kafka Streams gives such names to topics whose records it deletes once it has processed them.
 bool is_repartition_topic(std::string_view name);
 
-// Dates a transaction by its first batch, for want of a merge that has seen it begin.
-Async<OpenTransaction> read_open_transaction(const MergeRoute& route, std::int64_t offset);
 // Nothing while its age is ordinary.
 std::optional<Finding> long_transaction(const MergeRoute& route, const OpenTransaction& open);
 

@@ -5,89 +5,9 @@
 #include "proxy/base/shell.hpp"
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/model/verdict.hpp"
-#include "proxy/merge/recovery/traces.hpp"
 
 namespace proxy {
 namespace {
-
-std::string verify_command(const MergeClusters& clusters) {
-  const auto& config = clusters.config;
-  if (config.is_from_file())
-    return fmt::format("mirrorpid verify --config {} --merge={}", shell_word(config.place.file),
-                       shell_word(config.name));
-  auto command =
-      fmt::format("mirrorpid verify {} {} --merged", clusters.source.cluster().as_options("--from", "--source-config"),
-                  clusters.destination.cluster().as_options("--to", "--destination-config"));
-  for (const auto& pattern : config.topics) command += " " + shell_word(pattern);
-  const auto add = [&](const char* flag, const std::string& value) {
-    if (!value.empty()) command += fmt::format(" {}={}", flag, shell_word(value));
-  };
-  add("--into", config.into);
-  add("--source-id", config.source_id);
-  add("--instance-group", config.group);
-  if (config.partitions) add("--partitions", std::to_string(*config.partitions));
-  if (config.chained != config::Chained::automatic)
-    add("--chained", config.chained == config::Chained::skip ? "skip" : "copy");
-  for (const auto& pattern : config.exclude) add("--exclude", pattern);
-  return command;
-}
-
-// The command that would double the records is not spelled out, so that nobody pastes it by mistake.
-std::string how_to_set_position(const MergeRoute& route) {
-  return fmt::format(
-      "Stop the merge and any other tool that copies the topic. Any offset that you then commit in the group {} lets "
-      "it go on, "
-      "and this prints the command for the right one: {}",
-      route.clusters.group, verify_command(route.clusters));
-}
-
-// An earlier merge may have had a lower `partitions`. Looking for that in every partition is worth its cost only while
-// the first one, which goes to partition 0 in any case, waits for its position.
-Async<bool> was_folded(const MergeRoute& route, const std::set<std::string>& source_ids) {
-  if (route.from.partition == 0) co_return false;
-  const auto end = co_await route.clusters.source.offset(route.from, kafka::OffsetSpec::high_watermark);
-  if (end == 0) co_return false;
-  auto other = route;
-  other.from.partition = other.to.partition = 0;
-  const auto stored_end = co_await route.clusters.destination.offset(other.to, kafka::OffsetSpec::high_watermark);
-  if (stored_end == 0) co_return false;
-  auto choice = co_await find_position(other);
-  if (choice.position) co_return false;
-  const bool holds_first = co_await holds_records_of(other, source_ids);
-  if (holds_first) choice = co_await find_position(other);  // it may have begun meanwhile
-  if (!holds_first || choice.position) co_return false;
-  const auto topic = co_await route.clusters.destination.topic(route.to.topic, kafka::Freshness::cached);
-  for (other.from = route.from;
-       2 * other.to.partition < route.from.partition && other.to.partition < topic.partitions(); ++other.to.partition) {
-    const bool holds = co_await holds_records_of(other, source_ids);
-    if (holds) co_return true;
-  }
-  co_return false;
-}
-
-Async<> require_no_earlier_copy(const MergeRoute& route, LogPair logs, std::set<std::string> source_ids,
-                                config::Start start) {
-  const char* sign = "already holds records that equal its own";
-  bool was_copied = co_await holds_records_of(route, source_ids);
-  if (!was_copied) was_copied = co_await was_folded(route, source_ids);
-  // The search above finds nothing if the source has deleted all records that were merged, and a `start` other than
-  // `earliest` would then skip the rest. A move of the destination can lose the position, so with such a `start` any
-  // record in a moved topic counts as a sign of an earlier merge.
-  const auto& moves = route.clusters.destination_moves;
-  if (!was_copied && start.kind != config::Start::Kind::earliest &&
-      moves.record_of(route.to.topic, route.settings.destination_id)) {
-    sign = "has moved there with records that may be its own";
-    const auto end =
-        co_await logs.destination.log.list_offset(logs.destination.leader, kafka::OffsetSpec::high_watermark);
-    was_copied = end > 0;
-  }
-  if (!was_copied) co_return;
-  throw FindingError(merge_found::position_missing,
-                     fmt::format("the partition has no position, but topic {} at the destination {}. Starting over "
-                                 "would store records twice or skip some",
-                                 route.to.topic, sign),
-                     how_to_set_position(route));
-}
 
 FindingError would_expire(const MergeRoute& route, const char* key, std::int64_t limit, std::int64_t needed) {
   return {
@@ -139,7 +59,8 @@ Async<> require_lasting_copy(const MergeRoute& route, LogView source, std::int64
 
 }  // namespace
 
-Async<std::int64_t> first_position(const MergeRoute& route, LogPair logs, PositionChoice choice, config::Start start) {
+Async<Beginning> first_position(const MergeRoute& route, LogView source, PositionChoice choice, config::Start start,
+                                const FindBeginning& find_beginning) {
   if (choice.contradicted)
     throw FindingError(
         merge_found::position_unconfirmed,
@@ -148,10 +69,12 @@ Async<std::int64_t> first_position(const MergeRoute& route, LogPair logs, Positi
                     *choice.contradicted, route.clusters.source_id),
         fmt::format("For a clone: {}. For a recreated topic, stop the merge and set the position: {}",
                     source_id_remedy(route.clusters), route.reset_command("--to-earliest")));
-  co_await require_no_earlier_copy(route, logs, choice.source_ids, start);
-  const auto position = co_await start_offset(route, logs.source, start);
-  co_await require_lasting_copy(route, logs.source, position);
-  co_return position;
+  auto beginning = co_await find_beginning(route);
+  if (const auto& finding = beginning.finding; finding && finding->severity == Severity::problem)
+    throw FindingError(*finding->type, finding->message, finding->remedy);
+  if (!beginning.position) beginning.position = co_await start_offset(route, source, start);
+  co_await require_lasting_copy(route, source, *beginning.position);
+  co_return beginning;
 }
 
 }  // namespace proxy

@@ -4,8 +4,16 @@
 
 namespace proxy {
 
-// Where a partition without a position begins. Throws FindingError if beginning unasked would store records twice,
+// What `earlier_copies` makes of a partition without a position.
+struct Beginning {
+  std::optional<std::int64_t> position = {};  // nothing: as `start` says
+  std::optional<Finding> finding = {};        // with a problem, the partition waits
+};
+using FindBeginning = std::function<Async<Beginning>(const MergeRoute&)>;
+
+// The result has a position, and at most a warning. Throws FindingError if beginning unasked would store records twice,
 // skip some, or let the destination delete them at once.
-Async<std::int64_t> first_position(const MergeRoute& route, LogPair logs, PositionChoice choice, config::Start start);
+Async<Beginning> first_position(const MergeRoute& route, LogView source, PositionChoice choice, config::Start start,
+                                const FindBeginning& find_beginning);
 
 }  // namespace proxy

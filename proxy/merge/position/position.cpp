@@ -115,8 +115,9 @@ Async<std::optional<std::int64_t>> add_stored(const MergeRoute& route, PositionS
       const auto last = co_await find_last_record(route, copy);
       const bool is_foreign =
           copy.details && is_from_other_brokers(copy.details->broker, route.clusters.source.metadata());
-      // Where there is an alternative, a position from other brokers needs proof. The search finds what it has covered.
-      if (last == LastRecord::unknown && is_foreign && (!is_own || (facts.own && facts.own->pair == copy.pair))) {
+      // Another id's position needs proof, and so does one from other brokers where there is an alternative. The search
+      // finds what it has covered.
+      if (last == LastRecord::unknown && (!is_own || (is_foreign && facts.own && facts.own->pair == copy.pair))) {
         if (facts.own && facts.own->details) facts.own->details->is_clean = false;
         continue;
       }
@@ -217,6 +218,11 @@ Async<PositionChoice> find_position(const MergeRoute& route) {
   choice.source_ids = all_source_ids(route, facts, choice);
   for (const auto& entry : copies) choice.source_ids.insert(entry.first.source_id);
   co_return choice;
+}
+
+config::EarlierCopies stored_choice(const PositionChoice& choice) {
+  const auto& known = choice.replaced ? choice.replaced : choice.position;
+  return known && known->commit.details ? known->commit.details->earlier_copies : config::EarlierCopies::ask;
 }
 
 std::string source_id_of(const MergeRoute& route, const Position& position) {

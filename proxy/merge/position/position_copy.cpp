@@ -30,6 +30,7 @@ bool is_superseded(const MergeRoute& route, const kafka::CommittedOffset& commit
 Async<> PositionCopy::store(StoredPosition position) {
   auto& clusters = route_.clusters;
   if (is_superseded(route_, position.commit)) co_return;
+  if (clusters.config.is_from_file()) position.merge = clusters.config.name;
   position.retention_bytes = route_.settings.source_retention.bytes;
   std::ranges::copy_if(clusters.config.topics, std::back_inserter(position.patterns),
                        [](const std::string& pattern) { return !config::as_topic_name(pattern); });

@@ -4,7 +4,6 @@
 
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/position/after_move.hpp"
-#include "proxy/merge/position/first_start.hpp"
 
 namespace proxy {
 namespace {
@@ -57,12 +56,15 @@ bool may_have_unnoticed_duplicate(const MergeRoute& route, const MergeCommit& ou
   return is_destination_recreated && destination_end > 0 && !outdated.details->is_clean;
 }
 
-Async<> begin_without_position(const MergeRoute& route, LogPair logs, PositionChoice choice, Takeover& takeover) {
+Async<> begin_without_position(const MergeRoute& route, LogPair logs, PositionChoice choice,
+                               const FindBeginning& find_beginning, Takeover& takeover) {
   auto start = route.clusters.config.start;
   const bool is_added =
       start.kind == config::Start::Kind::latest && route.from.partition >= takeover.details.first_partitions;
   if (choice.outdated || is_added) start = {};
-  takeover.position = co_await first_position(route, logs, choice, start);
+  const auto beginning = co_await first_position(route, logs.source, choice, start, find_beginning);
+  takeover.position = *beginning.position;
+  if (beginning.finding) takeover.findings.push_back(*beginning.finding);
   takeover.details.loss = loss_with_predecessor(route);
   if (choice.outdated && may_have_unnoticed_duplicate(route, *choice.outdated, takeover.details.offset))
     takeover.doubt = "a topic was recreated while a request may have been in flight";
@@ -140,7 +142,7 @@ void note_source_id(const MergeRoute& route, const std::optional<Position>& prev
 
 }  // namespace
 
-Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t first_listed) {
+Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStart& first) {
   co_await require_no_other_merge(route);
   auto choice = co_await find_position(route);
   if (choice.departure) throw source_has_moved(route, *choice.departure);
@@ -154,7 +156,8 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   auto stored = position ? position->commit.details : std::nullopt;
   if (is_reset) stored = details_after_reset(previous, position->commit.position);
   if (position) takeover = {position->commit.position, position->commit.leader_epoch, stored.value_or(CommitDetails())};
-  if (!stored) details.first_partitions = co_await first_partition_count(route, first_listed);
+  if (!stored) details.first_partitions = co_await first_partition_count(route, first.first_listed);
+  details.earlier_copies = previous ? stored_choice(choice) : route.clusters.config.earlier_copies;
   details.serial = choice.serial;
 
   const bool is_in_place = stored && stored->partition == route.to.partition;
@@ -162,7 +165,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t fi
   if (stored && !is_in_place && !stored->is_clean)
     takeover.doubt = "the partition went to another one of the destination when its last owner failed";
   if (is_reset) note_reset(route, previous, takeover);
-  if (!position) co_await begin_without_position(route, logs, choice, takeover);
+  if (!position) co_await begin_without_position(route, logs, choice, first.find_beginning, takeover);
   if (choice.to_stop) co_await stop_former_source(route, *choice.to_stop);
   if (position && !is_reset && !position->source) note_clone(route, *position, choice.contradicted, takeover);
   // Another tool can lower a commit's offset and keep its metadata.

@@ -1,7 +1,7 @@
 #pragma once
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/merge/model/verdict.hpp"
-#include "proxy/merge/position/position.hpp"
+#include "proxy/merge/position/first_start.hpp"
 
 namespace proxy {
 
@@ -18,9 +18,15 @@ struct Takeover {
   std::vector<Finding> findings = {};  // without subjects
 };
 
-// It changes nothing that a second call would not find again. `first_listed`: see MergedTopics. Throws FindingError if
-// an operator has to say where to begin.
-Async<Takeover> take_over(const MergeRoute& route, LogPair logs, std::int32_t first_listed);
+// What only a partition without a position needs.
+struct FirstStart {
+  std::int32_t first_listed;  // see MergedTopics
+  FindBeginning find_beginning;
+};
+
+// It changes nothing that a second call would not find again. Throws FindingError if an operator has to say where to
+// begin.
+Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStart& first);
 
 // The newest of the marks that the destination's log still has. Nothing: it has lost all.
 Async<std::optional<std::size_t>> last_kept_mark(LogView destination, Marks marks);

@@ -4,25 +4,8 @@
 
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/model/verdict.hpp"
-#include "proxy/merge/position/position.hpp"
-#include "proxy/merge/recovery/traces.hpp"
-#include "proxy/merge/topics/destination_topic.hpp"
 
 namespace proxy {
-namespace {
-
-Async<bool> was_copied(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination,
-                       std::int32_t partition, bool was_sampled) {
-  MergeSettings settings{{source.id, destination.id}};
-  read_configs(settings, source.config, destination.config);
-  const TopicPartition from{source.name, partition};
-  const MergeRoute route{clusters, from, clusters.destination_of(from), settings};
-  const auto choice = co_await find_position(route);
-  if (choice.position || was_sampled) co_return choice.position.has_value();
-  co_return co_await holds_records_of(route, choice.source_ids);
-}
-
-}  // namespace
 
 // A source without DescribeConfigs gets an empty configuration, so its topics count as not compacted. That is safe: if
 // such a log does end with a compaction gap, the partition waits there and loses no record.
@@ -77,33 +60,6 @@ std::string write_obstacle(const MergeClusters& clusters, const DestinationTopic
         "address once the topic is promoted",
         destination.name);
   return "";
-}
-
-// Whether the destination is a compacted topic with records that are not copies, whose values this merge would
-// overwrite. A pattern easily selects such a topic by accident: every cluster has its own _schemas, for example. A
-// topic that `topics` or `into` names literally is exempt.
-Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination,
-                             bool was_sampled) {
-  const auto& config = clusters.config;
-  const auto& settings = destination.config.value_or(source.config);
-  if ((!config.into.empty() && !clusters.renaming) || clusters.names_literally(source.name) ||
-      !is_compacted(settings) || (destination.config && is_created_by_merge(settings)) ||
-      !clusters.positions.sources_of(destination.name, destination.id).empty())
-    co_return false;
-  std::vector<Async<bool>> searches;
-  searches.reserve(static_cast<std::size_t>(source.partitions));
-  for (std::int32_t index = 0; index < source.partitions; ++index)
-    searches.push_back(was_copied(clusters, source, destination, index, was_sampled));
-  const auto were_copied = co_await gather(std::move(searches));
-  if (std::ranges::count(were_copied, true) > 0) co_return false;
-  std::vector<Async<Contents>> pending;
-  for (TopicPartition partition{destination.name}; partition.partition < destination.partitions; ++partition.partition)
-    pending.push_back(contents_of(clusters.destination, partition));
-  const auto contents = co_await gather(std::move(pending));
-  // Clients of a listener write with mapped producer IDs too. So such IDs are taken for a merge's only if the positions
-  // topic, which would have shown that merge, cannot be used.
-  const auto most = std::ranges::max(contents);
-  co_return most == Contents::foreign || (most == Contents::mapped && clusters.positions.refusal().empty());
 }
 
 }  // namespace proxy

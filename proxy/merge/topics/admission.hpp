@@ -22,8 +22,5 @@ Async<SourceTopic> describe_source(MergeClusters& clusters, SelectedTopic topic)
 // topic of that name too.
 void require_valid_destination(const MergeClusters& clusters, const std::string& name, bool is_selected);
 std::string write_obstacle(const MergeClusters& clusters, const DestinationTopic& destination);
-// `was_sampled`: an earlier call has found no copies there, and that search is too much traffic for every pass.
-Async<bool> is_foreign_table(MergeClusters& clusters, const SourceTopic& source, const DestinationTopic& destination,
-                             bool was_sampled);
 
 }  // namespace proxy

@@ -180,6 +180,9 @@ Async<> MergedTopics::attempt(std::string destination, std::vector<SelectedTopic
     if (!refusal.empty()) refuse(source.name, refusal);
     auto found = found_.take(source.name);
     if (delay.empty()) found_.publish(topic.findings, std::move(found));
+    if (mode_ != AdminMode::apply || topic.refusal.empty()) continue;
+    auto noting = setback_of(unlisted_.note_backlog(source));
+    co_await noting;
   }
 }
 
@@ -255,17 +258,6 @@ Async<> MergedTopics::prepare(const std::string& name, const std::vector<SourceT
     // Once a topic runs, only the partitions wait that the source has added.
     if (!topic.settings && !shortage.empty()) {
       refuse(source.name, shortage);
-      continue;
-    }
-    bool is_foreign = false;
-    if (!topic.settings && !is_planned)
-      is_foreign = co_await is_foreign_table(clusters_, source, destination, topic.foreign_table == destination.id);
-    if (is_foreign) {
-      topic.foreign_table = destination.id;
-      refuse(source.name,
-             fmt::format("topic {0} at the destination is compacted and has records of its own, whose values the merge "
-                         "would overwrite. Add it to {1}, or name it literally to merge it all the same",
-                         name, clusters_.setting("exclude")));
       continue;
     }
     if (is_fenced(source.config))

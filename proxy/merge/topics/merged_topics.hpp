@@ -21,8 +21,7 @@ class MergedTopics {
     std::string delay = {};              // why the last pass failed for it
     std::vector<Finding> findings = {};  // of the last pass that could judge it
     Renaming renaming = Renaming::allowed;
-    bool is_unwanted_copy = false;                       // see judge_mirror_copy()
-    std::optional<mapping::TopicId> foreign_table = {};  // its destination, once is_foreign_table() has refused that
+    bool is_unwanted_copy = false;  // see judge_mirror_copy()
 
     bool is_left_out() const { return renaming != Renaming::allowed || is_unwanted_copy; }
   };

@@ -70,6 +70,12 @@ Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome, const kaf
                   clusters.source_id);
   message += ". Two sources with one id, as from one container image or a cloned disk, get the same producer IDs";
   auto remedy = source_id_remedy(clusters);
+  if (outcome == ClaimOutcome::second_source && !clusters.config.source_id.empty())
+    remedy = fmt::format(
+        "If this is another site, or that site was rebuilt without its records, give it a new {0}, such as {1}-2. If "
+        "another tool has moved that site here with its records, stop the merge from its old cluster, give it a new "
+        "{0} too, and set {2} to continue",
+        clusters.setting("source_id"), clusters.source_id, clusters.setting("earlier_copies"));
   if (outcome == ClaimOutcome::possible_clone)
     remedy += ". If it is that cluster at new addresses, it then continues at its positions";
   if (!claim)
@@ -85,6 +91,22 @@ Finding shared_id(const MergeClusters& clusters, ClaimOutcome outcome, const kaf
           {},
           message,
           remedy};
+}
+
+std::optional<Finding> unproved_claim(const MergeClusters& clusters) {
+  const auto claim = clusters.positions.claim(clusters.source_id);
+  if (!claim || !clusters.config.source_id.empty() ||
+      !is_known_only_by_address(claim->cluster, clusters.source.metadata()))
+    return std::nullopt;
+  return Finding{
+      &merge_found::same_cluster_id,
+      Severity::warning,
+      {},
+      fmt::format("the merge cannot tell whether this is the cluster that was first merged under the id {}. It has the "
+                  "same address, but none of that cluster's topics. Two clusters with one id get the same producer IDs",
+                  clusters.source_id),
+      source_id_remedy(clusters) +
+          ". Or, if it is that cluster, grant Describe on its topic __consumer_offsets, and restart the merge"};
 }
 
 }  // namespace
@@ -132,10 +154,12 @@ Async<std::optional<Finding>> claim_source_id(MergeClusters& clusters, Selection
                (claim->cluster.brokers != own.cluster.brokers ||
                 (claim->cluster.offsets_topic_id.empty() && !own.cluster.offsets_topic_id.empty()))) {
       co_await clusters.positions.renew_claim(clusters.source_id, own);
+      co_await clusters.positions.refresh();
     }
   }
   const auto outcome = judge_claim(facts);
-  co_return outcome == ClaimOutcome::holds ? std::nullopt : std::optional(shared_id(clusters, outcome, *commits));
+  co_return outcome == ClaimOutcome::holds ? unproved_claim(clusters)
+                                           : std::optional(shared_id(clusters, outcome, *commits));
 }
 
 }  // namespace proxy

@@ -32,15 +32,15 @@ std::string how_to_retire(const MergeClusters& clusters, const std::string& topi
                                          : "add it to " + clusters.setting("exclude");
 }
 
-// A topic whose ACLs were deleted with it looks the same. So one that no instance of 0.7 or later has merged may have
-// been gone for long, and is only a warning.
+// A topic whose ACLs were deleted with it looks the same. So one of a pattern that no instance of 0.7 or later has
+// merged may have been gone for long, and is only a warning.
 Finding hidden_topic(const MergeClusters& clusters, const std::string& topic,
                      const PositionStore::Positions& positions) {
   const bool was_seen =
       std::ranges::any_of(positions, [](const auto& entry) { return entry.second.backlog.has_value(); });
   return {
       &merge_found::topic_unreadable,
-      was_seen ? Severity::problem : Severity::warning,
+      was_seen || clusters.names_literally(topic) ? Severity::problem : Severity::warning,
       {topic},
       "the topic has a position, but the source no longer lets this user describe it, so its records are not merged",
       "Grant Read and DescribeConfigs on it again. If it was deleted with its ACLs, or is no longer needed, " +
@@ -74,7 +74,7 @@ Async<> UnlistedTopics::review(Selection& selection) {
   for (std::size_t index = 0; index < candidates.size(); ++index)
     if (are_unlisted[index]) names_.insert(candidates[index]);
   TopicFindings(config.name, mode_).publish(findings_, std::move(found));
-  if (selection.topics.empty() && names_.empty()) co_return;
+  if (selection.topics.empty() && names_.empty() && excluded.empty()) co_return;
   std::erase_if(selection.unmatched, [&](const std::string& pattern) {
     const auto is_match = [&](const std::string& topic) { return matches({pattern}, topic); };
     return std::ranges::any_of(names_, is_match) || std::ranges::any_of(excluded, is_match);
@@ -102,7 +102,8 @@ Async<bool> UnlistedTopics::judge(std::string topic, std::vector<Finding>& found
     auto positions = positions_of(topic);
     if (positions.empty()) co_return false;
     const auto is_undated = [](const auto& entry) { return !entry.second.deleted_at; };
-    if (std::ranges::any_of(positions, is_undated)) {
+    const bool is_named = clusters_.names_literally(topic);
+    if (is_named || std::ranges::any_of(positions, is_undated)) {
       auto presence = co_await presence_of(clusters_.source, topic);
       // The partitions' owners may have caught up since their last checkpoint.
       if (presence == Presence::deleted && !names_.contains(topic) && lost_offsets(clusters_, positions) > 0) {
@@ -125,6 +126,12 @@ Async<bool> UnlistedTopics::judge(std::string topic, std::vector<Finding>& found
                        deleted_topic_text(lost),
                        "This is reported for a day after the merge has noticed it. To end that sooner, " +
                            how_to_retire(clusters_, topic)});
+    } else if (is_named) {
+      found.push_back({&merge_found::topic_deleted,
+                       Severity::warning,
+                       {topic},
+                       "the source has deleted the topic. All records that the merge had seen were merged",
+                       "Unless it will be created again, " + how_to_retire(clusters_, topic)});
     } else if (std::ranges::all_of(positions, is_old)) {
       long_gone_.insert(topic);
       for (const auto& entry : positions) clusters_.backlogs.erase(entry.first.source);
@@ -133,6 +140,18 @@ Async<bool> UnlistedTopics::judge(std::string topic, std::vector<Finding>& found
     found.push_back({&merge_found::blocked, Severity::problem, {topic}, error.what()});
   }
   co_return true;
+}
+
+Async<> UnlistedTopics::note_backlog(SelectedTopic topic) {
+  std::map<TopicPartition, std::pair<std::int64_t, Async<std::int64_t>>> pending;
+  for (const auto& [key, position] : positions_of(topic.name))
+    if (position.source_topic_id() == topic.id)
+      pending[key.source] = {position.commit.offset,
+                             clusters_.source.offset(key.source, kafka::OffsetSpec::high_watermark)};
+  for (auto& entry : pending) {
+    const auto end = co_await entry.second.second;
+    clusters_.backlogs[entry.first] = {topic.id, {entry.second.first, end}};
+  }
 }
 
 Async<> UnlistedTopics::store_deletion(PositionStore::Positions positions) {

@@ -14,6 +14,8 @@ class UnlistedTopics {
   // Goes by the source's listing and the positions as last read. A pattern that matches one of these topics is then
   // no longer unmatched.
   Async<> review(Selection& selection);
+  // For a listed topic whose partitions have no owner that would follow the source's end.
+  Async<> note_backlog(SelectedTopic topic);
 
   const std::set<std::string>& names() const { return names_; }
   const std::vector<Finding>& findings() const { return findings_; }

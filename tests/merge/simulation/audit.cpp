@@ -299,7 +299,7 @@ void MergeAudit::judge(const PartitionVerdict& verdict, bool has_passed) {
 bool MergeAudit::follow(const std::string& remedy, const TopicPartition& partition) {
   // These leave the topic as it is, are for a late `start`, or are those of `status`.
   for (const auto* words : {"Let consumers pass over", "Write the missing ones", "No producer ID tells", "on purpose",
-                            "Raise its retention", "retention is unlimited"})
+                            "Raise its retention", "retention is unlimited", "has equal records"})
     if (has_words(remedy, words)) return false;
   world_.note(fmt::format("verify {} at {}: {}", to_string(partition), site_.name, remedy));
   if (has_words(remedy, "--reset-offsets"))

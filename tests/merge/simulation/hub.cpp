@@ -74,6 +74,12 @@ void Hub::connect(Site& site, Cluster& source, mapping::Region region) {
                                            site.name == 'a' || region.value != 7);
   route.ids->names_ids = handicap != &because::old_proxy;
   route.maps_ids = route.ids->names_ids && world.one_in(2);
+  // One file names all sites.
+  site.ids.push_back(site.id());
+  for (auto& one : sites)
+    for (const auto& other : sites)
+      if (&other != &one) std::ranges::copy(other.ids, std::back_inserter(one.route.merge->other_source_ids));
+  if (handicap == &because::no_read) route.merge->earlier_copies = config::EarlierCopies::none;
   site.region = region;
   store_state(site);
 }

@@ -36,6 +36,7 @@ class Hub {
     char name;
     std::string source_id = {};
     Route route = {};
+    std::vector<std::string> ids = {};  // all that it has had
     mapping::Region region = {};
     std::array<std::unique_ptr<MirrorProcess>, 2> instances = {};
     std::set<Event> happened = {};                                 // to it, or to the destination

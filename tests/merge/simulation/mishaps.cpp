@@ -147,10 +147,14 @@ class HubMishap {
       cluster->create_topic("copied", 1, 3);
       cluster->produce("User:admin", {"copied", 0}, {{world_.clock.timestamp(), "k", "v"}});
     }
-    const auto route = route_for("copied");
+    auto route = route_for("copied");
+    route.merge->earlier_copies = config::EarlierCopies::ask;
     require_refusal(route, "already holds records");
-    source_.commit(proxy::group_of(*route.merge, destination_.id()), {"copied", 0},
-                   ask_verify(world_, route).at(0).reset_to.value());
+    if (world_.one_in(2))
+      route.merge->earlier_copies = config::EarlierCopies::resume;
+    else
+      source_.commit(proxy::group_of(*route.merge, destination_.id()), {"copied", 0},
+                     ask_verify(world_, route).at(0).reset_to.value());
     require_success(route);
     require(size_of("copied") == 1, "the other tool's record is doubled");
   }

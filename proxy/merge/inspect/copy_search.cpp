@@ -1,0 +1,247 @@
+#include "proxy/merge/inspect/copy_search.hpp"
+
+#include <fmt/format.h>
+
+#include "codec/frame.hpp"
+#include "proxy/base/finally.hpp"
+#include "proxy/copy/topics/topic_config.hpp"
+#include "proxy/merge/inspect/start_rules.hpp"
+#include "proxy/merge/topics/destination_topic.hpp"
+
+namespace proxy::inspect {
+namespace {
+
+using config::EarlierCopies;
+
+Async<Extent> extent_of(kafka::Client& cluster, TopicPartition partition) {
+  auto starting = cluster.offset(partition, kafka::OffsetSpec::log_start);
+  const auto end = co_await cluster.offset(partition, kafka::OffsetSpec::high_watermark);
+  const auto start = co_await starting;
+  auto stable = end;
+  if (start < end) stable = co_await cluster.offset(partition, kafka::OffsetSpec::last_stable);
+  co_return Extent{start, std::min(stable, end), end};
+}
+
+Async<std::optional<codec::RecordBatchHeader>> header_at(kafka::Client& cluster, TopicPartition partition,
+                                                         std::int64_t offset) {
+  const kafka::FetchRequest request{offset, kafka::FetchMode::alone, 1 << 10};
+  auto fetched = co_await cluster.read(partition, request);
+  const auto batch = codec::take_batch(fetched.records);
+  if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) co_return std::nullopt;
+  co_return codec::load<codec::RecordBatchHeader>(batch);
+}
+
+// Some services do not report permissions, so a Fetch at the log's end tells whether the topic may be read.
+Async<SearchedTopic> describe_searched(kafka::Client& cluster, std::string name) {
+  const auto& listed = cluster.metadata().topics;
+  std::vector<Async<Extent>> pending;
+  for (TopicPartition partition{name}; listed.contains(name) && partition.partition < listed.at(name).partitions();
+       ++partition.partition)
+    pending.push_back(extent_of(cluster, partition));
+  SearchedTopic topic{name};
+  topic.partitions = co_await gather(std::move(pending));
+  if (!topic.has_records()) co_return topic;
+  topic.config = co_await config_of(cluster, name);
+  const TopicPartition first{name, 0};
+  const kafka::FetchRequest request{topic.partitions.front().end, kafka::FetchMode::uncommitted, 1 << 10};
+  try {
+    co_await cluster.read(first, request);
+  } catch (const kafka::Error& error) {
+    if (!error.is_authorization_failure()) throw;
+    topic.is_readable = false;
+  }
+  co_return topic;
+}
+
+bool has_records_to_begin(const SurveyedPartition& partition) {
+  return !partition.position() && partition.has_destination && partition.start() < partition.stable_end;
+}
+
+// These searches can take hours, so they have a budget of their own, and keep no recovery waiting for memory.
+Async<Semaphore::Permit> reserve_for_first_start(MergeClusters& clusters, std::size_t bytes) {
+  static std::atomic<std::size_t> used = 0;  // by all merges of the process
+  for (;;) {
+    auto before = used.load();
+    if ((before == 0 || before + bytes <= clusters.memory_max()) &&
+        used.compare_exchange_strong(before, before + bytes))
+      co_return Semaphore::Permit(&used, [bytes](const void*) { used -= bytes; });
+    co_await clusters.scheduler.sleep_until(clusters.scheduler.next_tick(std::chrono::milliseconds(100)));
+  }
+}
+
+}  // namespace
+
+Async<std::optional<Finding>> find_unreadable_destination(MergeClusters& clusters) {
+  const kafka::Group group{clusters.group};
+  const auto commits = co_await clusters.source.group_offsets(group);
+  if (!commits->empty()) co_return std::nullopt;
+  const auto selection = select_topics(clusters.config, "", clusters.source.metadata(), {});
+  std::map<std::string, Async<SearchedTopic>> pending;
+  for (const auto& source : selection.topics)
+    if (const auto name = clusters.destination_of(source.name);
+        !pending.contains(name) && std::ranges::count(clusters.positions.source_ids(name), clusters.source_id) == 0)
+      pending[name] = describe_searched(clusters.destination, name);
+  for (auto& entry : pending) {
+    const auto topic = co_await entry.second;
+    if (topic.is_readable || (topic.config && is_created_by_merge(*topic.config))) continue;
+    for (const auto& selected : selection.topics) {
+      if (clusters.destination_of(selected.name) != topic.name) continue;
+      const auto source = co_await describe_searched(clusters.source, selected.name);
+      if (source.has_records()) co_return unreadable_destination(clusters, topic.name, Severity::problem);
+    }
+  }
+  co_return std::nullopt;
+}
+
+CopySearch::CopySearch(MergeClusters& clusters, const std::string& destination)
+    : clusters_(clusters), topic_{destination} {
+  kafka::Metadata candidates;
+  for (const auto& entry : clusters.source.metadata().topics)
+    if (clusters.destination_of(entry.first) == destination) candidates.topics.insert(entry);
+  selection_ = select_topics(clusters.config, "", candidates, {});
+  if (const auto& listed = clusters.destination.metadata().topics; listed.contains(destination))
+    destination_id_ = listed.at(destination).id;
+}
+
+bool CopySearch::covers(const MergeRoute& route) const {
+  const auto source = std::ranges::find(selection_.topics, route.from.topic, &SelectedTopic::name);
+  return source != selection_.topics.end() && source->id == route.settings.source_id &&
+         route.from.partition < source->partitions && destination_id_ == route.settings.destination_id;
+}
+
+Beginning CopySearch::result(const TopicPartition& partition) const {
+  for (const auto& key : {TopicPartition{partition.topic, -1}, partition})
+    if (failures_.contains(key)) throw RetriableError(failures_.at(key));
+  if (for_all_) return *for_all_;
+  if (!beginnings_.contains(partition)) throw HasBegun();
+  return beginnings_.at(partition);
+}
+
+std::optional<Finding> CopySearch::progress() const {
+  if (!resources_) return std::nullopt;
+  Finding::Subjects topics;
+  for (const auto& topic : selection_.topics) topics.insert(topic.name);
+  return Finding{
+      &merge_found::searching, Severity::warning, std::move(topics),
+      fmt::format("looking for earlier copies in topic {} at the destination, {} MiB read from both clusters so far",
+                  topic_.name, resources_->reads.bytes_read >> 20),
+      fmt::format("If this source was never copied there, set {} to none, which starts without a search",
+                  clusters_.setting("earlier_copies"))};
+}
+
+Async<> CopySearch::run(Coalesced<std::optional<Finding>>& unreadable) {
+  const auto choice = clusters_.config.earlier_copies;
+  const bool looks = choice != EarlierCopies::none && clusters_.config.start.kind != config::Start::Kind::latest;
+  auto describing = describe_searched(clusters_.destination, topic_.name);
+  std::optional<Finding> obstacle;
+  if (looks) obstacle = co_await unreadable();
+  topic_ = co_await describing;
+  bool is_foreign = co_await may_be_foreign_table();
+  if (obstacle || (!is_foreign && (!looks || (!topic_.has_records() && choice == EarlierCopies::ask)))) {
+    for_all_ = Beginning{{}, obstacle};
+    co_return;
+  }
+  auto all = co_await survey_sources();
+  Verdicts verdicts;
+  if (looks && topic_.has_records() && topic_.is_readable) verdicts = co_await compare(all);
+  std::optional<Authors> authors;
+  if (!verdicts.empty()) authors = co_await authors_of(clusters_, all);
+  for (const auto& partition : all) {
+    const auto found = std::ranges::find(verdicts, partition.from, &PartitionVerdict::source);
+    const auto* verdict = found == verdicts.end() ? nullptr : &*found;
+    is_foreign = is_foreign && !partition.position() && !(verdict && verdict->last_copy);
+    if (partition.position() || !partition.has_destination) continue;
+    beginnings_[partition.from] = {};
+    try {
+      if (looks && has_records_to_begin(partition)) co_await decide(partition, verdict, authors ? &*authors : nullptr);
+    } catch (const std::runtime_error& error) {
+      failures_[partition.from] = error.what();
+    }
+  }
+  if (is_foreign) for_all_ = Beginning{{}, foreign_table(clusters_, topic_.name)};
+}
+
+Async<Partitions> CopySearch::survey_sources() {
+  TopicList list;
+  auto all = co_await survey(clusters_, selection_, list, NewTopics::as_they_are);
+  for (const auto& failure : list.findings.all()) failures_[{*failure.subjects.begin(), -1}] = failure.message;
+  co_return all;
+}
+
+// Empty if nothing can be found. Otherwise `all` is surveyed again, as other instances may have begun partitions.
+Async<Verdicts> CopySearch::compare(Partitions& all) {
+  constexpr std::size_t bytes_per_record = 200, memory_min = 3 << 20;
+  Partitions sources;
+  std::ranges::copy_if(all, std::back_inserter(sources), has_records_to_begin);
+  if (sources.empty()) co_return Verdicts();
+  std::size_t wanted = memory_min * sources.size();
+  for (const auto& source : sources)
+    wanted += bytes_per_record * static_cast<std::size_t>(source.stable_end - source.log_start);
+  // Two large searches leave room for small ones.
+  const auto memory = std::max(std::min(wanted, clusters_.memory_max() / 8 * 3), memory_min);
+  auto& resources = resources_.emplace(clusters_, memory / bytes_per_record / 2, Resources::Purpose::first_start,
+                                       readers_for(memory));
+  const Finally release([this] { resources_.reset(); });
+  const auto permit = co_await reserve_for_first_start(clusters_, memory);
+  const bool is_needed = co_await may_overlap(resources, sources, topic_, memory);
+  if (is_needed) all = co_await survey_sources();
+  if (!is_needed || std::ranges::none_of(all, has_records_to_begin)) co_return Verdicts();
+  co_return co_await verify_topic(resources, all);
+}
+
+Async<> CopySearch::decide(const SurveyedPartition& partition, const PartitionVerdict* verdict,
+                           const Authors* authors) {
+  const auto route = partition.route(clusters_);
+  const bool resumes = clusters_.config.earlier_copies == EarlierCopies::resume;
+  auto& beginning = beginnings_.at(partition.from);
+  if (verdict && !verdict->failure.empty()) throw RetriableError(verdict->failure);
+  if (partition.to.partition >= std::ssize(topic_.partitions)) throw RetriableError("the destination has grown");
+  const auto extent = topic_.partitions[static_cast<std::size_t>(partition.to.partition)];
+  if (!topic_.is_readable) {
+    if (resumes || extent.start < extent.end)
+      beginning.finding =
+          unreadable_destination(clusters_, topic_.name, resumes ? Severity::problem : Severity::warning);
+  } else if (verdict && verdict->counts.last_found >= partition.start()) {
+    const TopicPartition place{topic_.name, verdict->last_copy->partition};
+    std::optional<codec::RecordBatchHeader> last;
+    if (!resumes && verdict->last_copy->is_other_merges())
+      last = co_await header_at(clusters_.destination, place, verdict->last_copy->offset);
+    beginning = after_equal_records(route, partition, *verdict,
+                                    last ? authors->other_source_of(place.partition, last->producer_id) : "");
+  } else if (resumes && extent.start > 0) {
+    auto aged_to = partition.aged_to;
+    const auto start = co_await clusters_.destination.offset(partition.to, kafka::OffsetSpec::log_start);
+    const auto oldest = co_await header_at(clusters_.destination, partition.to, start);
+    if (oldest && oldest->max_timestamp > 0) {
+      const auto leader = co_await clusters_.source.leader(partition.from, kafka::Freshness::cached);
+      aged_to = co_await clusters_.source.offset_at(partition.from, leader, oldest->max_timestamp);
+    }
+    if (aged_to < 0) aged_to = partition.stable_end;
+    if (aged_to > partition.start()) beginning.finding = deleted_copies(route, aged_to);
+  }
+}
+
+// Whether the destination is a compacted topic whose records, unless they are copies, this merge would overwrite. A
+// pattern easily selects such a topic by accident: every cluster has its own _schemas, for example. A topic that
+// `topics` or `into` names literally is exempt.
+Async<bool> CopySearch::may_be_foreign_table() {
+  if (!topic_.has_records() || (!clusters_.config.into.empty() && !clusters_.renaming) || selection_.topics.empty() ||
+      clusters_.names_literally(selection_.topics.front().name))
+    co_return false;
+  auto settings = topic_.config;
+  if (!settings) settings = co_await config_of(clusters_.source, selection_.topics.front().name);
+  if (!settings || !is_compacted(*settings) || (topic_.config && is_created_by_merge(*settings))) co_return false;
+  co_await clusters_.positions.refresh();
+  if (!clusters_.positions.sources_of(topic_.name, destination_id_).empty()) co_return false;
+  // Clients of a listener write with mapped producer IDs too. So such IDs are taken for a merge's only if the positions
+  // topic, which would have shown that merge, cannot be used.
+  if (clusters_.positions.refusal().empty() || !topic_.is_readable) co_return true;
+  for (TopicPartition partition{topic_.name}; const auto& extent : topic_.partitions) {
+    const auto first = co_await header_at(clusters_.destination, partition, extent.start);
+    if (first && first->producer_id < mapping::no_producer_id.value) co_return false;
+    ++partition.partition;
+  }
+  co_return true;
+}
+
+}  // namespace proxy::inspect

@@ -1,0 +1,46 @@
+#include "proxy/merge/inspect/obstacles.hpp"
+
+#include "proxy/copy/reading/kafka_log.hpp"
+#include "proxy/merge/position/after_move.hpp"
+
+namespace proxy::inspect {
+
+Async<std::optional<Finding>> Obstacles::find(const SurveyedPartition& partition) {
+  const auto route = partition.route(clusters_);
+  try {
+    if (const auto& departure = partition.choice.departure) throw source_has_moved(route, *departure);
+    if (partition.position() > partition.end && !partition.choice.position->source)
+      throw BlockedError(beyond_log_end(clusters_.group, *partition.position(), partition.end).what());
+    if (partition.choice.position) co_await require_complete_move(route, *partition.choice.position);
+    if (partition.position() || !partition.has_destination) co_return std::nullopt;
+    const auto limit = std::max<Scheduler::Duration>(deadline_ - clusters_.scheduler.now(), patience);
+    const bool has_finished = co_await finishes_within(clusters_.scheduler, limit, try_first_start(partition));
+    if (has_finished) co_return std::nullopt;
+  } catch (const FindingError& error) {
+    co_return Finding{&error.type(), Severity::problem, {}, error.what()};
+  } catch (const BlockedError& error) {
+    co_return Finding{&merge_found::blocked, Severity::problem, {}, error.what()};
+  }
+  co_return Finding{&merge_found::searching,
+                    partition.is_being_merged ? Severity::failure : Severity::warning,
+                    {},
+                    "partitions have no position yet, and the search for earlier copies of their records takes longer "
+                    "than this command waits",
+                    "The merge's log and status page show its progress and its result"};
+}
+
+Async<> Obstacles::try_first_start(const SurveyedPartition& partition) {
+  const auto route = partition.route(clusters_);
+  KafkaLog<> log(clusters_.source, route.from);
+  const auto leader = co_await log.leader(kafka::Freshness::cached);
+  const LogView source{clusters_.scheduler, log, leader, route.settings.is_source_compacted, "source"};
+  const auto start = partition.choice.outdated ? config::Start() : clusters_.config.start;
+  const FindBeginning find_beginning = std::bind_front(&FirstStarts::find, &first_starts_);
+  try {
+    co_await first_position(route, source, partition.choice, start, find_beginning);
+  } catch (const HasBegun&) {
+    co_return;
+  }
+}
+
+}  // namespace proxy::inspect

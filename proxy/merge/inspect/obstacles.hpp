@@ -1,0 +1,22 @@
+#pragma once
+#include "proxy/merge/inspect/first_starts.hpp"
+
+namespace proxy::inspect {
+
+// What would keep a partition's new owner from beginning, for `status` and `check`.
+class Obstacles {
+ public:
+  explicit Obstacles(MergeClusters& clusters) : clusters_(clusters) {}
+
+  // If the search for earlier copies takes too long for a command, the finding is `searching`.
+  Async<std::optional<Finding>> find(const SurveyedPartition& partition);
+
+ private:
+  Async<> try_first_start(const SurveyedPartition& partition);
+
+  MergeClusters& clusters_;
+  FirstStarts first_starts_{clusters_};
+  const Scheduler::Time deadline_ = clusters_.scheduler.now() + 6 * patience;
+};
+
+}  // namespace proxy::inspect

@@ -1,0 +1,31 @@
+#pragma once
+#include "proxy/merge/inspect/topic_verification.hpp"
+
+namespace proxy::inspect {
+
+// A partition of the destination, by its offsets.
+struct Extent {
+  std::int64_t start = 0, stable = 0, end = 0;
+};
+
+struct SearchedTopic {
+  std::string name;
+  std::vector<Extent> partitions = {};
+  std::optional<kafka::TopicConfig> config = {};  // nothing: it is empty, or may not be described
+  bool is_readable = true;
+
+  bool has_records() const {
+    return std::ranges::any_of(partitions, [](const Extent& one) { return one.start < one.end; });
+  }
+};
+
+// How many partitions of a cluster may be read at a time with so much memory.
+inline std::size_t readers_for(std::size_t memory) {
+  return std::clamp<std::size_t>(memory / (6 << 20), 1, 16);
+}
+
+// Whether a comparison could find any record of these partitions. A comparison reads the destination again for each
+// set of source records that fits into memory, while this reads it at most once.
+Async<bool> may_overlap(Resources& resources, Partitions sources, const SearchedTopic& topic, std::size_t memory);
+
+}  // namespace proxy::inspect
