@@ -239,7 +239,7 @@ groups:
             After a failover, consumers would repeat or skip records. `mirrorpid status` names the groups. Usually the
             copy lags, or the group is active at the destination.
       - alert: MirrorpidOffsetsHeld
-        expr: max by (job, mirror, topic, partition) (mirrorpid_mirror_offset_hold_seconds) > 60
+        expr: max by (job, mirror, topic, partition) (mirrorpid_mirror_offset_hold_seconds) > 300
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -264,6 +264,17 @@ groups:
           description: >-
             Producers may be blocked in both clusters. `mirrorpid status` names the topics and the command that
             finishes or cancels the promotion.
+      # Partitions move between instances, so the alert leaves out `instance`. A mirror whose topics are all promoted
+      # has no standby.
+      - alert: MirrorpidStandbyNotReady
+        expr: min by (job, mirror) (mirrorpid_mirror_failover_ready unless mirrorpid_mirror_promoted == 1) == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "The standby of {{ $labels.mirror }} has not been Ready for 15 minutes."
+          description: >-
+            A failover could lack records or skip input. `mirrorpid status` gives the reasons and their remedies, and
+            `failover_obstacles` in /api/v1/status has each instance's view.
       - alert: MirrorpidMirrorProblem
         expr: mirrorpid_mirror_problem == 1
         for: 5m

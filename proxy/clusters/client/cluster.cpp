@@ -65,11 +65,6 @@ std::string Cluster::tool_command(std::string_view tool) const {
                      client_file_.empty() ? "" : " --command-config admin.properties");
 }
 
-std::string Cluster::as_options(std::string_view address_flag, std::string_view file_flag) const {
-  return fmt::format("{} {}{}", address_flag, servers_word(bootstrap_servers_),
-                     client_file_.empty() ? "" : fmt::format(" {} {}", file_flag, shell_word(client_file_)));
-}
-
 std::string Cluster::grant_advice(const Grant& grant) const {
   if (uses_iam_) return iam_advice(grant);
   return fmt::format("{} --add --allow-principal {} --operation {} {}", tool_command("kafka-acls.sh"),

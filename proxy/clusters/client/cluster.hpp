@@ -56,8 +56,6 @@ class Cluster {
 
   // One of Kafka's tools with the options that connect an administrator to this cluster.
   std::string tool_command(std::string_view tool) const;
-  // The words by which one of our commands reaches it, such as `--from a:9092 --source-config FILE`.
-  std::string as_options(std::string_view address_flag, std::string_view file_flag) const;
   std::string principal() const { return transport_->principal(); }
   bool is_listener() const { return transport_->is_listener(); }
   FetchPressure fetch_pressure() const { return transport_->fetch_pressure(); }

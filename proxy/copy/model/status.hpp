@@ -61,6 +61,8 @@ struct PartitionStatus : Copied {
   Bottleneck waiting_for = Bottleneck::none;
   bool is_stuck = false;  // it waits for a change that will not come soon
   std::optional<HoleRates> holes = {};
+  bool has_open_transaction = false;  // at the source, as last fetched
+  std::int64_t stable_at = 0;         // when the last stable offset last advanced from the copy's end
 
   std::string explanation() const { return remedy.empty() ? reason : reason + ". " + remedy; }
   bool has_diverged() const { return state == State::stopped && position < 0; }
@@ -115,8 +117,9 @@ struct GroupStatus {
   std::int64_t lag = 0;            // the sum of the differences between the clusters' offsets
   std::int64_t differs_since = 0;  // when a commit was seen that has not reached the destination; 0: none
   std::string problem = {};
-  bool is_missing = false;       // its first offset for a partition is held back
-  bool is_before_start = false;  // of a copy that began late
+  bool is_missing = false;             // its first offset for a partition is held back
+  bool is_before_start = false;        // of a copy that began late
+  bool waits_for_transaction = false;  // it differs only because of a transaction of ordinary age
 };
 
 // A partition whose copy the groups' offsets are waiting for.
@@ -152,6 +155,8 @@ struct MirrorStatus {
   std::vector<GroupStatus> groups;
   std::vector<OffsetHold> offset_holds;
   std::set<std::string> overtaken_topics;
+  std::set<std::string> lacking_topics;  // the others for which the standby's topic list fails a failover
+  bool is_list_outdated = false;
   std::set<std::string> stuck_backfills;  // by the names of the copies
   std::set<std::string> older_instances;  // members of the group that run an older release
   std::optional<MappingStatus> mapping;

@@ -132,6 +132,8 @@ struct ReplicationContext {
   config::Origin origin = config::Origin::command_line;  // of the mirror, for remedies
   // Ends when a copy may be emptied whose source is purged by applications. May be empty.
   std::function<Async<>()> before_emptying = {};
+  // Whether the application that owns a source partition has processed it up to an offset. May be empty.
+  std::function<Async<bool>(TopicPartition, std::int64_t)> was_processed = {};
   // Limits the padding records in flight, and with that their memory and their share of the brokers.
   mutable Semaphore padding{scheduler, 2'000'000};
 };

@@ -28,6 +28,8 @@ class PartitionProgress {
   void forget_position() { status_.position = -1; }
   // The source begins at `source_start`, after the position.
   void source_deleted_up_to(std::int64_t source_start);
+  // Call it before that if the application has purged the records after processing them, which is no loss.
+  void application_purged_up_to(std::int64_t source_start) { expired_to_ = std::max(expired_to_, source_start); }
   // The next deletion at the source removes padding and loses no records.
   void expect_padding_deletion() { is_padding_next_ = true; }
   // `remedy` ends the warning that tombstones may have been missed.

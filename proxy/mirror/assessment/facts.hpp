@@ -1,11 +1,13 @@
 #pragma once
+#include "proxy/copy/model/transaction_age.hpp"
 #include "proxy/copy/topics/adjustments.hpp"
 #include "proxy/mirror/access/access_sync.hpp"
 #include "proxy/mirror/assessment/divergence.hpp"
 #include "proxy/mirror/lifecycle/copy_settings.hpp"
-#include "proxy/mirror/lifecycle/gaps.hpp"
 #include "proxy/mirror/lifecycle/groups.hpp"
 #include "proxy/mirror/lifecycle/reports.hpp"
+#include "proxy/mirror/lifecycle/safe_offsets.hpp"
+#include "proxy/mirror/lifecycle/topic_list.hpp"
 #include "proxy/mirror/model/remedies.hpp"
 #include "proxy/mirror/verify/group_comparison.hpp"
 
@@ -55,6 +57,11 @@ struct PartitionFacts {
   std::optional<HoleRates> hole_rates(std::int64_t now) const {
     constexpr std::int64_t age_max_ms = 60'000;
     return now - report.timestamp < age_max_ms ? report.holes : std::nullopt;
+  }
+  // Records can have any timestamp, so the mirror's observation limits the age that they suggest.
+  bool has_long_transaction(std::int64_t now) const {
+    return progress == Progress::in_transaction &&
+           std::min(behind_ms.value_or(0), now - report.stable_at) > transaction_age_max.count();
   }
   std::optional<std::int64_t> lag() const {
     if (!source_end || !destination_end) return std::nullopt;
@@ -109,6 +116,7 @@ struct ClusterFacts {
   std::map<std::int32_t, config::HostPort> brokers = {};
   std::string client_file = {};
   bool are_records_denied = false;
+  std::string topics_tool = {}, groups_tool = {};  // Kafka's tools, with the options that reach the cluster
 };
 
 inline constexpr const char* offsets_topic_name = "__consumer_offsets";
@@ -141,7 +149,11 @@ struct Facts {
   std::optional<HeldAccess> held_access = {};
   std::string ledger_refusal = {};
   std::vector<CheckError> errors = {};
-  Gaps gaps = {};
+  // The selected topics, and the other topics of their mirrors, which their groups can write to as well.
+  TopicList list = {};
+  std::set<std::pair<std::string, TopicPartition>> commits_past_end = {};  // status: groups and source partitions
+  OffsetsByGroup rewinds = {};                         // failover: where groups that have overtaken a topic are safe
+  std::set<std::string> deleted_since_promotion = {};  // reverse: only the former source still has these topics
 
   std::string remedy(Remedy remedy) const { return text_of(remedy, request.config.origin); }
   bool holds_offsets() const {

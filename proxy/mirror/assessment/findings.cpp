@@ -50,6 +50,11 @@ constexpr std::array table{
     Row{Kind::deleted_source,        {"source_deleted"},     {none,      warn,   skip,    none,     none}},
     Row{Kind::missing,               {"missing"},            {none,      stop,   stop,    fail,     none}},
     Row{Kind::uncopied,              {"missing"},            {none,      stop,   none,    lack,     none}},
+    Row{Kind::not_started,           {"missing"},            {none,      warn,   none,    warn,     none}},
+    Row{Kind::outgrown,              {"promoted"},           {none,      stop,   none,    lack,     none}},
+    Row{Kind::leftover,              {"source_deleted"},     {none,      none,   none,    skip,     skip}},
+    Row{Kind::unlisted,              {"unchecked"},          {none,      none,   none,    warn,     none}},
+    Row{Kind::outdated_list,         {"outdated_list"},      {none,      stop,   none,    none,     none}},
     Row{Kind::unreversed,            {"reversed"},           {stop,      stop,   stop,    fail,     none}},
     Row{Kind::former_source,         {"destination_fenced"}, {stop,      stop,   stop,    skip,     none}},
     Row{Kind::stale,                 {"promoted"},           {stop,      stop,   stop,    stop,     none}},
@@ -104,8 +109,11 @@ constexpr std::array table{
     Row{Kind::group_behind,          {"group_behind"},       {none,      stop,   none,    none,     none}},
     Row{Kind::group_missing,         {"group_behind"},       {none,      stop,   none,    lack,     none}},
     Row{Kind::group_before_start,    {"group_before_start"}, {none,      stop,   stop,    none,     none}},
+    Row{Kind::group_past_end,        {"group_past_end"},     {none,      warn,   none,    none,     none}},
     Row{Kind::offsets_held,          {"offsets_held"},       {none,      stop,   none,    none,     none}},
+    Row{Kind::transaction_hold,      {"offsets_held"},       {none,      warn,   none,    none,     none}},
     Row{Kind::overtaken,             {"overtaken"},          {none,      stop,   none,    lack,     none}},
+    Row{Kind::rewind,                {"rewind"},             {none,      none,   none,    warn,     none}},
     Row{Kind::reread,                {"reread"},             {none,      warn,   none,    warn,     none}},
     Row{Kind::may_skip,              {"may_skip"},           {none,      warn,   none,    warn,     none}},
     Row{Kind::groups_unchecked,      {"unchecked"},          {none,      stop,   warn,    none,     none}},
@@ -146,6 +154,11 @@ const FindingType& type_of(Kind kind) {
 bool fails_failover(const Finding& finding) {
   return std::ranges::any_of(
       table, [&](const Row& row) { return finding.is(row.type) && effect_in(row, Purpose::failover) == lack; });
+}
+
+bool is_about_skipped_input(const Finding& finding) {
+  return finding.is(type_of(Kind::overtaken)) || finding.is(type_of(Kind::outgrown)) ||
+         finding.is(type_of(Kind::rewind));
 }
 
 void Collector::add(Kind kind, const std::string& subject, const std::string& message, const std::string& remedy) {

@@ -33,6 +33,11 @@ enum class Kind {
   deleted_source,
   missing,
   uncopied,
+  not_started,
+  outgrown,
+  leftover,
+  unlisted,
+  outdated_list,
   unreversed,
   former_source,
   stale,
@@ -89,8 +94,11 @@ enum class Kind {
   group_behind,
   group_missing,
   group_before_start,
+  group_past_end,
   offsets_held,
+  transaction_hold,
   overtaken,
+  rewind,
   reread,
   may_skip,
   groups_unchecked,
@@ -113,6 +121,8 @@ enum class Kind {
 const FindingType& type_of(Kind kind);
 // Whether a failover with this finding goes on, and then fails because the topics lack more than their latest records.
 bool fails_failover(const Finding& finding);
+// Such findings can arise until a failover has ended the mirroring.
+bool is_about_skipped_input(const Finding& finding);
 
 // Collects the findings that have an effect on one command, with the severity that they have for it. Those that differ
 // only in their subject are merged.
@@ -132,9 +142,18 @@ class Collector {
 // A problem whose subjects are left out makes the command fail after it has dealt with the other topics.
 Findings assess(const Facts& facts);
 
+inline constexpr const char* outgrown_reason =
+    "it was promoted, but its source has later records, so the destination lacks them and a group can skip their input";
+
 // The parts of assess().
 void assess_topics(const Facts& facts, Collector& findings);
 void assess_history(const Facts& facts, Collector& findings);
+void assess_list(const Facts& facts, Collector& findings);
+// Call it last: it finds what only the list has against a standby that was measured to be Ready.
+void assess_list_age(const Facts& facts, Collector& findings);
+
+// Whether a running mirror may remove these problems within seconds, as when it has yet to notice a new topic.
+bool may_settle(const Facts& facts, const Findings& findings);
 
 // What a mirror cannot do at a destination with these features, one sentence for each API that it lacks.
 std::vector<std::string> describe_missing_apis(const kafka::Features& features);

@@ -4,6 +4,7 @@
 
 #include <boost/json/array.hpp>
 
+#include "proxy/copy/model/transaction_age.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 
 namespace proxy {
@@ -17,6 +18,18 @@ constexpr double behind_max = 30;  // seconds
 double seconds_behind(const GroupStatus& group, system_clock::time_point now) {
   if (group.differs_since == 0) return 0;
   return std::max(0.0, Seconds(now.time_since_epoch() - std::chrono::milliseconds(group.differs_since)).count());
+}
+
+bool is_behind(const GroupStatus& group, system_clock::time_point now) {
+  return seconds_behind(group, now) > behind_max && !group.waits_for_transaction;
+}
+
+// A transaction's records can be copied only when it has ended, so their lag counts from then.
+bool is_behind(const PartitionStatus& partition, system_clock::time_point now) {
+  const Seconds since_stable = now.time_since_epoch() - std::chrono::milliseconds(partition.stable_at);
+  const bool is_in_transaction = partition.has_open_transaction && partition.position >= partition.source_stable;
+  return std::min<Seconds>(partition.behind(now), since_stable) >
+         (is_in_transaction ? Seconds(transaction_age_max) : Seconds(behind_max));
 }
 
 boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status, system_clock::time_point now) {
@@ -45,7 +58,7 @@ boost::json::object to_json(const TopicStatus& topic, const MirrorStatus& status
 GroupTotals::GroupTotals(const MirrorStatus& status, system_clock::time_point now) {
   for (const auto& group : status.groups) {
     const auto seconds = seconds_behind(group, now);
-    behind += seconds > behind_max ? 1 : 0;
+    behind += is_behind(group, now) ? 1 : 0;
     lag += static_cast<double>(group.lag);
     behind_seconds = std::max(behind_seconds, seconds);
   }
@@ -77,20 +90,24 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
       ++blocked;
     else if (!partition.lag())
       ++unknown;
-    else if (Seconds(partition.behind(now)).count() > behind_max)
+    else if (is_behind(partition, now))
       ++behind;
   }
   const auto late = fmt::format("more than {:.0f} s behind", behind_max);
   add(Kind::blocked, blocked, "partition", "blocked or stopped");
   add(Kind::retriable_error, unknown, "partition", "of unknown lag");
   add(Kind::lagging, behind, "partition", late);
-  const auto held_since = std::chrono::floor<std::chrono::milliseconds>(now.time_since_epoch() - Seconds(behind_max));
-  if (!status.offset_holds.empty() && status.offset_holds.front().since < held_since.count())
+  const auto groups_behind = GroupTotals(status, now).behind;
+  if (!status.offset_holds.empty() && groups_behind > 0)
     findings.add(Kind::offsets_held, "",
                  "group offsets are held back by " + to_string(status.offset_holds.front().partition));
   if (!status.overtaken_topics.empty())
     findings.add(Kind::overtaken, "", "group offsets have overtaken " + list_of(status.overtaken_topics));
-  add(Kind::group_behind, GroupTotals(status, now).behind, "group", late);
+  if (!status.lacking_topics.empty())
+    findings.add(Kind::uncopied, "",
+                 "the source has records that are not being copied in " + list_of(status.lacking_topics));
+  if (status.is_list_outdated) findings.add(Kind::outdated_list, "", "the standby's topic list cannot be updated");
+  add(Kind::group_behind, groups_behind, "group", late);
   add(Kind::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
       "without an offset at the destination");
   add(Kind::group_before_start, std::ranges::count_if(status.groups, &GroupStatus::is_before_start), "group",
@@ -106,9 +123,9 @@ void add_readiness(boost::json::object& mirror, const MirrorStatus& status, syst
   for (const auto& topic : status.topics) topics.push_back(to_json(topic, status, now));
   for (const auto& group : status.groups)
     groups.push_back({{"name", group.name},
-                      {"state", seconds_behind(group, now) > behind_max ? "behind"
-                                : group.differs_since != 0              ? "syncing"
-                                                                        : "synced"},
+                      {"state", is_behind(group, now)      ? "behind"
+                                : group.differs_since != 0 ? "syncing"
+                                                           : "synced"},
                       {"lag_offsets", group.lag},
                       {"behind_seconds", seconds_behind(group, now)},
                       {"problem", group.problem}});

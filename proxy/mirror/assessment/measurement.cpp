@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
+#include "proxy/mirror/lifecycle/lineage.hpp"
+#include "proxy/mirror/lifecycle/recorded_topics.hpp"
 #include "proxy/mirror/verify/existing_copy.hpp"
 #include "proxy/mirror/verify/lost_records.hpp"
 
@@ -199,6 +202,59 @@ Async<> confirm_missing_groups(Facts& facts, kafka::Client& destination) {
         if (offsets->contains(copy)) partition.report.missing_groups.erase(entry.first);
         ++copy.partition;
       }
+  }
+}
+
+Async<> find_commits_past_end(Facts& facts, kafka::Client& source) {
+  std::vector<std::pair<const GroupDifference*, Async<std::int64_t>>> pending;
+  for (const auto& one : facts.groups.differences)
+    if (const auto* partition = find_partition(facts, one.partition); partition != nullptr && partition->lag() &&
+                                                                      one.destination >= partition->destination_end &&
+                                                                      one.source > partition->source_end)
+      pending.emplace_back(&one, source.offset(one.partition, OffsetSpec::high_watermark));
+  for (auto& entry : pending) {
+    const auto end = co_await entry.second;
+    if (entry.first->source > end) facts.commits_past_end.emplace(entry.first->group, entry.first->partition);
+  }
+}
+
+Async<> find_rewinds(Facts& facts, kafka::Client& destination, const ReportValues& values) {
+  if (std::ranges::none_of(facts.list, [](const auto& one) { return one.second.is_unawaited(); })) co_return;
+  // Safe offsets are stored when the barrier gives up a topic, and it never waits for these.
+  const bool are_stored_safe = std::ranges::none_of(facts.list, [](const auto& one) {
+    return one.second.state == ListEntry::State::hidden || one.second.state == ListEntry::State::outgrown;
+  });
+  std::set<std::string> patterns;
+  std::map<std::string, mapping::TopicId> copies;
+  for (const auto& topic : facts.topics) {
+    if (!is_copy_for(Purpose::failover, topic.destination.record)) continue;
+    patterns.insert(topic.options.groups.begin(), topic.options.groups.end());
+    copies[topic.topic.destination_name] = topic.topic.destination_id;
+  }
+  auto reading = read_group_offsets(destination, {patterns.begin(), patterns.end()});
+  const auto groups = co_await reading;
+  for (const auto& [group, offsets] : groups)
+    for (const auto& [partition, offset] : offsets) {
+      const auto copy = copies.find(partition.topic);
+      if (copy == copies.end()) continue;
+      const auto safe = are_stored_safe ? safe_offset(values, group, copy->second, partition.partition) : 0;
+      if (safe < offset) facts.rewinds[group][partition] = safe;
+    }
+}
+
+Async<> find_deleted_since_promotion(Facts& facts, kafka::Client& source, const StoredRecords& source_records,
+                                     const kafka::Metadata& destination) {
+  std::map<std::string, Async<kafka::Permissions>> pending;
+  for (const auto& topic : select_recorded(facts.request.config, source_records, source.metadata())) {
+    const auto& record = source_records.at(topic.destination_name);
+    const auto former = listed(destination, topic.name);
+    if (topic.destination_partitions == 0 && is_live_after_move(record) && former.partitions() > 0 &&
+        record->source_cluster_id == destination.cluster_id && record->source_topic_id == former.id)
+      pending[topic.name] = source.topic_permissions(topic.name);
+  }
+  for (auto& entry : pending) {
+    const auto permissions = co_await entry.second;
+    if (!permissions.is_hidden && !permissions.exists) facts.deleted_since_promotion.insert(entry.first);
   }
 }
 

@@ -45,4 +45,14 @@ class LogMeter {
 // Removes those of the reported groups that have an offset by now, from a mirror or an operator.
 Async<> confirm_missing_groups(Facts& facts, kafka::Client& destination);
 
+// Finds the groups that differ only because they have committed past the end of the source's log.
+Async<> find_commits_past_end(Facts& facts, kafka::Client& source);
+
+// Finds where the groups are safe, if their offsets have not waited for a topic of the list.
+Async<> find_rewinds(Facts& facts, kafka::Client& destination, const ReportValues& values);
+
+// Finds the topics that were promoted to `source` and deleted there, and whose former source is still live.
+Async<> find_deleted_since_promotion(Facts& facts, kafka::Client& source, const StoredRecords& source_records,
+                                     const kafka::Metadata& destination);
+
 }  // namespace proxy::assessment

@@ -86,52 +86,55 @@ void assess_destination(const Facts& facts, Collector& findings) {
 constexpr const char* no_offset =
     "the group has no offset for a partition at the destination, so auto.offset.reset decides where it begins there";
 
-constexpr const char* rewind_groups =
-    "After a failover, move the groups that write to it back to the input of its last records, or further.";
-
-// Commands and other instances measure a copy by its length, so they take a diverged one for complete while it is as
-// long as its source. They record no gap then.
-bool may_be_overtaken(const TopicFacts& topic, const Gaps& gaps) {
-  const auto has_diverged = [](const PartitionFacts& one) {
-    return one.report.is_stopped && one.report.source_end < 0;
-  };
-  const auto gap = gaps.find(topic.topic.name);
-  return gap != gaps.end() && gap->second == Gap::uncopied && !topic.options.groups.empty() &&
-         std::ranges::any_of(topic.partitions, has_diverged);
-}
-
-// What the mirror has recorded. A source that responds shows the other two by itself.
-void assess_gaps(const Facts& facts, Collector& findings) {
-  for (const auto& [name, gap] : facts.gaps)
-    if (gap == Gap::overtaken)
-      findings.add(Kind::overtaken, name,
-                   "group offsets have overtaken its records, so at the destination a group can skip input whose "
-                   "output is missing there",
-                   facts.uses_source()
-                       ? "Let the mirror copy it, or end its open transaction; in a chain, see `status` of the earlier "
-                         "mirrors too. Leave it out only if it has no output of a group."
-                       : rewind_groups);
-    else if (!facts.uses_source())
-      findings.add(Kind::uncopied, name,
-                   "the mirror could not copy it, so the source has records that are missing here");
+// Without a source, the reports say which groups have no offset.
+void assess_reported_groups(const Facts& facts, Collector& findings) {
   if (facts.uses_source()) return;
-  for (const auto& topic : facts.topics) {
-    if (may_be_overtaken(topic, facts.gaps))
-      findings.add(Kind::overtaken, topic.topic.name,
-                   "it has diverged, so group offsets may have overtaken its records", rewind_groups);
+  for (const auto& topic : facts.topics)
     for (const auto& partition : topic.partitions)
       for (const auto& group : partition.report.missing_groups)
         if (topic.destination.record)
           findings.add(Kind::group_missing, group, no_offset, "After a failover, set its offsets before it starts.");
+}
+
+// Only the mirror knows why it has not synced an offset. Its report is renewed every minute, by a clock of its own.
+bool waits_for_transaction(const Facts& facts, const GroupDifference& difference) {
+  const auto* partition = find_partition(facts, difference.partition);
+  return partition != nullptr && facts.instances > 0U && difference.destination >= 0 &&
+         partition->report.held_groups.contains(log::printable(difference.group)) &&
+         facts.timestamp - partition->report.timestamp < 3 * transaction_age_max.count();
+}
+
+void assess_differences(const Facts& facts, Collector& findings) {
+  constexpr auto held_or_skipped =
+      "Offsets wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups "
+      "that it does not select, or that have members at the destination.";
+  const auto remedy = facts.has_held_groups() ? held_or_skipped : facts.remedy(Remedy::sync_groups);
+  std::set<std::string> held;
+  std::int64_t reread = 0;
+  for (const auto& one : facts.groups.differences) {
+    if (one.destination > one.source) {
+      findings.add(Kind::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
+                   "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
+    } else if (facts.commits_past_end.contains({one.group, one.partition})) {
+      findings.add(Kind::group_past_end, one.group,
+                   "the group has committed past the end of the source's log, so its offset at the destination is the "
+                   "end of the copy");
+    } else if (waits_for_transaction(facts, one)) {
+      held.insert(one.group);
+      reread += std::min(one.source - one.destination, INT64_MAX - reread);
+    } else {
+      findings.add(one.destination < 0 ? Kind::group_missing : Kind::group_behind, one.group,
+                   one.destination < 0 ? no_offset : "the group's latest offsets are not at the destination", remedy);
+    }
   }
+  for (const auto& group : held)
+    findings.add(Kind::transaction_hold, group,
+                 fmt::format("the latest commits wait for an open transaction to end, so after a failover {} offsets "
+                             "would be read again",
+                             reread));
 }
 
 void assess_groups(const Facts& facts, Collector& findings) {
-  constexpr auto held_or_skipped =
-      "Offsets wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups "
-      "that "
-      "it "
-      "does not select, or that have members at the destination.";
   const auto has_groups = [](const TopicFacts& topic) { return !topic.options.groups.empty(); };
   if (std::ranges::any_of(facts.topics, has_groups) && !unavailable_partitions(facts, facts.offsets_topic).empty())
     findings.add(Kind::unavailable, offsets_topic_name,
@@ -145,15 +148,7 @@ void assess_groups(const Facts& facts, Collector& findings) {
     else if (facts.groups.groups.empty())
       findings.add(Kind::no_groups, topic.topic.name, "no selected group has offsets at the source");
   }
-  for (const auto& one : facts.groups.differences) {
-    if (one.destination > one.source)
-      findings.add(Kind::group_ahead, one.group, "the group is ahead at the destination, and would skip records",
-                   "Stop its consumers at the destination and delete the group there; a mirror then syncs it again.");
-    else
-      findings.add(one.destination < 0 ? Kind::group_missing : Kind::group_behind, one.group,
-                   one.destination < 0 ? no_offset : "the group's latest offsets are not at the destination",
-                   facts.has_held_groups() ? held_or_skipped : facts.remedy(Remedy::sync_groups));
-  }
+  assess_differences(facts, findings);
   std::int64_t reread = 0;
   for (const auto& topic : facts.topics)
     for (const auto& partition : topic.partitions)
@@ -168,7 +163,9 @@ void assess_groups(const Facts& facts, Collector& findings) {
   const auto is_reported = [](const TopicFacts& topic) {
     return std::ranges::any_of(topic.partitions, [](const PartitionFacts& one) { return one.report.timestamp > 0; });
   };
-  const bool knows_no_gap = !facts.uses_source() && facts.holds_offsets() && facts.gaps.empty();
+  const auto is_lacking = [](const auto& one) { return one.second.is_lacking(); };
+  const bool knows_no_gap =
+      !facts.uses_source() && facts.holds_offsets() && std::ranges::none_of(facts.list, is_lacking);
   if (std::ranges::any_of(facts.topics, may_skip))
     findings.add(
         Kind::may_skip, "",
@@ -323,13 +320,15 @@ Findings assess(const Facts& facts) {
   assess_history(facts, findings);
   if (facts.request.purpose == Purpose::reverse) assess_reversals(facts, findings);
   assess_destination(facts, findings);
-  assess_gaps(facts, findings);
+  assess_list(facts, findings);
+  assess_reported_groups(facts, findings);
   assess_groups(facts, findings);
   assess_access(facts, findings);
   for (const auto& error : facts.errors) {
     constexpr std::array kinds{Kind::retriable_error, Kind::denied, Kind::failed_check};
     findings.add(kinds.at(static_cast<std::size_t>(error.cause)), error.subject, error.text);
   }
+  assess_list_age(facts, findings);
   return findings.findings();
 }
 

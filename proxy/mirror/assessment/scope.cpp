@@ -1,5 +1,6 @@
 #include "proxy/mirror/assessment/scope.hpp"
 
+#include "config/patterns.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
@@ -104,7 +105,7 @@ bool is_copy_for(Purpose purpose, const std::optional<TopicRecord>& record) {
   return is_a_copy(record) || (is_live_after_move(record) && !record->unfenced && purpose == Purpose::failover);
 }
 
-void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records) {
+void select_list(Facts& facts, const ReportValues& values, const StoredRecords& records) {
   const auto& config = facts.request.config;
   const auto counts = [&](const std::optional<TopicRecord>& record) {
     return is_copy_for(facts.request.purpose, record);
@@ -113,22 +114,56 @@ void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records)
   for (const auto& topic : facts.topics)
     if (counts(topic.destination.record)) sources.insert(topic.destination.record->source_cluster_id);
   if (sources.empty() || facts.uses_source()) sources.insert(facts.source.id);
-  std::erase_if(entries, [&](const auto& one) { return !sources.contains(one.second.source_cluster_id); });
-  facts.gaps = selected_gaps(entries, config);
-  for (const auto& topic : facts.topics)
-    if (topic.destination.record && !counts(topic.destination.record)) facts.gaps.erase(topic.topic.name);
-  // The groups of the selected topics can write to any topic of their mirror.
-  auto whole = config;
-  whole.topics = {".*"};
-  for (const auto& [name, gap] : selected_gaps(entries, whole)) {
-    const auto other = records.find(config.topic_prefix + name);
-    const auto is_sibling = [&](const TopicFacts& topic) {
-      return counts(topic.destination.record) && is_of_same_mirror(*topic.destination.record, *other->second);
-    };
-    if (gap == Gap::overtaken && other != records.end() && is_a_copy(other->second) &&
-        std::ranges::any_of(facts.topics, is_sibling))
-      facts.gaps[name] = gap;
+  facts.list.clear();
+  for (const auto& source : sources) {
+    auto list = read_topic_list(values, records, source, config.topic_prefix);
+    std::set<std::string> mirrors;
+    for (const auto& topic : facts.topics) {
+      const auto& record = topic.destination.record;
+      const auto found = list.find(topic.topic.name);
+      if (!record || found == list.end()) continue;
+      if (!counts(record))
+        found->second.gap.reset();
+      else if (!record->mirror.groups.empty() && !found->second.mirror.empty())
+        mirrors.insert(found->second.mirror);
+    }
+    for (auto& [name, topic] : list) {
+      if (!matches(config.topics, name) || matches(config.exclude, name)) {
+        if (!mirrors.contains(topic.mirror) || matches(config.exclude, name)) continue;
+        const auto stored = records.find(config.topic_prefix + name);
+        if (topic.gap == Gap::uncopied || (stored != records.end() && !is_a_copy(stored->second))) topic.gap.reset();
+      }
+      if (!facts.list[name].is_lacking()) facts.list[name] = std::move(topic);
+    }
   }
+}
+
+std::set<std::string> leftover_copies(const Facts& facts) {
+  const auto& config = facts.request.config;
+  std::set<std::string> deleted;
+  bool has_others = false;
+  for (const auto& topic : facts.topics) {
+    const auto& record = topic.destination.record;
+    const auto listed = facts.list.find(topic.topic.name);
+    if (record && record->is_copied() && !topic.source.exists() && listed != facts.list.end() &&
+        listed->second.state == ListEntry::State::deleted)
+      deleted.insert(topic.topic.name);
+    else
+      has_others = has_others || record.has_value();
+  }
+  for (const auto& pattern : config.topics) deleted.erase(config::as_topic_name(pattern).value_or(""));
+  // A switch promotes such copies, and hides them from its clients.
+  if (!has_others || config.is_of_switch()) deleted.clear();
+  return deleted;
+}
+
+const PartitionFacts* find_partition(const Facts& facts, const TopicPartition& partition) {
+  const auto name_of = [](const TopicFacts& topic) -> const std::string& { return topic.topic.name; };
+  const auto topic = std::ranges::lower_bound(facts.topics, partition.topic, {}, name_of);
+  const auto index = static_cast<std::size_t>(partition.partition);
+  if (topic == facts.topics.end() || name_of(*topic) != partition.topic || index >= topic->partitions.size())
+    return nullptr;
+  return &topic->partitions[index];
 }
 
 kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name) {

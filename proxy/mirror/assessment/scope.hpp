@@ -13,10 +13,15 @@ struct Listings {
 // Sets the selection and the topics of `facts`, with what the listings say about each.
 void select_scope(Facts& facts, const Listings& listings);
 
-// Sets the gaps of `facts`, after its topics.
-void select_gaps(Facts& facts, GapEntries entries, const StoredRecords& records);
+// Sets the list of `facts`, after its topics.
+void select_list(Facts& facts, const ReportValues& values, const StoredRecords& records);
+// The copies of topics that were deleted at the source, which a failover leaves out so that no failback brings them
+// back. It promotes those that it names, and all if the source has lost every topic.
+std::set<std::string> leftover_copies(const Facts& facts);
 // Whether the mirror's reports about the topic count. A repeated failover says the same as the first.
 bool is_copy_for(Purpose purpose, const std::optional<TopicRecord>& record);
+// By its name at the source. Null if it is not selected.
+const PartitionFacts* find_partition(const Facts& facts, const TopicPartition& partition);
 // Without partitions if the topic is not listed.
 kafka::TopicMetadata listed(const kafka::Metadata& metadata, const std::string& name);
 

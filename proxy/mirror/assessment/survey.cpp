@@ -4,6 +4,7 @@
 
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/model/errors.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
@@ -23,7 +24,11 @@ struct Cohort {
 };
 
 ClusterFacts facts_of(const kafka::Client& client) {
-  return {client.metadata().cluster_id, client.metadata().brokers, client.cluster().client_file()};
+  return {.id = client.metadata().cluster_id,
+          .brokers = client.metadata().brokers,
+          .client_file = client.cluster().client_file(),
+          .topics_tool = client.cluster().tool_command("kafka-topics.sh"),
+          .groups_tool = client.cluster().tool_command("kafka-consumer-groups.sh")};
 }
 
 // One pass over the clusters, whose metadata is fresh.
@@ -54,14 +59,14 @@ class Survey {
   Async<> run() {
     facts_.destination = facts_of(destination_);
     co_await describe_own_topics();
+    ReportValues values;
     if (!is_offline(records_topic_name)) {
       records_ = co_await load_records(destination_, config_.name);
-      ReportValues values;
       if (purpose_ != Purpose::preflight && purpose_ != Purpose::reverse && !is_offline("__mirrorpid_progress"))
         values = co_await load_reports(destination_);
       const auto reports = parse_reports(values, destination_.metadata());
       select_scope(facts_, {source_.metadata(), destination_.metadata(), source_records_, records_, reports});
-      select_gaps(facts_, parse_gaps(values), records_);
+      select_list(facts_, values, records_);
     }
     std::list<Async<>> checks;
     for (auto& topic : facts_.topics) checks.push_back(attempt(topic.topic.name, describe(topic)));
@@ -77,6 +82,13 @@ class Survey {
     if (!facts_.uses_source())
       co_await finishes_within(source_.scheduler(), 5s,
                                attempt("group offsets", confirm_missing_groups(facts_, destination_)));
+    if (purpose_ == Purpose::failover)
+      co_await finishes_within(source_.scheduler(), 5s,
+                               attempt("group offsets", find_rewinds(facts_, destination_, values)));
+    if (purpose_ == Purpose::reverse)
+      co_await attempt("deleted topics",
+                       find_deleted_since_promotion(facts_, source_, source_records_, destination_.metadata()));
+    if (purpose_ == Purpose::status) co_await attempt("group offsets", find_commits_past_end(facts_, source_));
     if (facts_.holds_offsets() && (purpose_ == Purpose::status || purpose_ == Purpose::failover) &&
         is_offline("__mirrorpid_progress"))
       facts_.errors.push_back({"__mirrorpid_progress",
@@ -99,21 +111,21 @@ class Survey {
     for (auto& one : measuring) co_await one;
   }
 
-  // The reason why a partition is behind may have changed while the survey waited, and offsets may have overtaken it.
+  // The reason why a partition or a group is behind may have changed while the survey waited, and so may the list.
   Async<> renew_reports() {
-    std::map<TopicPartition, PartitionFacts*> behind;
-    for (auto& topic : facts_.topics)
-      for (TopicPartition copy{topic.topic.destination_name, 0}; auto& partition : topic.partitions) {
-        if (topic.may_be_running && partition.progress == PartitionFacts::Progress::behind) behind[copy] = &partition;
-        ++copy.partition;
-      }
-    if ((behind.empty() && facts_.gaps.empty() && !facts_.holds_offsets()) || is_offline("__mirrorpid_progress"))
-      co_return;
+    if (!facts_.uses_source() || facts_.instances == 0U || is_offline("__mirrorpid_progress")) co_return;
     const auto values = co_await load_reports(destination_);
     const auto reports = parse_reports(values, destination_.metadata());
-    select_gaps(facts_, parse_gaps(values), records_);
-    for (const auto& [copy, partition] : behind)
-      if (const auto found = reports.find(copy); found != reports.end()) partition->report = found->second;
+    select_list(facts_, values, records_);
+    for (auto& topic : facts_.topics)
+      for (TopicPartition copy{topic.topic.destination_name, 0}; auto& partition : topic.partitions) {
+        if (const auto found = reports.find(copy); found != reports.end()) {
+          const auto stable_at = std::max(partition.report.stable_at, found->second.stable_at);
+          partition.report = found->second;
+          partition.report.stable_at = stable_at;
+        }
+        ++copy.partition;
+      }
   }
 
   bool is_offline(const std::string& topic, std::int32_t index = 0) const {
@@ -286,7 +298,7 @@ class Survey {
       if (record && (record->is_copied() || purpose_ == Purpose::failover)) co_await meter_.recall_lag(topic, index);
     } else if (standing == Standing::promoted) {
       const TopicPartition partition{topic.topic.name, index};
-      if (purpose_ == Purpose::promote)
+      if (purpose_ == Purpose::promote || (purpose_ == Purpose::status && topic.source.exists()))
         facts.source_end = co_await source_.offset(partition, kafka::OffsetSpec::high_watermark);
     } else if (purpose_ != Purpose::reverse || standing == Standing::copy) {
       if (index < topic.topic.destination_partitions) co_await meter_.inspect(clusters, topic, index, settings);
@@ -441,9 +453,8 @@ Async<> read_source_if_up(Survey& survey, kafka::Client& source) {
   }
 }
 
-}  // namespace
-
-Async<Facts> survey(Request request, kafka::Client& source, kafka::Client& destination, Probe probe) {
+Async<Facts> survey_once(const Request& request, kafka::Client& source, kafka::Client& destination,
+                         const Probe& probe) {
   Facts facts{request};
   auto listing = destination.refresh_metadata();
   if (request.purpose == Purpose::status) {
@@ -467,6 +478,19 @@ Async<Facts> survey(Request request, kafka::Client& source, kafka::Client& desti
   }
   facts.timestamp = source.scheduler().timestamp();
   co_return facts;
+}
+
+}  // namespace
+
+Async<Facts> survey(Request request, kafka::Client& source, kafka::Client& destination, Probe probe) {
+  auto& scheduler = source.scheduler();
+  for (const auto began_at = scheduler.now();; co_await scheduler.sleep(1s)) {
+    auto facts = co_await survey_once(request, source, destination, probe);
+    // A mirror notices a new topic at its next listing, and then rebalances.
+    const auto deadline = began_at + metadata_interval(source.metadata()) + 15s;
+    if (request.purpose != Purpose::status || scheduler.now() >= deadline || !may_settle(facts, assess(facts)))
+      co_return facts;
+  }
 }
 
 }  // namespace proxy::assessment

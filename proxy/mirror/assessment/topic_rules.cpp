@@ -5,7 +5,6 @@
 
 #include "config/patterns.hpp"
 #include "proxy/base/shell.hpp"
-#include "proxy/copy/model/transaction_age.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
@@ -146,6 +145,18 @@ class TopicRules {
     });
   }
 
+  // After a failover of all topics, the source's later records are for `reverse`.
+  bool is_outgrown() const {
+    const auto listed = facts_.list.find(name_);
+    const bool is_listed = listed != facts_.list.end() && listed->second.state == ListEntry::State::outgrown;
+    if (!facts_.uses_source()) return is_listed;
+    std::vector<std::int64_t> ends;
+    ends.reserve(topic_.partitions.size());
+    for (const auto& partition : topic_.partitions) ends.push_back(partition.source_end.value_or(0));
+    return facts_.request.purpose == Purpose::status && (has_copies_ || is_listed) && record_->is_sealed() &&
+           has_outgrown(*record_, topic_.topic, ends);
+  }
+
   void assess_promoted() {
     if (record_->is_released && record_->state == State::promoted)
       return add(Kind::released, "it was released, and a mirror copies it again only after it is deleted",
@@ -153,10 +164,12 @@ class TopicRules {
     if (record_->state == State::committed)
       add(Kind::committed, "the topic is promoted, but its settings and ACLs may not be restored",
           Remedy::finish_commit);
-    else
+    else if (!is_outgrown())
       add(unless_others_are_copies(Kind::promoted, Kind::some_promoted),
           "it was promoted, and has not been mirrored since",
           reverse_remedy(facts_.destination, facts_.source, Remedy::prepare_failback));
+    else if (facts_.uses_source())  // otherwise see assess_list()
+      add(Kind::outgrown, outgrown_reason, Remedy::discard_trial);
     if (!record_->is_sealed() || !topic_.source.exists()) return;
     const auto ends = topic_.partitions | std::views::transform(&PartitionFacts::source_end);
     if (!std::ranges::equal(ends, record_->cutover.offsets, [](auto end, auto offset) { return end == offset; }))
@@ -303,10 +316,10 @@ class TopicRules {
     if (partition.progress == Progress::unknown && !report.problem.empty())
       findings_.add(report.source_end < 0 ? Kind::stopped : Kind::blocked, name,
                     (report.source_end < 0 ? "the mirror had stopped it: " : "last reported: ") + report.problem);
-    if (partition.progress == Progress::in_transaction && partition.behind_ms > transaction_age_max.count())
+    if (partition.has_long_transaction(facts_.timestamp))
       findings_.add(Kind::long_transaction, name,
                     "an open transaction at the source has held back the copy for over 5 minutes",
-                    "Find it with kafka-transactions.sh, and let it commit or abort it.");
+                    "Find it with kafka-transactions.sh. If it is that old, let it commit or abort it.");
     else if (partition.progress == Progress::in_transaction)
       findings_.add(Kind::open_transaction, name, "records in and after an open transaction are copied when it ends");
 
@@ -327,9 +340,10 @@ class TopicRules {
   }
 
   void assess_hold(const std::string& name, const PartitionFacts& partition) {
-    if (!facts_.has_held_groups() || facts_.gaps.contains(name_)) return;
+    if (!facts_.has_held_groups() || (facts_.list.contains(name_) && facts_.list.at(name_).gap)) return;
+    if (partition.progress == Progress::in_transaction && !partition.has_long_transaction(facts_.timestamp)) return;
     const auto* remedy = partition.progress == Progress::in_transaction
-                             ? "Find its open transaction with kafka-transactions.sh, and let that commit or abort it."
+                             ? "The offsets follow when its open transaction has ended."
                              : "Remove the cause, or exclude its topic.";
     if (partition.holding_ms)
       findings_.add(Kind::offsets_held, name,

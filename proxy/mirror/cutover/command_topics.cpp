@@ -1,14 +1,10 @@
 #include "proxy/mirror/cutover/command_topics.hpp"
 
-#include "proxy/mirror/lifecycle/lineage.hpp"
-
 namespace proxy::cutover {
 
 Async<std::vector<SelectedTopic>> CommandTopics::list() {
   const auto& config = clusters_.config;
   if (is_moving_awaited_) co_await clusters_.source.refresh_metadata();
-  const auto own =
-      moving_.empty() ? std::nullopt : clusters_.records.find(config.topic_prefix + moving_.begin()->first);
   std::vector<SelectedTopic> topics;
   for (const auto& [name, topic] : clusters_.source.metadata().topics) {
     const auto stored = clusters_.records.all().find(config.topic_prefix + name);
@@ -16,8 +12,7 @@ Async<std::vector<SelectedTopic>> CommandTopics::list() {
     const auto& record = stored->second;
     if (!record || !record->is_copied()) continue;
     // A switch moves all of its mirror's topics.
-    const bool is_other =
-        !config.is_of_switch() && own && record->mirror.holds_offsets && is_of_same_mirror(*record, *own);
+    const bool is_other = !config.is_of_switch() && record->mirror.holds_offsets && list_.contains(name);
     if (moving_.contains(name) ? !is_moving_awaited_ : !is_other) continue;
     topics.push_back(
         {.name = name, .destination_name = stored->first, .partitions = topic.partitions(), .id = topic.id});

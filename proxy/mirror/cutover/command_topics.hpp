@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/mirror/lifecycle/topic_list.hpp"
 #include "proxy/mirror/sync/copy_barrier.hpp"
 
 namespace proxy::cutover {
@@ -10,6 +11,8 @@ class CommandTopics final : public AwaitedTopics {
 
   CommandTopics(MirrorClusters& clusters, const Settings& moving) : clusters_(clusters), moving_(moving) {}
 
+  // The topics of the moving topics' mirrors.
+  void set_list(TopicList list) { list_ = std::move(list); }
   // While a switch holds the applications, it has awaited the moving topics itself, and each request prolongs the
   // pause.
   void leave_out_moving() { is_moving_awaited_ = false; }
@@ -21,6 +24,7 @@ class CommandTopics final : public AwaitedTopics {
  private:
   MirrorClusters& clusters_;
   const Settings& moving_;
+  TopicList list_;
   Settings others_;
   bool is_moving_awaited_ = true;
 };

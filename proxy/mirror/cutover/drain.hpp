@@ -16,6 +16,8 @@ class Drain {
 
   // Must be called for each topic first.
   void add(const assessment::TopicFacts& topic);
+  // The groups' offsets also wait for the other copies in this list.
+  void set_list(TopicList list) { awaited_.set_list(std::move(list)); }
 
   // Gives the copies the partitions that their sources have now, which mirrors leave to the command. Returns whether
   // there were new ones. Throws FatalError if a source was recreated.

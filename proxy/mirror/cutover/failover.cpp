@@ -3,6 +3,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/measurement.hpp"
 #include "proxy/mirror/assessment/scope.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/cutover/activation.hpp"
@@ -43,8 +44,9 @@ class Failover final : public Operation {
   Async<> plan() override {
     co_await destination_.connect(kafka::Use::write);
     facts_ = co_await assess_for(context_, request_);
+    const auto leftovers = live_ == Live::copy ? leftover_copies(facts_) : std::set<std::string>();
     for (const auto& topic : facts_.topics)
-      if (needs_failover(facts_, topic)) pending_.push_back(topic.topic);
+      if (needs_failover(facts_, topic) && !leftovers.contains(topic.topic.name)) pending_.push_back(topic.topic);
     report_lags();
     if (pending_.empty() && facts_.held_access && !facts_.held_access->skipped.withheld.empty())
       fail_for_withheld_acls(report_);
@@ -110,12 +112,13 @@ class Failover final : public Operation {
       report_.warn(found::data_loss, {},
                    "__mirrorpid_progress cannot be read, so group offsets may have overtaken records since the plan");
     for (const auto findings = assess(facts_); const auto& finding : findings.all())
-      if (finding.is(type_of(assessment::Kind::overtaken))) report_.findings.add(finding);
+      if (assessment::is_about_skipped_input(finding)) report_.findings.add(finding);
   }
 
   Async<> reread_gaps() {
     const auto values = co_await load_reports(destination_);
-    select_gaps(facts_, parse_gaps(values), records_.all());
+    select_list(facts_, values, records_.all());
+    co_await find_rewinds(facts_, destination_, values);
   }
 
   // A switch reports these itself, once its clients have moved.
@@ -135,8 +138,10 @@ class Failover final : public Operation {
 
   // What the assessment says about a lost source does not apply.
   void plan_release() {
+    using enum assessment::Kind;
+    constexpr std::array of_lost_source{source_responds, reread, leftover, unlisted, rewind};
     for (auto& warning : report_.findings.take(Severity::warning))
-      if (!warning.is(type_of(assessment::Kind::source_responds)) && !warning.is(type_of(assessment::Kind::reread)))
+      if (std::ranges::none_of(of_lost_source, [&](auto kind) { return warning.is(type_of(kind)); }))
         report_.findings.add(std::move(warning));
     report_.warn(found::data_loss, {},
                  "records that are not copied yet will be missing, and transactions may have arrived in part");

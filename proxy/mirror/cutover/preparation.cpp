@@ -146,6 +146,7 @@ Async<> Preparation::prepare_claim() {
     if (std::ranges::count(moving_, topic.name, &SelectedTopic::name) == 0)
       throw FatalError("another command has promoted topic " + topic.name + ", or it was deleted");
 
+  drain_->set_list(facts_->list);
   changes_.clear();
   for (const auto& topic : facts_->topics) {
     const auto& record = topic.destination.record;

@@ -42,6 +42,11 @@ TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<Topi
   return record && record->phase() == TopicRecord::Phase::first_copy ? seeding : mirroring;
 }
 
+// The default bound keeps a service's offsets fresh. A run that ends by itself syncs them when it is done.
+Scheduler::Duration hold_limit(const config::Mirror& config, bool is_once) {
+  return is_once && config.offset_hold == config::Mirror().offset_hold ? config::unbounded_hold : config.offset_hold;
+}
+
 }  // namespace
 
 Engine::Engine(const config::Mirror& config, Job::Setting setting, const BackfillWatch::Stuck& stuck_backfills)
@@ -49,7 +54,7 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
       topics_(clusters_, [this](const TopicPartition& partition) { return assignment_.find(partition); }),
       assignment_(clusters_, topics_),
       stuck_backfills_(stuck_backfills),
-      barrier_(clusters_, topics_, clusters_.holds_offsets() ? config.offset_hold : 0ms),
+      barrier_(clusters_, topics_, clusters_.holds_offsets() ? hold_limit(config, setting.is_once) : 0ms),
       groups_(clusters_, barrier_),
       log_starts_(clusters_, barrier_),
       access_(clusters_),
@@ -62,7 +67,12 @@ Engine::Engine(const config::Mirror& config, Job::Setting setting, const Backfil
       group_task_(groups_.run([this] { return synced_partitions(); })),
       log_start_task_(log_starts_.run([this] { return synced_partitions(); })),
       access_task_(access_.run()),
-      gap_task_(watch_gaps()) {
+      gap_task_(watch_gaps()),
+      list_task_(list_.run()) {
+  barrier_.end_waits_with([this] { return list_.record_outgrown(); });
+  clusters_.recognize_purges([this](TopicPartition partition, std::int64_t offset) {
+    return purges_.was_processed(std::move(partition), offset);
+  });
   clusters_.is_service = !setting.is_once;
   clusters_.await_before_emptying([this] { return barrier_.pass_before_emptying(); });
 }
@@ -222,7 +232,10 @@ Async<> Engine::close() {
   if (clusters_.is_service && clusters_.holds_offsets() && is_member() && !is_retired())
     co_await finishes_within(clusters_.scheduler, 3s, groups_.sync_now(synced_partitions()));
   co_await assignment_.close(partitions);
+  list_task_ = {};
+  auto listing = finishes_within(clusters_.scheduler, 3s, list_.update());
   co_await reporter_.close();
+  co_await listing;
   const auto padded = std::ranges::count_if(partitions, [this](const TopicPartition& partition) {
     const auto* status = assignment_.find(partition);
     return status != nullptr && status->position >= 0 && status->position < status->source_start;
@@ -269,6 +282,9 @@ MirrorStatus Engine::status(const std::string& membership_error) const {
   status.offset_holds = barrier_.holds();
   for (const auto& [name, gap] : barrier_.gaps())
     if (gap == Gap::overtaken) status.overtaken_topics.insert(name);
+  for (const auto& [name, topic] : list_.lacking())
+    if (topic.gap != Gap::overtaken) status.lacking_topics.insert(name);
+  status.is_list_outdated = list_.is_outdated();
   status.stuck_backfills = stuck_backfills_;
   status.older_instances = reporter_.older_members();
   for (const auto& problem : {topics_.problem(), groups_.problem(), log_starts_.problem(), access_.problem()})

@@ -4,7 +4,9 @@
 #include "proxy/mirror/instance/assignment.hpp"
 #include "proxy/mirror/instance/reporter.hpp"
 #include "proxy/mirror/sync/group_sync.hpp"
+#include "proxy/mirror/sync/list_keeper.hpp"
 #include "proxy/mirror/sync/log_start_sync.hpp"
+#include "proxy/mirror/sync/purge_check.hpp"
 
 namespace proxy {
 
@@ -41,15 +43,17 @@ class Engine final : public Instance {
   std::string idle_reason(const std::string& membership_error) const;
 
   MirrorClusters clusters_;
+  PurgeCheck purges_{clusters_.source};
   TopicSync topics_;
   Assignment assignment_;
   const BackfillWatch::Stuck& stuck_backfills_;
   CopyBarrier barrier_;
+  ListKeeper list_{clusters_, topics_, barrier_.store()};
   GroupSync groups_;
   LogStartSync log_starts_;
   AccessSync access_;
   Reporter reporter_;
-  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_;
+  Async<> record_task_, topic_task_, group_task_, log_start_task_, access_task_, gap_task_, list_task_;
 };
 
 }  // namespace proxy

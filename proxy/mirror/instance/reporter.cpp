@@ -40,7 +40,7 @@ void Reporter::observe_partitions(bool renews) {
   const auto previous = std::exchange(observed_at_, clusters_.scheduler.timestamp());
   const auto rereads =
       groups_.is_held() ? groups_.rereads(assignment_.copied()) : std::map<TopicPartition, std::int64_t>();
-  const auto missing = groups_.missing_groups();
+  const auto missing = groups_.missing_groups(), held = groups_.held_groups();
   auto next = partition_reports_.begin();
   assignment_.for_each([&](const TopicPartition& partition, const PartitionStatus& status) {
     if (next == partition_reports_.end() || next->first != partition) {
@@ -70,6 +70,9 @@ void Reporter::observe_partitions(bool renews) {
       for (const auto& group : last.missing_groups)
         if (!groups_.has_synced(group, copy)) known.missing_groups.insert(group);
     }
+    const auto waiting = held.empty() ? held.end() : held.find(clusters_.at_destination(partition));
+    known.held_groups = waiting == held.end() ? std::set<std::string>() : waiting->second;
+    known.stable_at = status.has_open_transaction ? status.stable_at : 0;
     known.is_stuck = status.is_stuck;
     known.is_stopped = status.state == PartitionStatus::State::stopped;
     // An end offset stays in the status while a request to the source hangs, so only evidence advances the time.
@@ -79,7 +82,7 @@ void Reporter::observe_partitions(bool renews) {
     if (is_idle) known.timestamp = std::max(known.timestamp, status.reached_timestamp);
     const bool has_news = known.problem != report.known.problem || known.holes != report.known.holes ||
                           known.is_stopped != report.known.is_stopped || known.reread != report.known.reread ||
-                          known.is_stuck != report.known.is_stuck ||
+                          known.is_stuck != report.known.is_stuck || known.held_groups != report.known.held_groups ||
                           known.missing_groups != report.known.missing_groups;
     if (has_moved || has_news || ((renews || !is_idle) && known != report.known))
       report = {status.copy, std::move(known)};

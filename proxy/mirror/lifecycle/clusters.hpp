@@ -29,6 +29,9 @@ class MirrorClusters {
   TopicRecord::MirrorOptions options() const;
   bool holds_offsets() const { return config.offset_hold.count() > 0 && !config.groups.empty(); }
   void await_before_emptying(std::function<Async<>()> wait) { context_.before_emptying = std::move(wait); }
+  void recognize_purges(decltype(ReplicationContext::was_processed) check) {
+    context_.was_processed = std::move(check);
+  }
   // The record of a source topic that is or was a copy itself, if it may be read. `refreshed` also finds a topic of
   // records that was created since the last listing.
   Async<std::optional<TopicRecord>> source_record(SelectedTopic topic,

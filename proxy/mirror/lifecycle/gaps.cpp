@@ -100,7 +100,7 @@ Async<> GapStore::replace(GapEntries before, Gaps gaps) {
     if (const auto found = records.find(config.topic_prefix + name);
         found != records.end() && found->second && found->second->state == TopicRecord::State::committed)
       gaps[name] = std::max(gaps[name], gap);
-  std::vector<std::pair<std::string, std::string>> writes;  // the additions first
+  Writes writes;  // the additions first
   while (!gaps.empty()) {
     GapEntry entry{clusters_.source.metadata().cluster_id, config.topic_prefix, clusters_.group, scheduler.timestamp()};
     while (!gaps.empty() && entry.gaps.size() < gaps_per_entry) entry.gaps.insert(gaps.extract(gaps.begin()));
@@ -115,19 +115,25 @@ Async<> GapStore::replace(GapEntries before, Gaps gaps) {
     };
     if (std::erase_if(one.second.gaps, is_own) > 0) writes.emplace_back(one.first, gap_text(one.second));
   }
-  if (writes.empty()) co_return;
-  Async<bool> pending;  // one flush takes all of them
-  for (const auto& [key, value] : writes) pending = topic_.put(key, value);
-  const bool is_stored = co_await pending;
+  const bool is_stored = co_await put(std::move(writes));
   // Without topic records the standby is never Ready anyway.
   if (!is_stored && clusters_.records.refusal().empty())
     throw BlockedError(
         fmt::format("what the standby lacks cannot be recorded in {}: {}", topic_.name(), topic_.refusal()));
+}
+
+Async<bool> GapStore::put(Writes writes) {
+  if (writes.empty()) co_return true;
+  Async<bool> pending;  // one flush takes all of them
+  for (const auto& [key, value] : writes) pending = topic_.put(key, value);
+  const bool is_stored = co_await pending;
+  if (!is_stored && clusters_.records.refusal().empty()) co_return false;
   for (auto& [key, value] : writes)
     if (value.empty())
       table_.values.erase(key);
     else
       table_.values[key] = std::move(value);
+  co_return is_stored;
 }
 
 }  // namespace proxy

@@ -39,6 +39,12 @@ class GapStore {
   // Stores `gaps` instead of what `before` says about this mirror's topics. Throws if they are not stored.
   Async<> replace(GapEntries before, Gaps gaps);
 
+  // All of __mirrorpid_progress, as last read or written.
+  const ReportValues& values() const { return table_.values; }
+  // Keys and values. Returns false if the destination refuses the topic.
+  using Writes = std::vector<std::pair<std::string, std::string>>;
+  Async<bool> put(Writes writes);
+
  private:
   MirrorClusters& clusters_;
   InternalTopic topic_, source_topic_;

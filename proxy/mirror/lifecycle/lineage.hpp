@@ -50,13 +50,6 @@ inline bool lacks_first_copy(const TopicRecord& record, std::int32_t partition, 
                                              offset_of(record.initial_offsets, partition)));
 }
 
-// Whether one mirror syncs the groups of both copies. Unrelated mirrors between two clusters share their default group.
-inline bool is_of_same_mirror(const TopicRecord& one, const TopicRecord& other) {
-  return one.source_cluster_id == other.source_cluster_id && one.mirror.group == other.mirror.group &&
-         one.mirror.name == other.mirror.name &&
-         std::ranges::find_first_of(one.mirror.groups, other.mirror.groups) != one.mirror.groups.end();
-}
-
 // Such a topic needs a standby, so a mirror that cannot copy it back must not leave it out in silence.
 inline bool is_live_after_move(const std::optional<TopicRecord>& record) {
   return record && record->is_promoted() && !record->is_released;

@@ -42,6 +42,9 @@ std::optional<LastKnown> parse_report(const std::map<std::string, std::string>& 
       if (name == "stuck") known.is_stuck = value.as_bool();
       if (name == "missing_groups")
         for (const auto& group : value.as_array()) known.missing_groups.emplace(group.as_string());
+      if (name == "held_groups")
+        for (const auto& group : value.as_array()) known.held_groups.emplace(group.as_string());
+      if (name == "stable_at") known.stable_at = std::max<std::int64_t>(value.as_int64(), 0);
       if (name == "holes")
         known.holes = {value.at("source").to_number<double>(), value.at("destination").to_number<double>(),
                        value.at("falls_behind").as_bool(), value.at("pipelining").as_bool()};
@@ -75,6 +78,9 @@ std::string partition_report(mapping::TopicId copy, const LastKnown& known) {
   if (known.is_stuck) json["stuck"] = true;
   if (!known.missing_groups.empty())
     json["missing_groups"] = boost::json::array(known.missing_groups.begin(), known.missing_groups.end());
+  if (!known.held_groups.empty())
+    json["held_groups"] = boost::json::array(known.held_groups.begin(), known.held_groups.end());
+  if (known.stable_at > 0) json["stable_at"] = known.stable_at;
   if (const auto& holes = known.holes)
     json["holes"] = {{"source", rounded_rate(holes->source)},
                      {"destination", rounded_rate(holes->destination)},

@@ -17,6 +17,8 @@ struct LastKnown {
   std::int64_t reread = 0;  // offsets that groups have committed at the source, and would read again from the copy
   bool is_stuck = false;    // as in PartitionStatus
   std::set<std::string> missing_groups = {};  // a few of those that have an offset only at the source
+  std::set<std::string> held_groups = {};     // behind only because of a transaction of ordinary age
+  std::int64_t stable_at = 0;                 // as in PartitionStatus, while a transaction is open
 
   bool operator==(const LastKnown&) const = default;
 };

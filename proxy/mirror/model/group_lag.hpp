@@ -29,6 +29,9 @@ class OffsetLag {
     return destination_ < 0 ? 0 : std::max<std::int64_t>(std::min(source_, end) - destination_, 0);
   }
 
+  bool is_behind() const { return destination_ < source_; }
+  bool is_ahead() const { return destination_ > source_; }
+
   void add_to(GroupStatus& group) const {
     if (since_ == 0) return;
     const auto offsets = std::abs(source_ - std::max<std::int64_t>(destination_, 0));

@@ -85,6 +85,17 @@ constexpr std::array remedies{
     RemedyTexts{Remedy::discard_promotion, "Exclude it, or discard the promotion with `mirrorpid promote --cancel`.",
                 "Exclude it, or discard the promotion with `mirrorpid switch cancel`."},
     RemedyTexts{
+        Remedy::discard_trial,
+        "If its applications have moved, stop its producers at the source and exclude it. If the promotion was a "
+        "test, discard its copy, which may have the last copy of some records. Only if nobody needs them, delete "
+        "the topic at the destination and run `mirrorpid promote --cancel` for it.",
+        "Exclude it, or discard the promoted copy. The standby may have the last copy of some records. Only if nobody "
+        "needs them, delete the topic at the standby and run `mirrorpid switch cancel`."},
+    RemedyTexts{Remedy::update_list,
+                "Run `mirrorpid mirror` of this release with access to __mirrorpid_progress. A running one updates the "
+                "list within a minute.",
+                "Wait for the instances, which update it within a minute if they may write to __mirrorpid_progress."},
+    RemedyTexts{
         Remedy::lift_foreign_fence,
         "If that has finished, mirror from there, and otherwise cancel it. If that cluster is lost, lift the "
         "fence by hand: see \"The fence\" in the manual.",

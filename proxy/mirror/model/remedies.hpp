@@ -31,6 +31,8 @@ enum class Remedy {
   make_copy,
   prepare_failback,
   discard_promotion,
+  discard_trial,
+  update_list,
   lift_foreign_fence,
   finish_commit,
   finish_cancellation,

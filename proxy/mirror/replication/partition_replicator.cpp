@@ -295,6 +295,11 @@ Async<PartitionReplicator::State> PartitionReplicator::skip_deleted() {
   if (start <= writer_->end())
     throw RetriableError(fmt::format("offset {} is out of range at the source", writer_->end()));
   co_await find_leaders(link_, Freshness::refreshed);  // ListOffsets goes by name: this checks the topic id
+  if (link_.context.was_processed && link_.settings->is_purged_by_applications() &&
+      log_start > link_.settings->initial_offset(link_.name.partition)) {
+    const bool was_processed = co_await link_.context.was_processed(link_.name, log_start);
+    if (was_processed) progress_.application_purged_up_to(log_start);
+  }
   progress_.source_deleted_up_to(log_start);
   const auto target = std::min(start, write_limit());
   if (constexpr std::int64_t noticeable = 1'000'000; target - writer_->end() > noticeable)

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include "proxy/base/finally.hpp"
+#include "proxy/copy/model/transaction_age.hpp"
+#include "proxy/mirror/lifecycle/safe_offsets.hpp"
 
 namespace proxy {
 namespace {
@@ -73,6 +75,11 @@ std::vector<OffsetHold> CopyBarrier::holds() const {
   return holds;
 }
 
+bool CopyBarrier::waits_for_transaction() const {
+  const bool is_old = !holders_.empty() && clusters_.scheduler.timestamp() - began_at_ > transaction_age_max.count();
+  return saw_transaction_at_ && clusters_.scheduler.now() < *saw_transaction_at_ + lasting_hold && !is_old;
+}
+
 Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
   const Finally forget([&] {
     if (wait == Wait::offsets) holders_.clear();
@@ -91,6 +98,7 @@ Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
     const auto topics = co_await topics_.list();
     missing = co_await await_watermarks(topics, wait, is_time_up);
   }
+  if (record_unawaited_) co_await record_unawaited_();
   missing->insert(inherited.begin(), inherited.end());
   if (wait == Wait::emptying)
     co_await store_.replace(before, *missing);
@@ -111,6 +119,7 @@ Async<kafka::Nothing> CopyBarrier::record() {
   std::set<std::string> added;
   for (const auto known = gaps(); const auto& [name, gap] : last->gaps)
     if (gap == Gap::overtaken && (!known.contains(name) || known.at(name) != gap)) added.insert(name);
+  if (!added.empty()) co_await try_to_store_safe_offsets();
   co_await store_.replace(last->before, last->gaps);
   if (unrecorded_ == last) unrecorded_.reset();
   if (!added.empty())
@@ -119,6 +128,18 @@ Async<kafka::Nothing> CopyBarrier::record() {
                     "that is not copied",
                     list_of(added)));
   co_return kafka::Nothing();
+}
+
+// Without them, a failover advises earlier offsets.
+Async<> CopyBarrier::try_to_store_safe_offsets() {
+  const auto may_have_diverged = [](const auto& one) { return one.second.may_have_diverged; };
+  if (overtaken_.empty() || std::ranges::any_of(overtaken_, may_have_diverged) || !clusters_.unheld_topics.empty())
+    co_return;
+  try {
+    co_await finishes_within(clusters_.scheduler, 5s, store_safe_offsets(clusters_, store_));
+  } catch (const std::runtime_error& error) {
+    log::debug(error.what());
+  }
 }
 
 Async<> CopyBarrier::review(Gaps suspected, Scheduler::Duration patience) {
@@ -174,12 +195,19 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
       if (one.has_arrived && wait != Wait::review) overtaken_.erase(one.partition);
       if (one.has_arrived) return true;
       if (!is_late && !(wait == Wait::review ? one.is_halted : is_overdue(one))) return false;
-      if (wait != Wait::review) overtaken_.try_emplace(one.partition, Missed{one.watermark.value_or(0), began_at});
+      const bool may_have_diverged =
+          one.is_halted && (one.copied == 0 || (one.watermark && one.copied > one.watermark));
+      if (wait != Wait::review)
+        overtaken_.try_emplace(one.partition, Missed{one.watermark.value_or(0), began_at, may_have_diverged});
       missing[one.partition.topic] = Gap::overtaken;
       return true;
     });
     if (awaited.empty() && !is_late && !purged.empty()) co_return std::nullopt;
     if (awaited.empty()) break;
+    if (wait == Wait::offsets && scheduler.now() > began_at + 1s) {
+      looking = look_at_all(awaited, [this](Awaited& one) { return look_for_transaction(one); });
+      co_await looking;
+    }
     if (wait == Wait::offsets) report_holds(awaited);
     co_await scheduler.sleep(pause);
   }
@@ -192,7 +220,8 @@ bool CopyBarrier::is_overdue(const Awaited& one) {
   const auto now = clusters_.scheduler.now();
   const auto missed = overtaken_.find(one.partition);
   if (missed == overtaken_.end()) return now >= one.movable_at + halt_patience;
-  const auto [watermark, read_at] = missed->second;
+  const auto watermark = missed->second.watermark;
+  const auto read_at = missed->second.read_at;
   if (one.is_halted || (one.copied < watermark && watermark <= one.watermark && limit_ < config::unbounded_hold))
     return true;
   overtaken_.erase(missed);
@@ -244,10 +273,17 @@ Async<> CopyBarrier::look_at_source(Awaited& one) {
   if (one.copied_before < one.watermark && (!start || *start > one.copied_before)) one.was_purged = true;
 }
 
+Async<> CopyBarrier::look_for_transaction(Awaited& one) {
+  if (one.is_halted) co_return;
+  const auto stable = co_await try_offset(clusters_.source, one.partition, OffsetSpec::last_stable);
+  if (stable && one.copied >= stable && stable < one.watermark) saw_transaction_at_ = clusters_.scheduler.now();
+}
+
 void CopyBarrier::report_holds(const std::vector<Awaited>& awaited) {
   holders_.clear();
   for (const auto& one : awaited | std::views::take(holders_max)) holders_.push_back(one.partition);
-  if (has_warned_ || clusters_.scheduler.timestamp() - began_at_ < lasting_hold.count()) return;
+  if (has_warned_ || waits_for_transaction() || clusters_.scheduler.timestamp() - began_at_ < lasting_hold.count())
+    return;
   has_warned_ = true;
   clusters_.warn(fmt::format("group offsets are held back until {}{} copied. `mirrorpid status` says why that waits",
                              to_string(holders_.front()),

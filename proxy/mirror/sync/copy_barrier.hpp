@@ -40,6 +40,8 @@ class CopyBarrier {
   // Both for a copy that is to be emptied, because the source has purged records that it still lacks. Such copies
   // do not wait for each other. It does not throw.
   Async<> pass_before_emptying();
+  // Each wait ends with this, which records the topics that it has not waited for.
+  void end_waits_with(std::function<Async<>()> record_unawaited) { record_unawaited_ = std::move(record_unawaited); }
   // It also applies to the waits in progress.
   void set_limit(Scheduler::Duration limit) { limit_ = limit; }
 
@@ -50,6 +52,8 @@ class CopyBarrier {
   Gaps gaps() const { return selected_gaps(store_.entries(), clusters_.config); }
   // The partitions for which pass() has been waiting, the first few.
   std::vector<OffsetHold> holds() const;
+  // Whether pass() waits for an open transaction of ordinary age, or did so lately enough to explain a group's lag.
+  bool waits_for_transaction() const;
 
  private:
   enum class Wait { offsets, emptying, review };
@@ -68,6 +72,7 @@ class CopyBarrier {
   struct Missed {
     std::int64_t watermark;
     Scheduler::Time read_at;
+    bool may_have_diverged;  // then other instances can have taken its length for complete
   };
   struct Unrecorded {
     GapEntries before;
@@ -84,6 +89,8 @@ class CopyBarrier {
   Async<std::optional<std::int64_t>> copy_end(Awaited& one);
   Async<> look_at_copy(Awaited& one);
   Async<> look_at_source(Awaited& one);
+  Async<> look_for_transaction(Awaited& one);
+  Async<> try_to_store_safe_offsets();
   void report_holds(const std::vector<Awaited>& awaited);
 
   MirrorClusters& clusters_;
@@ -95,6 +102,8 @@ class CopyBarrier {
   std::int64_t began_at_ = 0;                     // of the current pass()
   bool has_warned_ = false;                       // likewise
   std::vector<TopicPartition> holders_;
+  std::optional<Scheduler::Time> saw_transaction_at_;
+  std::function<Async<>()> record_unawaited_;
   Coalesced<kafka::Nothing> passing_, emptying_;
   Coalesced<kafka::Nothing> recording_{clusters_.scheduler, [this] { return record(); }};
 };

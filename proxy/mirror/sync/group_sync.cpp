@@ -113,7 +113,25 @@ void GroupSync::Memory::update_status() {
 std::vector<GroupStatus> GroupSync::statuses() const {
   std::vector<GroupStatus> all;
   for (const auto& [name, memory] : memories_)
-    if (!memory->lags.empty() && !memory->status.name.empty()) all.push_back(memory->status);
+    if (!memory->lags.empty() && !memory->status.name.empty())
+      all.emplace_back(memory->status).waits_for_transaction = waits_for_transaction(*memory);
+  return all;
+}
+
+bool GroupSync::waits_for_transaction(const Memory& memory) const {
+  const auto is_ahead = [](const auto& entry) { return entry.second.is_ahead(); };
+  return barrier_.waits_for_transaction() && memory.status.problem.empty() &&
+         !tasks_.has_failed("group " + memory.group.id) && std::ranges::none_of(memory.lags, is_ahead);
+}
+
+std::map<TopicPartition, std::set<std::string>> GroupSync::held_groups() const {
+  constexpr std::size_t names_max = 1000;
+  std::map<TopicPartition, std::set<std::string>> all;
+  for (const auto& [name, memory] : memories_) {
+    if (!waits_for_transaction(*memory)) continue;
+    for (const auto& [partition, lag] : memory->lags)
+      if (lag.is_behind() && all[partition].size() < names_max) all[partition].insert(log::printable(name));
+  }
   return all;
 }
 
@@ -175,10 +193,13 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     auto partition = clusters_.at_destination(entry.first);
     if (!clusters_.records.may_change(partition.topic)) continue;
     OffsetState state{entry.second, copy->second.position};
-    // The copy has grown during the wait.
+    auto reachable = entry.second.offset;
     if (const auto* owned = barrier_.topics().owned(entry.first);
-        owned != nullptr && owned->copy == copy->second.settings->destination_id)
-      state.position = std::max(state.position, owned->position);
+        owned != nullptr && owned->copy == copy->second.settings->destination_id) {
+      state.position = std::max(state.position, owned->position);  // the copy has grown during the wait
+      // Brokers accept a commit past the log's end, which the destination's offset follows only up to that end.
+      if (owned->lag()) reachable = std::min(reachable, owned->source_end);
+    }
     if (const auto passed = released->find(entry.first); passed != released->end()) state.released = passed->second;
     const auto start = late_start_of(*copy->second.settings).offset(partition.partition, copy->second.source_start);
     memory.is_before_start = memory.is_before_start || entry.second.offset < start;
@@ -186,7 +207,7 @@ Async<> GroupSync::sync_offsets(const kafka::Group& group, const CopiedPartition
     if (synced != memory.synced.end()) state.synced = synced->second.offset;
     has_moved = has_moved || state.synced != state.target() || synced->second.metadata != state.allowed().metadata;
     state.reversed_at = offset_of(copy->second.settings->reversed_at.offsets, partition.partition);
-    memory.lags[partition].saw_source(entry.second.offset, now);
+    memory.lags[partition].saw_source(reachable, now);
     states.emplace(std::move(partition), std::move(state));
   }
   std::erase_if(memory.synced, [&](const auto& entry) { return !states.contains(entry.first); });

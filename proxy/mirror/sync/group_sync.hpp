@@ -37,6 +37,8 @@ class GroupSync {
   std::map<TopicPartition, std::int64_t> rereads(const CopiedPartitions& copied) const;
   // By destination name, a few of the groups whose first offset is held back.
   std::map<TopicPartition, std::set<std::string>> missing_groups() const;
+  // By destination name, the groups that are behind only because of a transaction of ordinary age.
+  std::map<TopicPartition, std::set<std::string>> held_groups() const;
   bool has_synced(const std::string& group, const TopicPartition& copy) const;
 
  private:
@@ -66,6 +68,7 @@ class GroupSync {
 
   Async<> sync_once(CopiedPartitions copied, Scheduler::Time next_check, kafka::Freshness metadata_age);
   Async<> start_round(Snapshot copied, kafka::Freshness metadata_age);
+  bool waits_for_transaction(const Memory& memory) const;
   void note_listed(const std::vector<kafka::Group>& groups);
   Async<> sync(kafka::Group group, Snapshot copied, std::shared_ptr<Memory> memory);
   Async<> sync_offsets(const kafka::Group& group, const CopiedPartitions& copied, Memory& memory);

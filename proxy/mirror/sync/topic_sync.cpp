@@ -77,16 +77,20 @@ Async<> TopicSync::find_hidden_topics() {
     if (record && record->source_cluster_id == source.cluster_id && record->is_copied())
       pending[topic.name] = clusters_.source.topic_permissions(topic.name);
   }
-  std::set<std::string> hidden;
+  std::set<std::string> hidden, deleted;
   for (auto& entry : pending) {
     const auto permissions = co_await entry.second;
-    if (permissions.is_hidden) hidden.insert(entry.first);
+    if (permissions.is_hidden)
+      hidden.insert(entry.first);
+    else if (!permissions.exists)
+      deleted.insert(entry.first);
   }
   for (const auto& name : hidden)
     if (!hidden_.contains(name))
       log::error("topic " + name + " has a copy, but may not be described at the source. Grant Read, or exclude it",
                  {{"mirror", clusters_.config.name}});
   hidden_ = std::move(hidden);
+  deleted_ = std::move(deleted);
 }
 
 void TopicSync::start_due(const SelectedTopic& selected) {

@@ -21,6 +21,9 @@ class TopicSync final : public AwaitedTopics {
   std::size_t refused_count() const;
   // Each round does this, by the topic records as last read. Such topics count as refused.
   Async<> find_hidden_topics();
+  // The topics that have a copy, and that the source no longer lists.
+  const std::set<std::string>& hidden() const { return hidden_; }
+  const std::set<std::string>& deleted() const { return deleted_; }
   Problem problem() const { return tasks_.problem(); }
 
   Async<std::vector<SelectedTopic>> list() override;
@@ -38,6 +41,7 @@ class TopicSync final : public AwaitedTopics {
   std::map<std::string, MirroredTopic> topics_;
   std::map<std::string, int> missed_listings_;  // consecutive ones, by topic
   std::set<std::string> hidden_;                // they have a copy, and may not be described at the source
+  std::set<std::string> deleted_;
   Scheduler::Time next_listing_;
   ItemTasks tasks_;
 };

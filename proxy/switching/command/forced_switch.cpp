@@ -227,7 +227,7 @@ class ForcedSwitch final : public cutover::Operation {
       const auto promoted = co_await conclusion.promote_copies(lost_, target_, lost_id);
       for (const auto& [name, topic] : promoted.topics) report_.topics[name] = topic;
       for (const auto& finding : promoted.findings.all())
-        if (finding.is(cutover::found::acls) || finding.is(type_of(assessment::Kind::overtaken)) ||
+        if (finding.is(cutover::found::acls) || assessment::is_about_skipped_input(finding) ||
             (finding.is(found::step_failed) && !retreats))
           report_.findings.add(finding);
     }

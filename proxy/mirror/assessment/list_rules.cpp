@@ -1,0 +1,157 @@
+// The findings that come from the standby's topic list.
+#include <fmt/ranges.h>
+
+#include "config/patterns.hpp"
+#include "proxy/base/shell.hpp"
+#include "proxy/mirror/assessment/findings.hpp"
+#include "proxy/mirror/assessment/scope.hpp"
+#include "proxy/mirror/assessment/standing.hpp"
+
+namespace proxy::assessment {
+namespace {
+
+using Listed = ListEntry::State;
+
+constexpr const char* rewind_groups =
+    "After a failover, move the groups that write to it back to the input of its last records, or further.";
+
+ListedTopic listing_of(const Facts& facts, const TopicFacts& topic) {
+  const auto found = facts.list.find(topic.topic.name);
+  return found == facts.list.end() ? ListedTopic() : found->second;
+}
+
+// Commands and other instances measure a copy by its length, so they take a diverged one for complete while it is as
+// long as its source. They record no gap then.
+bool may_be_overtaken(const Facts& facts, const TopicFacts& topic) {
+  const auto has_diverged = [](const PartitionFacts& one) {
+    return one.report.is_stopped && one.report.source_end < 0;
+  };
+  return listing_of(facts, topic).gap == Gap::uncopied && !topic.options.groups.empty() &&
+         std::ranges::any_of(topic.partitions, has_diverged);
+}
+
+// A source that responds shows all but an overtaken topic by itself, if the command selects the topic.
+void assess_listed(const Facts& facts, const std::string& name, const ListedTopic& topic, Collector& findings) {
+  const bool is_selected = matches(facts.request.config.topics, name);
+  if (topic.gap == Gap::overtaken)
+    findings.add(Kind::overtaken, name,
+                 "group offsets have overtaken its records, so at the destination a group can skip input whose "
+                 "output is missing there",
+                 facts.uses_source()
+                     ? "Let the mirror copy it; in a chain, see `status` of the earlier mirrors too. Leave it out only "
+                       "if it has no output of a group."
+                     : rewind_groups);
+  if (facts.uses_source() && is_selected) return;
+  if (topic.gap == Gap::uncopied)
+    findings.add(Kind::uncopied, name, "the mirror could not copy it, so the source has records that are missing here");
+  if (topic.state == Listed::hidden)
+    findings.add(Kind::uncopied, name,
+                 "the mirror has lost the permission to read it, so its later records are missing");
+  if (topic.state == Listed::outgrown)
+    findings.add(Kind::outgrown, name, outgrown_reason,
+                 facts.uses_source() ? facts.remedy(Remedy::discard_trial) : rewind_groups);
+  if (is_selected && !topic.gap && (topic.state == Listed::starting || topic.state == Listed::refused))
+    findings.add(Kind::not_started, name, "the mirror selects it, but was not copying it");
+}
+
+// kafka-topics.sh takes a regular expression.
+std::string deletion_command(const ClusterFacts& cluster, const std::set<std::string>& topics,
+                             const std::string& prefix = {}) {
+  std::vector<std::string> patterns;
+  patterns.reserve(topics.size());
+  for (const auto& name : topics) patterns.push_back(config::escape_dots(prefix + name));
+  return fmt::format("Only if nobody needs its records, delete it with `{} --delete --topic={}`", cluster.topics_tool,
+                     shell_word(fmt::format("{}", fmt::join(patterns, "|"))));
+}
+
+void assess_leftovers(const Facts& facts, Collector& findings) {
+  const auto add = [&](const std::set<std::string>& topics, const char* message, const std::string& remedy) {
+    for (const auto& name : topics) findings.add(Kind::leftover, name, message, remedy);
+  };
+  const auto copies = leftover_copies(facts);
+  add(copies, "it was deleted at the source, so its copy is not promoted",
+      "To use the copy, run `mirrorpid failover` with the topic's name. " +
+          deletion_command(facts.destination, copies, facts.request.config.topic_prefix));
+  if (facts.request.purpose != Purpose::reverse || facts.request.config.is_of_switch()) return;
+  add(facts.deleted_since_promotion, "it was deleted after its promotion, but the old source still has it",
+      deletion_command(facts.destination, facts.deleted_since_promotion));
+  std::set<std::string> unpromoted;
+  for (const auto& topic : facts.topics)
+    if (const auto& record = topic.source.record; record && record->is_copied() && !topic.destination.exists() &&
+                                                  !topic.destination.permissions.is_hidden &&
+                                                  record->source_cluster_id == facts.destination.id)
+      unpromoted.insert(topic.topic.name);
+  add(unpromoted, "it was deleted at the old source, and is not copied back",
+      deletion_command(facts.source, unpromoted));
+}
+
+void assess_rewinds(const Facts& facts, Collector& findings) {
+  for (const auto& [group, offsets] : facts.rewinds) {
+    std::string lines;
+    for (const auto& [partition, offset] : offsets)
+      lines += fmt::format(" {},{},{}", partition.topic, partition.partition, offset);
+    findings.add(Kind::rewind, group, "the group skips input if it writes to a topic that lacks records",
+                 fmt::format("In that case, run this before it starts: `printf '%s\\n'{} | {} --group={} "
+                             "--reset-offsets --from-file /dev/stdin --execute`",
+                             lines, facts.destination.groups_tool, shell_word(group)));
+  }
+}
+
+bool is_outdated(const Facts& facts, const TopicFacts& topic, const std::set<std::string>& listing_mirrors) {
+  const auto listed = listing_of(facts, topic);
+  const auto standing = standing_of(facts, topic);
+  if (!listed.state) return standing == Standing::copy && listing_mirrors.contains(listed.mirror);
+  return listed.is_lacking() || (standing == Standing::copy && listed.state == Listed::deleted);
+}
+
+}  // namespace
+
+void assess_list(const Facts& facts, Collector& findings) {
+  for (const auto& [name, topic] : facts.list) assess_listed(facts, name, topic, findings);
+  assess_leftovers(facts, findings);
+  assess_rewinds(facts, findings);
+  if (facts.uses_source()) return;
+  for (const auto& topic : facts.topics) {
+    if (may_be_overtaken(facts, topic))
+      findings.add(Kind::overtaken, topic.topic.name,
+                   "it has diverged, so group offsets may have overtaken its records", rewind_groups);
+    if (is_a_copy(topic.destination.record) && !listing_of(facts, topic).state)
+      findings.add(Kind::unlisted, topic.topic.name,
+                   "the standby's topic list lacks it, so it is not checked whether the source has deleted it, or has "
+                   "written to a promoted topic of its mirror");
+  }
+}
+
+void assess_list_age(const Facts& facts, Collector& findings) {
+  if (!facts.uses_source() || findings.findings().has(Severity::problem)) return;
+  // A mirror of release 0.6 lists none of its topics, which is no fault.
+  std::set<std::string> listing_mirrors;
+  for (const auto& topic : facts.topics)
+    if (topic.destination.record && listing_of(facts, topic).state)
+      listing_mirrors.insert(released_list_id(*topic.destination.record));
+  for (const auto& topic : facts.topics)
+    if (is_outdated(facts, topic, listing_mirrors))
+      findings.add(Kind::outdated_list, topic.topic.name,
+                   "the standby's topic list, which a failover goes by, is out of date for it",
+                   facts.remedy(Remedy::update_list));
+}
+
+bool may_settle(const Facts& facts, const Findings& findings) {
+  if (facts.instances.value_or(0) == 0) return false;
+  const auto is_passing = [&](const Finding& problem) {
+    const auto is = [&](Kind kind) { return problem.is(type_of(kind)); };
+    const auto is_failing = [&](const std::string& name) {
+      return facts.list.contains(name) && (facts.list.at(name).gap || facts.list.at(name).state == Listed::refused);
+    };
+    // The mirror's report of a hold takes a few seconds.
+    if (is(Kind::group_behind)) return findings.has(type_of(Kind::open_transaction));
+    return is(Kind::outdated_list) || is(Kind::retriable_error) ||
+           ((is(Kind::missing) || is(Kind::unrecorded) || is(Kind::not_running) || is(Kind::incomplete) ||
+             is(Kind::offsets_held)) &&
+            std::ranges::none_of(problem.subjects, is_failing));
+  };
+  const auto problems = findings.with(Severity::problem);
+  return !problems.empty() && std::ranges::all_of(problems, is_passing);
+}
+
+}  // namespace proxy::assessment

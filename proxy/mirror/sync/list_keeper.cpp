@@ -1,0 +1,178 @@
+#include "proxy/mirror/sync/list_keeper.hpp"
+
+#include "proxy/copy/model/errors.hpp"
+
+namespace proxy {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Instances with different files overwrite each other's entries, and do so only this often.
+constexpr auto list_repair_interval = 30s;
+constexpr auto list_renewal_interval = 5min;  // the list's topic has a retention
+constexpr auto list_age_max = 30s;
+
+}  // namespace
+
+ListKeeper::ListKeeper(MirrorClusters& clusters, const TopicSync& topics, GapStore& store)
+    : clusters_(clusters),
+      topics_(topics),
+      store_(store),
+      id_(list_id(clusters.config, clusters.group)),
+      key_prefix_(list_key_prefix(clusters.source.metadata().cluster_id, clusters.config.topic_prefix)),
+      written_at_(clusters.scheduler.now()) {}
+
+Async<> ListKeeper::run() {
+  for (;;) {
+    co_await clusters_.scheduler.sleep(has_grown_.empty() ? 2s : 4s);
+    co_await update();
+  }
+}
+
+Async<> ListKeeper::update() {
+  // A command's stand-in selects only the command's topics.
+  if (!topics_.selection() || clusters_.config.copies_only_records) co_return;
+  try {
+    co_await measure_();
+    if (clusters_.scheduler.now() >= refused_until_) co_await write_();
+  } catch (const std::runtime_error& error) {
+    log::debug(std::string("cannot store the topic list: ") + error.what());
+  }
+  read_lacking();
+}
+
+Async<> ListKeeper::record_outgrown() {
+  if (topics_.count(MirroredTopic::State::promoted) == 0) co_return;
+  co_await measure_();
+  const auto is_news = [this](const auto& one) {
+    return one.second &&
+           !(written_ && written_->contains(one.first) && written_->at(one.first).state == ListEntry::State::outgrown);
+  };
+  if (std::ranges::any_of(has_grown_, is_news)) co_await write_();
+}
+
+bool ListKeeper::is_outdated() const {
+  return written_ && clusters_.scheduler.now() > written_at_ + list_age_max;
+}
+
+void ListKeeper::read_lacking() {
+  const auto& config = clusters_.config;
+  lacking_ = read_topic_list(store_.values(), clusters_.records.all(), clusters_.source.metadata().cluster_id,
+                             config.topic_prefix);
+  std::erase_if(lacking_, [&](const auto& one) {
+    return !one.second.is_lacking() || !matches(config.topics, one.first) || matches(config.exclude, one.first);
+  });
+}
+
+// Once no topic is a copy, the applications have failed over, and the source's later records are for `reverse`.
+Async<kafka::Nothing> ListKeeper::measure_promoted() {
+  std::vector<std::pair<SelectedTopic, TopicRecord>> promoted;
+  bool has_copies = false;
+  const auto& records = clusters_.records.all();
+  for (const auto& [name, topic] : topics_.topics()) {
+    const auto stored = records.find(topic.topic().destination_name);
+    if (stored == records.end() || !stored->second) continue;
+    const auto& record = *stored->second;
+    has_copies = has_copies || record.is_copied();
+    if (record.is_promoted() && !record.is_released && topic.state() == MirroredTopic::State::promoted)
+      promoted.emplace_back(topic.topic(), record);
+    else
+      has_grown_.erase(name);
+  }
+  std::erase_if(has_grown_, [this](const auto& one) { return !topics_.topics().contains(one.first); });
+  std::vector<Async<>> pending;
+  for (const auto& [topic, record] : promoted)
+    if (has_copies && record.is_sealed()) pending.push_back(measure(topic, record));
+  for (auto& one : pending) co_await one;
+  co_return kafka::Nothing();
+}
+
+// A topic that cannot be measured keeps its state, and must not hold the offsets for long.
+Async<> ListKeeper::measure(SelectedTopic topic, TopicRecord promotion) {
+  try {
+    co_await finishes_within(clusters_.scheduler, 5s, compare_ends(topic, promotion));
+  } catch (const std::runtime_error& error) {
+    log::debug(error.what());
+  }
+}
+
+Async<> ListKeeper::compare_ends(const SelectedTopic& topic, const TopicRecord& promotion) {
+  std::vector<Async<std::int64_t>> pending;
+  for (TopicPartition partition{topic.name, 0}; partition.partition < topic.partitions; ++partition.partition)
+    pending.push_back(clusters_.source.offset(partition, kafka::OffsetSpec::high_watermark));
+  const auto ends = co_await gather(std::move(pending));
+  bool has_grown = has_outgrown(promotion, topic, ends);
+  if (has_grown) {
+    // After `reverse`, the source grows as the copy of the promoted topic.
+    const auto record = co_await clusters_.source_record(topic, kafka::Freshness::refreshed);
+    has_grown = !is_a_copy(record) || record->source_cluster_id != clusters_.destination.metadata().cluster_id;
+  }
+  if (!std::exchange(has_grown_[topic.name], has_grown) && has_grown)
+    clusters_.warn("topic " + topic.name +
+                   " was promoted, but its source has later records, which are not copied. `mirrorpid status` says "
+                   "what to do");
+}
+
+ListEntry::State ListKeeper::state_of(const MirroredTopic& topic, const ListEntries& stored) const {
+  using enum ListEntry::State;
+  const auto& name = topic.topic().name;
+  if (topic.state() == MirroredTopic::State::refused) return refused;
+  const auto record = clusters_.records.all().find(topic.topic().destination_name);
+  if (record == clusters_.records.all().end() || !record->second) return starting;
+  if (!record->second->is_promoted()) return record->second->is_copied() ? mirrored : starting;
+  if (const auto measured = has_grown_.find(name); measured != has_grown_.end())
+    return measured->second ? outgrown : promoted;
+  return stored.contains(name) && stored.at(name).state == outgrown ? outgrown : promoted;
+}
+
+ListEntries ListKeeper::current_entries(const ListEntries& stored) const {
+  ListEntries entries;
+  for (const auto& name : topics_.deleted()) entries[name] = {id_, ListEntry::State::deleted};
+  // A topic stays among these until several listings have confirmed its deletion.
+  for (const auto& [name, topic] : topics_.topics())
+    if (topic.state() != MirroredTopic::State::left_out) entries[name] = {id_, state_of(topic, stored)};
+  for (const auto& name : topics_.hidden()) entries[name] = {id_, ListEntry::State::hidden};
+  const auto& records = clusters_.records.all();
+  for (auto& [name, entry] : entries)
+    if (const auto record = records.find(clusters_.config.topic_prefix + name);
+        record != records.end() && record->second)
+      entry.copy_id = record->second->destination_topic_id.text();
+  return entries;
+}
+
+Async<kafka::Nothing> ListKeeper::write() {
+  if (!written_) {
+    co_await clusters_.records.refresh();
+    co_await store_.refresh();
+  }
+  const auto now = clusters_.scheduler.now();
+  const bool repairs = !written_ || now >= next_repair_, renews = now >= next_renewal_;
+  const auto stored = parse_list_entries(store_.values(), key_prefix_);
+  auto entries = current_entries(stored);
+  const auto has = [](const ListEntries& all, const ListEntries::value_type& one) {
+    const auto found = all.find(one.first);
+    return found != all.end() && found->second == one.second;
+  };
+  GapStore::Writes writes;
+  for (const auto& one : entries)
+    if (renews || !stored.contains(one.first) || (!has(stored, one) && (repairs || !has(*written_, one))))
+      writes.emplace_back(key_prefix_ + one.first, serialize(one.second));
+  // The entry of a topic that is gone from both clusters would otherwise last until the retention ends.
+  const auto& copies = clusters_.destination.metadata().topics;
+  for (const auto& [name, entry] : stored)
+    if (repairs && entry.mirror == id_ && !entries.contains(name) &&
+        (entry.state == ListEntry::State::outgrown || !copies.contains(clusters_.config.topic_prefix + name)))
+      writes.emplace_back(key_prefix_ + name, "");
+  const bool is_stored = co_await store_.put(std::move(writes));
+  if (!is_stored) {
+    refused_until_ = now + 1min;  // brokers log each denied request
+    throw BlockedError("the destination refuses __mirrorpid_progress");
+  }
+  written_ = std::move(entries);
+  written_at_ = now;
+  if (repairs) next_repair_ = now + list_repair_interval;
+  if (renews) next_renewal_ = now + list_renewal_interval;
+  co_return kafka::Nothing();
+}
+
+}  // namespace proxy

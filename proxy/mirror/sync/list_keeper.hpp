@@ -1,0 +1,46 @@
+#pragma once
+#include "proxy/mirror/lifecycle/topic_list.hpp"
+#include "proxy/mirror/sync/topic_sync.hpp"
+
+namespace proxy {
+
+// Keeps a mirror's entries in the standby's topic list. A state does not depend on which instance copies the topic, so
+// every instance keeps all entries, and writes only those that the list does not have yet.
+class ListKeeper {
+ public:
+  ListKeeper(MirrorClusters& clusters, const TopicSync& topics, GapStore& store);
+
+  // Runs until it is cancelled.
+  Async<> run();
+  // Does not throw: see is_outdated().
+  Async<> update();
+  // Call it before group offsets advance, because they do not wait for a promoted topic. It throws if the list cannot
+  // be told that the source of such a topic has grown.
+  Async<> record_outgrown();
+
+  // The mirror's topics for which a failover would fail, as of the last update.
+  const TopicList& lacking() const { return lacking_; }
+  bool is_outdated() const;
+
+ private:
+  ListEntries current_entries(const ListEntries& stored) const;
+  ListEntry::State state_of(const MirroredTopic& topic, const ListEntries& stored) const;
+  Async<kafka::Nothing> measure_promoted();
+  Async<> measure(SelectedTopic topic, TopicRecord promotion);
+  Async<> compare_ends(const SelectedTopic& topic, const TopicRecord& promotion);
+  Async<kafka::Nothing> write();
+  void read_lacking();
+
+  MirrorClusters& clusters_;
+  const TopicSync& topics_;
+  GapStore& store_;
+  const std::string id_, key_prefix_;
+  std::map<std::string, bool> has_grown_;  // the promoted topics whose source has been measured
+  std::optional<ListEntries> written_;     // this instance's view at its last write
+  TopicList lacking_;
+  Scheduler::Time written_at_, next_repair_, next_renewal_, refused_until_;
+  Coalesced<kafka::Nothing> measure_{clusters_.scheduler, [this] { return measure_promoted(); }};
+  Coalesced<kafka::Nothing> write_{clusters_.scheduler, [this] { return write(); }};
+};
+
+}  // namespace proxy
