@@ -107,8 +107,8 @@ tests:
     input_series:
       - {series: 'mirrorpid_mirror_group_behind_seconds{mirror="stuck"}', values: 0+60x20}
       - {series: 'mirrorpid_mirror_group_behind_seconds{mirror="busy"}', values: 3x20}
-      - {series: 'mirrorpid_mirror_offset_hold_seconds{mirror="stuck", topic="t", partition="0"}', values: 0x8 60+60x12}
-      - {series: 'mirrorpid_mirror_offset_hold_seconds{mirror="busy", topic="t", partition="0"}', values: 20x20}
+      - {series: 'mirrorpid_mirror_offset_hold_seconds{mirror="stuck", topic="t", partition="0"}', values: 0x4 60+60x16}
+      - {series: 'mirrorpid_mirror_offset_hold_seconds{mirror="busy", topic="t", partition="0"}', values: 0x7 60+60x4 0x8}
       - {series: 'mirrorpid_mirror_backfills_stuck{mirror="stuck"}', values: 0x8 1x12}
       - {series: 'mirrorpid_mirror_partitions{mirror="stuck", state="waiting"}', values: 2x20}
       - {series: 'mirrorpid_mirror_partitions{mirror="busy", state="waiting"}', values: 0x9 2x3 0x6}
@@ -124,6 +124,20 @@ tests:
           - {labels: '{alertname="MirrorpidOffsetsHeld", mirror="stuck"}', value: 1}
           - {labels: '{alertname="MirrorpidPartitionsWaiting", mirror="stuck"}', value: 1}
           - {labels: '{alertname="MirrorpidPromotionUnfinished", mirror="stuck"}', value: 1}
+
+  - name: a standby that is not Ready for 15 minutes alerts once, also if the cause moves to another instance
+    interval: 1m
+    input_series:
+      - {series: 'mirrorpid_mirror_failover_ready{mirror="stuck", instance="a"}', values: 0x8 1x12}
+      - {series: 'mirrorpid_mirror_failover_ready{mirror="stuck", instance="b"}', values: 1x8 0x12}
+      - {series: 'mirrorpid_mirror_promoted{mirror="stuck", instance="a"}', values: 0x20}
+      - {series: 'mirrorpid_mirror_promoted{mirror="stuck", instance="b"}', values: 0x20}
+      - {series: 'mirrorpid_mirror_failover_ready{mirror="busy", instance="a"}', values: 0x8 1 0x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing", mirror!=""}', eval_time: 14m}
+      - expr: count by (alertname, mirror) (ALERTS{alertstate="firing", mirror!=""})
+        eval_time: 16m
+        exp_samples: [{labels: '{alertname="MirrorpidStandbyNotReady", mirror="stuck"}', value: 1}]
 
   - name: a mirror whose topics are all promoted raises no alert
     interval: 1m
