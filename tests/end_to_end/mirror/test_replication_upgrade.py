@@ -4,7 +4,7 @@ import contextlib
 import re
 import unittest
 
-from tests.end_to_end import kafka, released, source_topics, topic_reader
+from tests.end_to_end import admin, copying, kafka, released, source_topics, topic_reader
 from tests.end_to_end.mirror_runs import MirrorRunTest
 from tests.end_to_end.source_topics import produce, produce_transaction, records
 from tests.end_to_end.versions import IS_LONG
@@ -105,6 +105,36 @@ class Upgrade(MirrorRunTest):
 
     def test_an_instance_of_0_6_and_a_new_one_share_the_group(self):
         self.share_the_group("shared-0-6", released.program(released.V0_6))
+
+    def test_a_standby_of_0_6_is_ready_without_the_topic_list_and_with_it(self):
+        program, topics = released.program(released.V0_6), ("listed-in", "listed-out")
+        arguments = (*topics, "--groups", "listed")
+        for topic in topics:
+            self.source.create_topic(topic)
+
+        def assert_ready(mirror, offset):
+            self.append(topics, f"before {offset}")
+            admin.commit(self.source, "listed", topics[0], {0: offset})
+            self.wait_committed(mirror, "listed", topics[0], {0: offset})
+            for one in (None, program):
+                with self.running("status", *arguments, program=one) as status:
+                    self.assert_exits(status, 0)
+
+        def misses_list(option):
+            code, output = copying.run("failover", self.source, self.destination, *topics, option, "--format", "json")
+            self.assertEqual(code, 0, output)
+            return "topic list lacks it" in output
+
+        with self.mirror(*arguments, program=program) as old:
+            assert_ready(old, 10)
+            self.assertTrue(misses_list("--dry-run"))
+            with self.mirror(*arguments) as new:
+                self.wait_for(new, lambda: not misses_list("--dry-run"), "the topic list")
+                self.wait_for(new, lambda: "partitions taken over" in new.log(), "a share of the partitions")
+                assert_ready(new, 20)
+                self.assertEqual(new.terminate(), 0)
+            assert_ready(old, 30)
+            self.assertFalse(misses_list("--yes"))
 
     def share_the_group(self, prefix, program):
         topics = self.create_topics(prefix)

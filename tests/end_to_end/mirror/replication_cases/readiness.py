@@ -116,7 +116,6 @@ class Cases(Case):
         status = self.status()
         self.assertEqual(status["source"], self.source.bootstrap)
         self.assertEqual([(one["name"], one["state"]) for one in status["topics"]], [(self.topic, "mirroring")])
-        self.assess()  # the last commit has arrived, so the transaction does not hold it back
         with admin.transaction(self.source, self.topic) as transactional:
             logs.produce(self.source, self.topic, logs.numbered(5), **transactional)
             result = self.assess()
