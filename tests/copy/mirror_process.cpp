@@ -174,7 +174,8 @@ class Instance {
 
   void commit_positions() {
     for (const auto& [partition, one] : engine_->status("").partitions)
-      if (const auto checkpoint = checkpoint_of(one); checkpoint && route_.from->has_topic(partition.topic))
+      if (const auto checkpoint = checkpoint_of(one); checkpoint && route_.from->has_topic(partition.topic) &&
+                                                      partition.partition < route_.from->partitions(partition.topic))
         route_.from->commit(group_name_, partition, checkpoint->offset, metadata_of(*checkpoint),
                             checkpoint->leader_epoch);
   }

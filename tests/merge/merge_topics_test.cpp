@@ -134,6 +134,7 @@ TEST_CASE("a merge's own topic gets the retention.bytes of all that feed a parti
   auto& other = pair.add(named("other"));
   pair.create_orders({{"retention.bytes", "4000000"}}, 2);
   other.create_topic("orders", 1, 1, {{"retention.bytes", "3000000"}});
+  pair.fill(other, orders, 10);  // they prove that the renamed source is the same
   pair.options().partitions = 1;
   const auto second = start_mirror(pair, merge_route(pair, other, pair.b), true);
   pair.run_for(GENERATE(0s, 30s));

@@ -63,6 +63,7 @@ TEST_CASE("verify passes for folded partitions with equal records, among other w
                                kafka::Configs{{"message.timestamp.type", "LogAppendTime"}}));
   pair.options().partitions = 1;
   pair.start_merge();
+  pair.run_for(5s);  // a partition without a position would ask about the equal records
   for (int round = 0; round < 20; ++round) {
     const std::vector<codec::Record> records(3, {pair.clock.timestamp(), "same", "v"});
     for (TopicPartition partition{"orders"}; partition.partition < 3; ++partition.partition) {
