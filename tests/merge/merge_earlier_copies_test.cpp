@@ -167,7 +167,9 @@ TEST_CASE_METHOD(Joining, "an open transaction at the destination hides no copy,
   REQUIRE(b.produce_in_transaction("User:admin", "slow", orders, {{clock.timestamp(), "k", "v"}}));
   if (GENERATE(true, false)) {
     copy_as_client(orders, orders);
-    expect_wait("already holds records");
+    CHECK(merge_once() == 1);
+    CHECK(has_logged("already holds records"));
+    CHECK(b.read(orders).size() == 10);  // the transaction has timed out
   } else {
     CHECK(merge_once() == 0);
     CHECK(b.has_open_transaction("slow"));

@@ -119,6 +119,16 @@ Async<bool> Merger::finish(MirrorOutcome) {
       std::erase_if(uncommitted, [&](const auto& entry) {
         return commits->contains(entry.first) && commits->at(entry.first).offset >= entry.second.position;
       });
+      // Brokers delete a topic's commits with the topic.
+      std::map<std::string, Async<kafka::Permissions>> pending;
+      for (const auto& entry : uncommitted)
+        if (!commits->contains(entry.first) && !pending.contains(entry.first.topic))
+          pending[entry.first.topic] = clusters_.source.topic_permissions(entry.first.topic);
+      for (auto& topic : pending) {
+        const auto found = co_await topic.second;
+        if (!found.exists && !found.is_hidden)
+          std::erase_if(uncommitted, [&](const auto& entry) { return entry.first.topic == topic.first; });
+      }
     } catch (const kafka::Error& error) {
       reason = error.what();
     }
