@@ -65,9 +65,7 @@ TEST_CASE_METHOD(Piped, "a hung transaction holds the offsets back, and is named
   REQUIRE(holds.size() == 1);
   CHECK(to_string(holds[0].partition) == "pipe-out-0");
   CHECK(clock.timestamp() - holds[0].since > 10'000);
-  const auto text = expect_status({"group_behind", "offsets_held"});
-  CHECK_THAT(text,
-             Catch::Matchers::Matches(R"([\s\S]*pipe-out-0: .* held back the groups' offsets for \d\d s[\s\S]*)"));
+  CHECK_THAT(expect_status({}), mentions("pipe-out-0: records in and after") && mentions("would be read again"));
   CHECK_THAT(lose_source(), mentions("groups read at least"));
   CHECK(b.read(pipe_in).back().offset - b.committed(Pipeline::group, pipe_in) > 20);
   CHECK(Pipeline::skipped_inputs(b) == 0);

@@ -70,7 +70,7 @@ void assess_leftovers(const Facts& facts, Collector& findings) {
   };
   const auto copies = leftover_copies(facts);
   add(copies, "it was deleted at the source, so its copy is not promoted",
-      "To use the copy, run `mirrorpid failover` with the topic's name. " +
+      "To use the copy, repeat the failover with the topic's name. " +
           deletion_command(facts.destination, copies, facts.request.config.topic_prefix));
   if (facts.request.purpose != Purpose::reverse || facts.request.config.is_of_switch()) return;
   add(facts.deleted_since_promotion, "it was deleted after its promotion, but the old source still has it",
