@@ -95,6 +95,7 @@ sources:
 # Topics of several clusters that are collected in one. They need no entry in `sources`.
 merges:
   - name: africa
+    source_id: africa                 # unique among all sources of the destination; without it the cluster id
     source:
       bootstrap_servers: [kafka.africa.example:9092]
     topics: [orders]
@@ -102,6 +103,7 @@ merges:
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
     # partitions: 6                   # partition n goes to n modulo 6; without it to n
     # start: latest                   # of partitions without a position; or earliest, or 2026-12-01T08:00:00Z
+    # earlier_copies: continue        # after the copies of another tool; none if there are none; without it ask
     # listener: {bootstrap_servers: ["mirrorpid.example:19092"]}  # without it the merge maps the IDs itself
     # batches: join                   # small batches become large ones, under one ID instead of their producers'
     # origin_header: origin           # each record gets this header, with the merge's name

@@ -11,6 +11,7 @@ destination:
 # A cluster that mirrorpid itself copies from.
 merges:
   - name: us-east
+    source_id: us-east  # unique among all sources of the destination
     source: {bootstrap_servers: [kafka-1.us-east.example:9092]}
     topics: [orders]
     into: all-orders

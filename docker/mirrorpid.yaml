@@ -5,14 +5,16 @@ destination:
 state:
   replication_factor: 1  # there is one broker
 
-# The merges bring `orders` of both clusters into `all-orders`. The two cluster ids share a region, so the producers of
-# one of them get salts.
+# The merges bring `orders` of both clusters into `all-orders`. A source id can be any unique name. These are the
+# cluster ids, which share a region, so the producers of one source get salts.
 merges:
   - name: eu-merge
+    source_id: 4L6g3nShT-eMCtK--X86sw
     source: {bootstrap_servers: ["eu:9092"]}
     topics: [orders]
     into: all-orders
   - name: us-merge
+    source_id: 5L6g3nShT-eMCtK--X86sw
     source: {bootstrap_servers: ["us:9092"]}
     topics: [orders]
     into: all-orders

@@ -102,6 +102,12 @@ class Examples(unittest.TestCase):
         self.write_file_of("docs/merge-guide.md", "mirrorpid.yaml")
         self.run_opening("permissions.md")
 
+        for name, source_id in SOURCE_IDS.items():  # the guide's ids, whose regions collide
+            source = f"--from {name}:9092 --source-id {source_id}"
+            self.run_mirrorpid(f"merge {source} --to hub:9092 orders --into collided --once")
+        self.write_file_of("README.md", "mirrorpid.yaml")
+        self.run_opening("state-topic.md")
+
         merge, summary = pages.opening_commands("README.md", self.replacements)[0]
         screen = self.shell.expect(f"script -qec '{merge}' /dev/null", summary)  # on a terminal
         self.shell.expect(screen.splitlines()[-1], "...\n1000 records once and in order")
@@ -113,14 +119,12 @@ class Examples(unittest.TestCase):
         secured.allow(self.hub, {secured.TOPIC: operations})
         self.run_opening("authentication.md")
 
-        self.write_file_of("README.md", "mirrorpid.yaml")
         self.run_opening("configuration.md")
         self.run_opening("deployment.md")
         self.run_mirrorpid("serve --config mirrorpid.yaml 2> serve.log &")
         self.run_opening("monitoring.md")
         self.run_opening("runbook.md")
         self.stop_services()
-        self.run_opening("state-topic.md")
         self.run_opening("mirror-maker.md")
         self.write_file_of("docs/proxy.md", "proxy.yaml")
         self.run_opening("proxy.md")

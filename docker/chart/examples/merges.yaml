@@ -3,10 +3,12 @@ config:
     bootstrap_servers: ["kafka.dest.example:9092"]
   merges:
     - name: eu
+      source_id: eu
       source: {bootstrap_servers: ["kafka.eu.example:9092"]}
       topics: [orders]
       into: all-orders
     - name: us
+      source_id: us
       source: {bootstrap_servers: ["kafka.us.example:9092"]}
       topics: [orders]
       into: all-orders

@@ -116,8 +116,7 @@ class Guide(unittest.TestCase):
 
         # In an empty state topic, the source that comes first would get the natural ID.
         self.write_as_producer_5("us", 1000)
-        source = f"--from {self.clusters['us'].login_bootstrap('secure')[0]} --source-config us.properties"
-        self.shell.expect(f'mirrorpid merge {source} "${{to_hub[@]}}" --once')
+        self.shell.expect('mirrorpid merge "${from_us[@]}" "${to_hub[@]}" --once')
         self.assertEqual(self.stored_ids(self.hub)[-1], salted)
 
     def test_every_command_prints_what_the_guide_says(self):
