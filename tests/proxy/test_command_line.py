@@ -116,6 +116,33 @@ class Mistakes(CommandCase):
         clusters = f"--from PLAINTEXT://{self.source} --to {self.destination}"
         self.assert_accepted(f"merge {clusters} t --batches JOIN --memory 64Mi --start 2026/12/01 --log-level WARNING")
 
+    def test_the_flag_for_earlier_copies_has_three_values_and_continue_excludes_a_start_at_latest(self):
+        for command in ("merge", "status", "verify"):
+            line = f"{command} {self.clusters} t --earlier-copies"
+            for value in ("yes", "resume"):
+                self.assert_usage(f"{line} {value}", "--earlier-copies", "ask", "continue", "none")
+            self.assert_usage(f"{line} ''", "--earlier-copies")
+            self.assert_usage(f"{line} continue --start latest", "--earlier-copies", "latest would skip")
+        self.assert_accepted(f"merge {self.clusters} t --earlier-copies CONTINUE --start 2026-12-01")
+
+    def test_the_key_for_earlier_copies_has_three_values_and_continue_excludes_a_start_at_latest(self):
+        for value, start, complaint in (
+            ("ask", "latest", None),
+            ("None", "latest", None),
+            ("continue", "2026-12-01", None),
+            ("continue", "latest", "latest would skip"),
+            ("resume", "earliest", "ask.*continue.*none"),
+            (False, "earliest", "ask.*continue.*none"),
+            (["none"], "earliest", "found a list"),
+        ):
+            with self.subTest(value=value, start=start):
+                merge = self.mirror("eu") | {"earlier_copies": value, "start": start}
+                keys = {"version": 1, "destination": {"bootstrap_servers": self.destination}, "merges": [merge]}
+                code, out, err = run("check", "--config", self.write(json.dumps(keys)))
+                self.assertEqual(code, 0 if complaint is None else 2, out + err)
+                if complaint is not None:
+                    self.assertRegex(out + err, rf"yaml:1:\d+: .*{complaint}")
+
     def test_a_scheme_must_equal_the_security_protocol(self):
         for command in ("merge", "mirror", "status", "verify"):
             self.assert_usage(f"{command} --from SASL_SSL://{self.source} --to {self.destination} t", "is PLAINTEXT")
