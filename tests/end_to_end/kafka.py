@@ -212,6 +212,15 @@ class Cluster:
         self._processes[node] = self._spawn(node, with_format=False)
         self._wait_for(node)
 
+    def format_anew(self):
+        """Replaces the cluster with an empty one that has the same cluster id and addresses."""
+        for node in self.nodes:
+            self.kill(node)
+            shutil.rmtree(self._data_path(node))
+        self._processes = {node: self._spawn(node, with_format=True) for node in self.nodes}
+        for node in self.nodes:
+            self._wait_for(node)
+
     def move(self, node):
         """Starts a node that has been stopped, with its files, at another port."""
         self._ports[node] = ports.free_ports()

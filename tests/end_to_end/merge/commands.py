@@ -54,8 +54,8 @@ class Merge:
         return self._run("merge", ["--once", *options], exit_code).stderr
 
     @contextlib.contextmanager
-    def running(self):
-        process = merging.start(*copying.command("merge", *self._arguments)[1:])
+    def running(self, *options):
+        process = merging.start(*copying.command("merge", *self._arguments, *options)[1:])
         try:
             yield process
             if process.terminate() != 0:

@@ -68,7 +68,7 @@ def as_user(cluster):
 class GuideCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        authority = Authority()
+        cls.authority = authority = Authority()
         authority.issue("broker")
         cls.eu, cls.us, cls.hub = clusters = [
             secured.SecuredCluster(version, authority, 0, extra=secured.AUTHORIZER)
@@ -96,12 +96,15 @@ class GuideCase(unittest.TestCase):
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         return done
 
-    def run_with_flags(self, exit_code, command, name, *words):
-        """Returns the output and the log."""
+    def cluster_flags(self, site):
         login = temporary_directory("login-") / "client.properties"
         login.write_text("".join(f"{key}={value}\n" for key, value in LOGIN.items()))
-        source, hub = (cluster.login_bootstrap("login")[0] for cluster in (getattr(self, name), self.hub))
-        clusters = "--from", source, "--source-config", login, "--to", hub, "--destination-config", login
+        source, hub = (cluster.login_bootstrap("login")[0] for cluster in (site, self.hub))
+        return "--from", source, "--source-config", login, "--to", hub, "--destination-config", login
+
+    def run_with_flags(self, exit_code, command, name, *words):
+        """Returns the output and the log."""
+        clusters = self.cluster_flags(getattr(self, name))
         done = self.run_program(exit_code, command, *clusters, "--source-id", name, *words)
         return done.stdout + done.stderr
 

@@ -1,25 +1,24 @@
-"""A merge replaces MirrorMaker 2 under traffic: stop it, start the merge, and follow the message."""
+"""A merge replaces MirrorMaker 2 under traffic: stop it, and start the merge with `continue`."""
 
 import itertools
-import re
-import shlex
-import subprocess
 import time
 import unittest
 
-from tests.end_to_end import kafka, kafka_jars, programs
+from tests.end_to_end import admin, kafka, kafka_jars, programs
 from tests.end_to_end.merge import merging
-from tests.end_to_end.merge.commands import PROBLEM, Merge, paste, printed_commands
+from tests.end_to_end.merge.commands import PROBLEM, Merge
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.source_topics import produce
 from tests.support import ports
-from tests.support.mirrorpid import program
 from tests.support.process import Process, temporary_directory, wait_until
 
 MIRROR_MAKER_VERSION = "4.3.1"
 PATTERN = "shop-.*"
 ORDERS, PAYMENTS, STOCK = TOPICS = "shop-orders", "shop-payments", "shop-stock"
 PARTITIONS = 3
+PROMPT_RETENTION = {"log.retention.check.interval.ms": 500, "log.initial.task.delay.ms": 0}
+DAY = 86_400_000  # ms
+OLD_RECORDS = 20  # in each partition and day
 FILLED = [one for one in itertools.product(TOPICS, range(PARTITIONS)) if one != (STOCK, 0)]
 
 
@@ -33,11 +32,24 @@ def content(record):
     return record.name, record.key, record.timestamp, record.headers
 
 
+def expire(cluster, topic, retention):
+    """Lets the broker delete all records. A transaction's marker has today's time, so that takes a brief retention."""
+    targets = end_offsets(cluster, topic)
+
+    def has_expired():
+        return all(cluster.start_offset(topic, partition) >= end for partition, end in targets.items())
+
+    admin.alter_configs(cluster, topic, {"retention.ms": 1})
+    wait_until(has_expired, merging.TIMEOUT, f"the records of {topic} to expire")
+    admin.alter_configs(cluster, topic, {"retention.ms": retention})
+    wait_until(lambda: admin.configs(cluster, topic)["retention.ms"] == str(retention), merging.TIMEOUT, "retention.ms")
+
+
 class Replacement(unittest.TestCase):
     def setUp(self):
         programs.check_built()
         self.jars = kafka_jars.get(MIRROR_MAKER_VERSION, "mirror-maker")
-        self.site, self.hub = kafka.Cluster("3.9.2"), kafka.Cluster("4.4.0")
+        self.site, self.hub = (kafka.Cluster(version, extra=PROMPT_RETENTION) for version in ("3.9.2", "4.4.0"))
         kafka.start_all([self.site, self.hub])
         self.addCleanup(self.site.close)
         self.addCleanup(self.hub.close)
@@ -64,6 +76,7 @@ class Replacement(unittest.TestCase):
             "site->hub.enabled": "true",
             "site->hub.topics": PATTERN,
             "hub->site.emit.heartbeats.enabled": "false",
+            "sync.topic.configs.enabled": "false",  # the hub has a retention of its own
             "plugin.discovery": "service_load",  # the default scans the class path for most of a minute
             "replication.factor": 1,
             **{f"{name}.replication.factor": 1 for name in internal + storage},
@@ -89,10 +102,31 @@ class Replacement(unittest.TestCase):
 
         wait_until(has_advanced, merging.TIMEOUT, "records in each partition")
 
+    def copy_old_orders(self, copy, days):
+        """Returns when MirrorMaker has copied them."""
+        for partition in range(PARTITIONS):
+            records = [(b"old", f"seed-{days}{partition}-record-{index}".encode()) for index in range(OLD_RECORDS)]
+            produce(self.site, ORDERS, records, partition=partition, timestamp=int(time.time() * 1000) - days * DAY)
+
+        def has_arrived(partition):
+            last = f"seed-{days}{partition}-record-{OLD_RECORDS - 1}".encode()
+            is_filled = end_offsets(self.hub, copy).get(partition)
+            return is_filled and any(last in batch.records for batch in self.hub.raw_batches(copy, partition))
+
+        wait_until(lambda: all(map(has_arrived, range(PARTITIONS))), merging.TIMEOUT, "the old orders")
+
+    def run_past_retention(self, copy):
+        """Both clusters delete the oldest orders. The hub also deletes later orders, which the site keeps."""
+        self.copy_old_orders(copy, days=30)
+        expire(self.site, ORDERS, retention=20 * DAY)
+        self.copy_old_orders(copy, days=10)
+        expire(self.hub, copy, retention=7 * DAY)
+
     def replace(self, prefix, settings):
+        mirror_maker = self.start_mirror_maker(settings)
+        self.run_past_retention(prefix + ORDERS)
         transactions = {"transactional_id": "payments", "transaction_records": 30, "abort_every": 5}
         loads = self.start_load(ORDERS, 1), self.start_load(PAYMENTS, 2, **transactions)
-        mirror_maker = self.start_mirror_maker(settings)
         self.wait_for_traffic(mirror_maker, self.hub, prefix)
         mirror_maker.terminate(merging.TIMEOUT)
         self.wait_for_traffic(loads[1], self.site)
@@ -100,21 +134,14 @@ class Replacement(unittest.TestCase):
 
         merge = Merge(self.site, self.hub, PATTERN, *(("--into", prefix + "{topic}") if prefix else ()))
         with merge.running() as process:
-            wait_until(lambda: "mirrorpid verify --from" in process.log(), merging.TIMEOUT, "the message")
+            wait_until(lambda: "--earlier-copies to continue" in process.log(), merging.TIMEOUT, "the message")
             with self.subTest("status, while the merge creates its own topics"):
                 self.assertIn("position_missing", merge.codes(PROBLEM))
             wait_until(lambda: process.log().count(" waiting shop-") >= len(FILLED), merging.TIMEOUT, "all to wait")
             self.wait_for_traffic(process, self.site)
         self.assertEqual(ends(self.hub, prefix), copied)
-        words = shlex.split(re.search(r"mirrorpid (verify --from .*) mirror=merge", process.log())[1])
-        result = subprocess.run([program(), *words], capture_output=True, timeout=merging.TIMEOUT, check=False)
-        self.assertEqual(result.returncode, PROBLEM, result.stderr)
-        report = result.stdout.decode()
-        *singly, at_once = printed_commands(report)
-        self.assertEqual((len(singly), at_once.count("shop-")), (len(FILLED), len(FILLED)), report)
-        paste(at_once)
 
-        with merge.running() as process:
+        with merge.running("--earlier-copies", "continue") as process:
             self.wait_for_traffic(process, self.hub, prefix)
             merge.wait_for_no_problems()
         for load in loads:
@@ -124,9 +151,10 @@ class Replacement(unittest.TestCase):
         self.assertRegex(merge.verify().splitlines()[-1], rf"^{count} records once and in order")
 
     def assert_each_record_once(self, topic, copy):
-        """Returns the number of committed records. Only MirrorMaker may have copied aborted ones."""
+        """Returns the number of records. Expired ones must not return, and only MirrorMaker may copy aborted ones."""
         originals, copies = merging.read_records(self.site, topic), merging.read_records(self.hub, copy)
         for partition, (committed, aborted) in originals.items():
+            committed[:] = [record for record in committed if record.key != "old"]
             names = {record.name for record in aborted}
             stored = [one for one in copies[partition][0] if one.producer_id < -1 or one.name not in names]
             self.assertEqual(list(map(content, stored)), list(map(content, committed)), f"{topic}-{partition}")

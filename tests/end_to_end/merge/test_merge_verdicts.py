@@ -110,6 +110,14 @@ class Verify(sites.SitesCase):
         self.assertEqual(values(HUB, "table")[0], keys[:100] + numbered("hub", 20) + keys[100:])
         self.assertEqual(merge.verdicts("records"), [(150,)])
 
+    def test_continue_begins_after_another_tool_s_last_copy(self):
+        create(EU, "continued", numbered("order", 10))
+        create(HUB, "continued", numbered("order", 7), {"retention.ms": -1})
+        merge = Merge(EU, HUB, "continued")
+        merge.once("--earlier-copies", "continue")
+        self.assertEqual(values(HUB, "continued"), values(EU, "continued"))
+        self.assertEqual(merge.verdicts("records"), [(10,)])
+
     def test_one_printed_command_sets_the_positions_of_several_partitions(self):
         for cluster in (EU, HUB):
             cluster.create_topic("several", 2, {"retention.ms": -1})
