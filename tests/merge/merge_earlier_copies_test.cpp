@@ -176,4 +176,31 @@ TEST_CASE_METHOD(Joining, "an open transaction at the destination hides no copy,
   }
 }
 
+TEST_CASE_METHOD(Joining, "continue waits if the other tool began late, although the destination has expired records") {
+  fill(b, orders, 30, clock.timestamp() - 10'000'000);
+  b.delete_records(orders, 20);
+  fill(a, orders, 10);
+  const codec::Record copied{clock.timestamp(), "k", "v"};
+  for (auto* cluster : {&a, &b}) REQUIRE(cluster->produce("User:admin", orders, {copied}));
+  options().earlier_copies = EarlierCopies::resume;
+  expect_wait("although it still has older records");
+}
+
+TEST_CASE("continue waits if the last copy is a steady value without its timestamp") {
+  Joining pair("LogAppendTime");
+  for (int count = 0; count < 10; ++count) {
+    for (auto* cluster : {&pair.a, &pair.b})
+      REQUIRE(cluster->produce("User:admin", orders, {{pair.clock.timestamp(), "k", "steady"}}));
+    pair.run_for(1s);
+  }
+  pair.options().earlier_copies = EarlierCopies::resume;
+  pair.expect_wait("cannot be told from equal records");
+}
+
+TEST_CASE_METHOD(Joining, "continue warns if it finds no copy") {
+  for (auto* cluster : {&a, &b}) fill(*cluster, orders, 10);
+  expect_to_add(EarlierCopies::resume, 10);
+  CHECK(has_logged("has no copy of the partition's records"));
+}
+
 }  // namespace standby

@@ -53,6 +53,19 @@ Async<SearchedTopic> describe_searched(kafka::Client& cluster, std::string name)
   co_return topic;
 }
 
+// The source's first offset that is newer than the destination's oldest batch by `margin`. Nothing: that has no time.
+Async<std::optional<std::int64_t>> first_newer_offset(MergeClusters& clusters, const SurveyedPartition& partition,
+                                                      std::chrono::milliseconds margin) {
+  const auto start = co_await clusters.destination.offset(partition.to, kafka::OffsetSpec::log_start);
+  const auto oldest = co_await header_at(clusters.destination, partition.to, start);
+  if (!oldest || oldest->max_timestamp <= 0 || oldest->max_timestamp > INT64_MAX - margin.count())
+    co_return std::nullopt;
+  const auto leader = co_await clusters.source.leader(partition.from, kafka::Freshness::cached);
+  const auto offset =
+      co_await clusters.source.offset_at(partition.from, leader, oldest->max_timestamp + margin.count());
+  co_return offset < 0 ? partition.stable_end : offset;
+}
+
 bool has_records_to_begin(const SurveyedPartition& partition) {
   return !partition.position() && partition.has_destination && partition.start() < partition.stable_end;
 }
@@ -208,15 +221,16 @@ Async<> CopySearch::decide(const SurveyedPartition& partition, const PartitionVe
       last = co_await header_at(clusters_.destination, place, verdict->last_copy->offset);
     beginning = after_equal_records(route, partition, *verdict,
                                     last ? authors->other_source_of(place.partition, last->producer_id) : "");
-  } else if (resumes && extent.start > 0) {
-    auto aged_to = partition.aged_to;
-    const auto start = co_await clusters_.destination.offset(partition.to, kafka::OffsetSpec::log_start);
-    const auto oldest = co_await header_at(clusters_.destination, partition.to, start);
-    if (oldest && oldest->max_timestamp > 0) {
-      const auto leader = co_await clusters_.source.leader(partition.from, kafka::Freshness::cached);
-      aged_to = co_await clusters_.source.offset_at(partition.from, leader, oldest->max_timestamp);
-    }
-    if (aged_to < 0) aged_to = partition.stable_end;
+    if (!beginning.position || verdict->counts.expired == 0) co_return;
+    // The margin allows for the clocks and the lag of the topic's other writers.
+    const auto newer = co_await first_newer_offset(clusters_, partition, std::chrono::hours(1));
+    if (newer && *newer <= verdict->counts.last_expired)
+      beginning = {{}, uncopied_beginning(route, *newer, *beginning.position)};
+  } else if (resumes) {
+    if (extent.start < extent.end) beginning.finding = no_copy_found(route);
+    if (extent.start == 0) co_return;
+    const auto newer = co_await first_newer_offset(clusters_, partition, std::chrono::hours(0));
+    const auto aged_to = newer.value_or(partition.aged_to < 0 ? partition.stable_end : partition.aged_to);
     if (aged_to > partition.start()) beginning.finding = deleted_copies(route, aged_to);
   }
 }

@@ -46,7 +46,11 @@ Beginning after_equal_records(const MergeRoute& route, const SurveyedPartition& 
                                          "the destination lacks, the first at offset {}",
                                          counts.last_found, counts.first_missing),
                              choice_of_offsets(route, next, std::to_string(counts.first_missing)))};
-  if (found.is_ambiguous)
+  // Without timestamps, another writer's steady value would pass for the copies of the last records.
+  const auto& last = *found.last_copy;
+  const bool is_end_unsure = last.is_stamped && last.proof == Proof::none &&
+                             (counts.has_last_twin || (last.is_other_merges() && counts.last_foreign >= 0));
+  if (found.is_ambiguous || is_end_unsure)
     return {{},
             without_position("and its copies cannot be told from equal records of other sources or partitions",
                              choice_of_offsets(route, next, std::to_string(partition.start())))};
@@ -68,6 +72,24 @@ Finding deleted_copies(const MergeRoute& route, std::int64_t offset) {
                                       "that the destination may have had and deleted them",
                                       offset),
                           choice_of_offsets(route, offset, "0"));
+}
+
+Finding uncopied_beginning(const MergeRoute& route, std::int64_t first, std::int64_t next) {
+  return without_position(
+      fmt::format("and continuing after the last copy would skip the records from offset {} on, which "
+                  "the destination lacks although it still has older records",
+                  first),
+      choice_of_offsets(route, next, std::to_string(first)));
+}
+
+Finding no_copy_found(const MergeRoute& route) {
+  return {&merge_found::position_missing,
+          Severity::warning,
+          {},
+          fmt::format("{} is continue, but topic {} at the destination has no copy of the partition's records, so all "
+                      "are copied",
+                      route.clusters.setting("earlier_copies"), route.to.topic),
+          "If another tool has copied and changed them, stop the merge and take the positions from that tool"};
 }
 
 Finding unreadable_destination(const MergeClusters& clusters, const std::string& topic, Severity severity) {

@@ -11,6 +11,9 @@ Beginning after_equal_records(const MergeRoute& route, const SurveyedPartition& 
                               const PartitionVerdict& found, const std::string& writer);
 // For `continue`, if nothing was found, and the destination may have deleted copies of the offsets before this one.
 Finding deleted_copies(const MergeRoute& route, std::int64_t offset);
+// The other tool has begun after offset `first`, and has copied up to `next`.
+Finding uncopied_beginning(const MergeRoute& route, std::int64_t first, std::int64_t next);
+Finding no_copy_found(const MergeRoute& route);
 
 // A problem makes the partition wait.
 Finding unreadable_destination(const MergeClusters& clusters, const std::string& topic, Severity severity);

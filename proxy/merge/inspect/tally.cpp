@@ -86,6 +86,7 @@ void Tally::add(const Sighting& sighting) {
   last_copy_ = copy;
   ++counts_.found;
   counts_.last_found = offset;
+  counts_.has_last_twin = sighting.has_twin;
   if (copy.author == Author::client) counts_.last_foreign = offset;
   if (copy.is_by_content()) ++counts_.by_content;
   if (facts.copy == rules::Copy::contested) counts_.has_rival = true;

@@ -28,6 +28,7 @@ struct Counts {
   std::uint64_t undecided = 0;   // see Sighting
   std::uint64_t by_content = 0;  // of the records that were found: no label shows whose copies they are
   bool has_rival = false;        // one of those can be another source's or partition's
+  bool has_last_twin = false;    // the last record that was found equals another one that is sought
   // Absent for a reason, so not judged.
   std::uint64_t skipped = 0, expired = 0, compacted = 0, withheld = 0;
   std::vector<Difference> examples = {};  // the first few
