@@ -165,8 +165,8 @@ TEST_CASE_METHOD(Listed, "a failover promotes the copies of a source that has lo
 }
 
 TEST_CASE_METHOD(Listed, "--once holds the offsets for as long as its copy takes") {
-  forth.config.rate_max = 1000;
-  fill(a, {"output", 0}, 1500, {}, 1000);
+  forth.config.rate_max = 30'000;
+  fill(a, {"output", 0}, 4800, {}, 10'000);
   const auto began_at = clock.now();
   mirror = start_mirror(*this, forth, true);
   REQUIRE(run_until([&] { return b.committed("billing", orders) >= 0; }, 1h));

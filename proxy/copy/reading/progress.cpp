@@ -54,7 +54,8 @@ void PartitionProgress::lost_source_end() {
 
 void PartitionProgress::fetched(const kafka::Fetched& response) {
   status_.source_start = response.log_start_offset;
-  if (status_.position >= status_.source_stable && response.last_stable_offset > status_.source_stable)
+  if (status_.has_open_transaction && status_.position >= status_.source_stable &&
+      response.last_stable_offset > status_.source_stable)
     status_.stable_at = link_.context.scheduler.timestamp();
   status_.source_stable = response.last_stable_offset;
   status_.has_open_transaction = response.last_stable_offset < response.high_watermark;

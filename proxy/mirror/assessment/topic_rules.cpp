@@ -153,8 +153,10 @@ class TopicRules {
     std::vector<std::int64_t> ends;
     ends.reserve(topic_.partitions.size());
     for (const auto& partition : topic_.partitions) ends.push_back(partition.source_end.value_or(0));
-    return facts_.request.purpose == Purpose::status && (has_copies_ || is_listed) && record_->is_sealed() &&
-           has_outgrown(*record_, topic_.topic, ends);
+    const auto is_copy = [this](const TopicFacts& other) { return standing_of(facts_, other) == Standing::copy; };
+    return facts_.request.purpose == Purpose::status && record_->is_sealed() &&
+           has_outgrown(*record_, topic_.topic, ends) &&
+           (is_listed || (has_copies_ && std::ranges::any_of(facts_.topics, is_copy)));
   }
 
   void assess_promoted() {

@@ -50,7 +50,8 @@ TopicList read_topic_list(const ReportValues& values, const StoredRecords& recor
     const auto stored = records.find(prefix + name);
     const bool has_new_copy = stored != records.end() && stored->second && stored->second->is_copied() &&
                               stored->second->destination_topic_id.text() != entry.copy_id;
-    list[name] = {entry.mirror, has_new_copy ? ListEntry::State::mirrored : entry.state};
+    list[name] = {entry.mirror.substr(0, entry.mirror.find('/')),
+                  has_new_copy ? ListEntry::State::mirrored : entry.state};
   }
   for (const auto& [copy, record] : records)
     if (record && record->source_cluster_id == source_id && copy == prefix + record->source_topic)

@@ -12,6 +12,13 @@ constexpr auto list_repair_interval = 30s;
 constexpr auto list_renewal_interval = 5min;  // the list's topic has a retention
 constexpr auto list_age_max = 30s;
 
+// A one-off run with fewer topics must not take them out of a service's list. Readers ignore the suffix.
+std::string id_of_single_run(const std::string& id, const ListEntries& stored, const std::string& topic) {
+  constexpr auto suffix = "/once";
+  const auto found = stored.find(topic);
+  return found == stored.end() || found->second.mirror.ends_with(suffix) ? id + suffix : found->second.mirror;
+}
+
 }  // namespace
 
 ListKeeper::ListKeeper(MirrorClusters& clusters, const TopicSync& topics, GapStore& store)
@@ -137,6 +144,8 @@ ListEntries ListKeeper::current_entries(const ListEntries& stored) const {
     if (const auto record = records.find(clusters_.config.topic_prefix + name);
         record != records.end() && record->second)
       entry.copy_id = record->second->destination_topic_id.text();
+  for (auto& [name, entry] : entries)
+    if (!clusters_.is_service) entry.mirror = id_of_single_run(id_, stored, name);
   return entries;
 }
 
@@ -160,7 +169,7 @@ Async<kafka::Nothing> ListKeeper::write() {
   // The entry of a topic that is gone from both clusters would otherwise last until the retention ends.
   const auto& copies = clusters_.destination.metadata().topics;
   for (const auto& [name, entry] : stored)
-    if (repairs && entry.mirror == id_ && !entries.contains(name) &&
+    if (repairs && entry.mirror.starts_with(id_) && !entries.contains(name) &&
         (entry.state == ListEntry::State::outgrown || !copies.contains(clusters_.config.topic_prefix + name)))
       writes.emplace_back(key_prefix_ + name, "");
   const bool is_stored = co_await store_.put(std::move(writes));
