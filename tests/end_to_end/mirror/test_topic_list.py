@@ -2,6 +2,7 @@
 
 import json
 import re
+import signal
 import time
 import unittest
 
@@ -98,7 +99,8 @@ class TopicList(unittest.TestCase):
         self.await_metric(0)
 
     def fail_over_and_rewind(self, name, code):
-        self.mirror.stop()
+        self.mirror.kill()
+        self.mirror.wait_for_end(exit_code=-signal.SIGKILL)
         findings = self.call(1, f"failover {self.lost} '{name}-.*' --yes")
         self.find(findings, code, f"{name}-out")
         self.follow(self.find(findings, "rewind", name))
@@ -127,7 +129,8 @@ class TopicList(unittest.TestCase):
 
     def test_a_topic_that_leaves_the_selection_leaves_the_verdict(self):
         self.overtake("scratch")
-        self.mirror.stop()
+        self.mirror.process.terminate()
+        self.mirror.wait_for_end(exit_code=1)  # for the stopped partition
         self.start_mirror("scratch", "scratch-in")
         self.await_metric(1)
         self.status(0)
