@@ -72,6 +72,11 @@ class PipelineFailover(unittest.TestCase):
     def processed(self, cluster, name):
         return sum(admin.committed(cluster, name, f"{name}-in").values())
 
+    def has_all_offsets(self, name):
+        """A failover fails while the first offset of any partition is held back."""
+        topics = (f"{name}-in", f"{name}-mid-repartition")
+        return all(len(admin.committed(self.standby, name, topic)) == PARTITIONS for topic in topics)
+
     def await_inputs(self, name, count):
         target = self.processed(self.source, name) + count
         wait_until(lambda: self.processed(self.source, name) >= target, TIMEOUT, f"{count} more inputs")
@@ -103,7 +108,7 @@ class PipelineFailover(unittest.TestCase):
                 processes.callback(instance.kill)
             wait_until(lambda: self.processed(self.source, name) > 0, TIMEOUT, "the first commit")
             mirror = self.start_mirror(processes, name, options)
-            wait_until(lambda: self.processed(self.standby, name) > 0, TIMEOUT, "the first synced offsets")
+            wait_until(lambda: self.has_all_offsets(name), TIMEOUT, "the first synced offsets")
             self.await_inputs(name, 600)
             if event == "hung":
                 self.hang(name, instances[0])
