@@ -70,6 +70,10 @@ Async<Comparison::Result> Comparison::run() {
       std::ranges::any_of(result.verdicts, [](const auto& one) { return one.counts.undecided > 0; });
   for (auto& verdict : result.verdicts) {
     verdict.is_ambiguous = (has_undecided || (has_twins_ && rivals_.has_partitions)) && verdict.counts.has_rival;
+    // Without timestamps, another writer's steady value would pass for the copies of the last records.
+    if (const auto& last = verdict.last_copy;
+        last && last->is_stamped && (last->is_lookalike() || last->is_other_merges()) && verdict.counts.has_last_twin)
+      verdict.is_ambiguous = true;
     verdict.is_compacted = home.is_compacted() && home.holes() > 0;
   }
   result.needs_repeat = has_unsure_surplus_ && search_count_ > 1;

@@ -35,7 +35,7 @@ std::string position_remedy(const MergeRoute& route, const SurveyedPartition& pa
     return fmt::format(
         "No offset is proved to be right: {} repeats nothing but can leave records out, and {} leaves nothing out but "
         "repeats records. Stop the merge, and choose: {}",
-        next, counts.has_rival || may_lack_first ? verdict.from : counts.first_missing,
+        next, counts.has_rival || verdict.is_ambiguous || may_lack_first ? verdict.from : counts.first_missing,
         route.reset_command("--to-offset OFFSET"));
   verdict.reset_to = next;
   return "Stop the merge, set the position, and start it again: " +

@@ -46,11 +46,14 @@ Beginning after_equal_records(const MergeRoute& route, const SurveyedPartition& 
                                          "the destination lacks, the first at offset {}",
                                          counts.last_found, counts.first_missing),
                              choice_of_offsets(route, next, std::to_string(counts.first_missing)))};
-  // Without timestamps, another writer's steady value would pass for the copies of the last records.
-  const auto& last = *found.last_copy;
-  const bool is_end_unsure = last.is_stamped && last.proof == Proof::none &&
-                             (counts.has_last_twin || (last.is_other_merges() && counts.last_foreign >= 0));
-  if (found.is_ambiguous || is_end_unsure)
+  if (counts.next_unexplained != counts.next_missing)
+    return {{},
+            without_position(
+                "and compaction may have removed the last copies",
+                choice_of_offsets(route, counts.next_unexplained < 0 ? partition.stable_end : counts.next_unexplained,
+                                  std::to_string(next)))};
+  // Another site's equal records would pass for what a tool has left uncopied.
+  if (found.is_ambiguous || (found.last_copy->is_other_merges() && counts.last_foreign >= 0))
     return {{},
             without_position("and its copies cannot be told from equal records of other sources or partitions",
                              choice_of_offsets(route, next, std::to_string(partition.start())))};
