@@ -264,10 +264,10 @@ groups:
           description: >-
             Producers may be blocked in both clusters. `mirrorpid status` names the topics and the command that
             finishes or cancels the promotion.
-      # Partitions move between instances, so the alert leaves out `instance`. A mirror whose topics are all promoted
-      # has no standby.
+      # Partitions move between instances, so the alert leaves out `instance`. It also fires when all topics are promoted,
+      # which can be a forgotten failover test.
       - alert: MirrorpidStandbyNotReady
-        expr: min by (job, mirror) (mirrorpid_mirror_failover_ready unless mirrorpid_mirror_promoted == 1) == 0
+        expr: min by (job, mirror) (mirrorpid_mirror_failover_ready) == 0
         for: 15m
         labels: {severity: critical}
         annotations:

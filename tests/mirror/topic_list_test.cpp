@@ -66,6 +66,31 @@ TEST_CASE_METHOD(Listed, "a forgotten failover test is a problem once its source
   }
 }
 
+TEST_CASE_METHOD(Listed, "a failover of all topics was a test if their source keeps growing") {
+  start();
+  expect(0, Verb::failover, forth);
+  process();
+  run_for(6min);
+  expect(0, Verb::failover, forth);
+  process();
+  run_for(10s);
+  CHECK_THAT(expect_status({"promoted"}), mentions("promote --cancel"));
+  a.stop();
+  CHECK_THAT(expect(1, Verb::failover, forth), !mentions("--reset-offsets"));
+}
+
+TEST_CASE_METHOD(Listed, "a one-off run does not take a topic out of a service's list") {
+  forth.config.offset_hold = 5s;
+  start();
+  Pipeline::hang(*this, a, "output");
+  process();
+  REQUIRE(await_sync());
+  mirror.reset();
+  REQUIRE(copy_once(only(forth, "orders")) == 0);
+  a.stop();
+  CHECK_THAT(expect(1, Verb::failover, only(forth, "orders")), mentions("output: group offsets have overtaken"));
+}
+
 TEST_CASE_METHOD(Listed, "a topic that has moved and is copied back has not outgrown its promotion") {
   start();
   expect(0, Verb::promote, only(forth, "output"));
@@ -186,8 +211,8 @@ TEST_CASE_METHOD(Listed, "a failover says where the groups were before they over
     mirror = start_mirror(*this, forth);
   }
   a.stop();
-  CHECK_THAT(expect(1, Verb::failover, forth),
-             mentions("orders,0,11 | kafka-consumer-groups.sh") && mentions("--group=billing") && !mentions("idle"));
+  CHECK_THAT(expect(1, Verb::failover, forth), mentions("orders,0,11 > rewind.csv && kafka-consumer-groups.sh") &&
+                                                   mentions("--group=billing") && !mentions("idle"));
 }
 
 TEST_CASE_METHOD(Listed, "purged records count as expired unless their application has processed them") {
@@ -224,8 +249,11 @@ TEST_CASE_METHOD(Listed, "status gives a running mirror the time to notice a new
 TEST_CASE_METHOD(Listed, "a list that is out of date is not Ready, and a failover does without any") {
   REQUIRE(copy_once(forth) == 0);
   expect_status({});
+  const auto old =
+      serialize(proxy::ListEntry{"id", proxy::ListEntry::State::mirrored, "", clock.timestamp() - 3'600'000});
+  const std::string entry = GENERATE(false, true) ? old : "damaged";
   REQUIRE(b.produce("User:admin", {"__mirrorpid_progress", 0},
-                    {{clock.timestamp(), proxy::list_key_prefix(a.id(), "") + "output", "damaged"}}));
+                    {{clock.timestamp(), proxy::list_key_prefix(a.id(), "") + "output", entry}}));
   expect_status({"outdated_list"});
   REQUIRE(copy_once(forth) == 0);
   expect_status({});

@@ -139,7 +139,7 @@ tests:
         eval_time: 16m
         exp_samples: [{labels: '{alertname="MirrorpidStandbyNotReady", mirror="stuck"}', value: 1}]
 
-  - name: a mirror whose topics are all promoted raises no alert
+  - name: a mirror whose topics are all promoted says only that there is no standby
     interval: 1m
     input_series:
       - {series: 'mirrorpid_mirror_topics{mirror="eu", state="promoted"}', values: 3x60}
@@ -147,7 +147,9 @@ tests:
       - {series: 'mirrorpid_mirror_failover_ready{mirror="eu"}', values: 0x60}
       - {series: 'mirrorpid_mirror_problem{mirror="eu"}', values: 0x60}
     promql_expr_test:
-      - {expr: 'ALERTS{mirror="eu"}', eval_time: 59m}
+      - expr: count by (alertname) (ALERTS{mirror="eu"})
+        eval_time: 59m
+        exp_samples: [{labels: '{alertname="MirrorpidStandbyNotReady"}', value: 1}]
 
   - name: a refused or stopped topic of a merge alerts once for all instances, with its reason
     interval: 1m

@@ -70,7 +70,7 @@ void assess_leftovers(const Facts& facts, Collector& findings) {
   };
   const auto copies = leftover_copies(facts);
   add(copies, "it was deleted at the source, so its copy is not promoted",
-      "To use the copy, repeat the failover with the topic's name. " +
+      "To use the copy, repeat the failover for that topic alone. " +
           deletion_command(facts.destination, copies, facts.request.config.topic_prefix));
   if (facts.request.purpose != Purpose::reverse || facts.request.config.is_of_switch()) return;
   add(facts.deleted_since_promotion, "it was deleted after its promotion, but the old source still has it",
@@ -91,17 +91,26 @@ void assess_rewinds(const Facts& facts, Collector& findings) {
     for (const auto& [partition, offset] : offsets)
       lines += fmt::format(" {},{},{}", partition.topic, partition.partition, offset);
     findings.add(Kind::rewind, group, "the group skips input if it writes to a topic that lacks records",
-                 fmt::format("In that case, run this before it starts: `printf '%s\\n'{} | {} --group={} "
-                             "--reset-offsets --from-file /dev/stdin --execute`",
+                 fmt::format("In that case, run this before it starts: `printf '%s\\n'{} > rewind.csv && {} --group={} "
+                             "--reset-offsets --from-file rewind.csv --execute`",
                              lines, facts.destination.groups_tool, shell_word(group)));
   }
+}
+
+// Release 0.6 writes reports, and does not renew the list. The margin allows for the instances' clocks.
+bool is_abandoned(const ListedTopic& listed, const TopicFacts& topic) {
+  constexpr std::chrono::milliseconds margin = std::chrono::minutes(20);
+  return std::ranges::any_of(topic.partitions, [&](const PartitionFacts& one) {
+    return one.report.timestamp - margin.count() > listed.timestamp;
+  });
 }
 
 bool is_outdated(const Facts& facts, const TopicFacts& topic, const std::set<std::string>& listing_mirrors) {
   const auto listed = listing_of(facts, topic);
   const auto standing = standing_of(facts, topic);
   if (!listed.state) return standing == Standing::copy && listing_mirrors.contains(listed.mirror);
-  return listed.is_lacking() || (standing == Standing::copy && listed.state == Listed::deleted);
+  return listed.is_lacking() ||
+         (standing == Standing::copy && (listed.state == Listed::deleted || is_abandoned(listed, topic)));
 }
 
 }  // namespace
@@ -115,9 +124,11 @@ void assess_list(const Facts& facts, Collector& findings) {
     if (may_be_overtaken(facts, topic))
       findings.add(Kind::overtaken, topic.topic.name,
                    "it has diverged, so group offsets may have overtaken its records", rewind_groups);
-    if (is_a_copy(topic.destination.record) && !listing_of(facts, topic).state)
+    if (const auto listed = listing_of(facts, topic);
+        is_a_copy(topic.destination.record) && (!listed.state || is_abandoned(listed, topic)))
       findings.add(Kind::unlisted, topic.topic.name,
-                   "the standby's topic list lacks it, so it is not checked whether the source has deleted it, or has "
+                   "the standby's topic list lacks it or is out of date, so it is not checked whether the source "
+                   "has deleted it, or has "
                    "written to a promoted topic of its mirror");
   }
 }

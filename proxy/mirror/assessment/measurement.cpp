@@ -227,7 +227,8 @@ Async<> find_rewinds(Facts& facts, kafka::Client& destination, const ReportValue
   std::set<std::string> patterns;
   std::map<std::string, mapping::TopicId> copies;
   for (const auto& topic : facts.topics) {
-    if (!is_copy_for(Purpose::failover, topic.destination.record)) continue;
+    // Sending a group to the start is no advice for a topic that applications have been using.
+    if (!is_copy_for(are_stored_safe ? Purpose::failover : Purpose::status, topic.destination.record)) continue;
     patterns.insert(topic.options.groups.begin(), topic.options.groups.end());
     copies[topic.topic.destination_name] = topic.topic.destination_id;
   }

@@ -106,7 +106,9 @@ bool waits_for_transaction(const Facts& facts, const GroupDifference& difference
 
 void assess_differences(const Facts& facts, Collector& findings) {
   constexpr auto held_or_skipped =
-      "Offsets wait until every topic of the mirror is copied, so check all of those. The mirror also skips groups "
+      "Offsets wait until every topic of the mirror is copied, and so for its open transactions to end. Check all of "
+      "those "
+      "topics. The mirror also skips groups "
       "that it does not select, or that have members at the destination.";
   const auto remedy = facts.has_held_groups() ? held_or_skipped : facts.remedy(Remedy::sync_groups);
   std::set<std::string> held;

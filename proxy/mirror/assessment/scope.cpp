@@ -1,6 +1,5 @@
 #include "proxy/mirror/assessment/scope.hpp"
 
-#include "config/patterns.hpp"
 #include "proxy/mirror/assessment/standing.hpp"
 #include "proxy/mirror/lifecycle/lineage.hpp"
 #include "proxy/mirror/lifecycle/recorded_topics.hpp"
@@ -151,7 +150,6 @@ std::set<std::string> leftover_copies(const Facts& facts) {
     else
       has_others = has_others || record.has_value();
   }
-  for (const auto& pattern : config.topics) deleted.erase(config::as_topic_name(pattern).value_or(""));
   // A switch promotes such copies, and hides them from its clients.
   if (!has_others || config.is_of_switch()) deleted.clear();
   return deleted;

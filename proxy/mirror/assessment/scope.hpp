@@ -16,7 +16,7 @@ void select_scope(Facts& facts, const Listings& listings);
 // Sets the list of `facts`, after its topics.
 void select_list(Facts& facts, const ReportValues& values, const StoredRecords& records);
 // The copies of topics that were deleted at the source, which a failover leaves out so that no failback brings them
-// back. It promotes those that it names, and all if the source has lost every topic.
+// back. It promotes them if it selects no other topic.
 std::set<std::string> leftover_copies(const Facts& facts);
 // Whether the mirror's reports about the topic count. A repeated failover says the same as the first.
 bool is_copy_for(Purpose purpose, const std::optional<TopicRecord>& record);

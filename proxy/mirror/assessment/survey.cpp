@@ -484,12 +484,18 @@ Async<Facts> survey_once(const Request& request, kafka::Client& source, kafka::C
 
 Async<Facts> survey(Request request, kafka::Client& source, kafka::Client& destination, Probe probe) {
   auto& scheduler = source.scheduler();
-  for (const auto began_at = scheduler.now();; co_await scheduler.sleep(1s)) {
+  const auto deadline = scheduler.now() + measurement_timeout;
+  std::map<Finding::Subjects, Scheduler::Time> first_seen;
+  for (;; co_await scheduler.sleep(1s)) {
+    const auto began_at = scheduler.now();
     auto facts = co_await survey_once(request, source, destination, probe);
+    if (request.purpose != Purpose::status || scheduler.now() >= deadline) co_return facts;
+    const auto findings = assess(facts);
+    if (!may_settle(facts, findings)) co_return facts;
     // A mirror notices a new topic at its next listing, and then rebalances.
-    const auto deadline = began_at + metadata_interval(source.metadata()) + 15s;
-    if (request.purpose != Purpose::status || scheduler.now() >= deadline || !may_settle(facts, assess(facts)))
-      co_return facts;
+    const auto patience = metadata_interval(source.metadata()) + 10s;
+    for (const auto& problem : findings.with(Severity::problem))
+      if (began_at >= first_seen.try_emplace(problem.subjects, began_at).first->second + patience) co_return facts;
   }
 }
 

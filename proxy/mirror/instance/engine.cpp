@@ -42,6 +42,11 @@ TopicStatus::State state_of(const MirroredTopic& topic, const std::optional<Topi
   return record && record->phase() == TopicRecord::Phase::first_copy ? seeding : mirroring;
 }
 
+bool is_unknown_topic(const kafka::Metadata& cluster, const std::string& topic) {
+  const auto found = cluster.topics.find(topic);
+  return found == cluster.topics.end() || found->second.error == kafka::Code::unknown_topic_or_partition;
+}
+
 // The default bound keeps a service's offsets fresh. A run that ends by itself syncs them when it is done.
 Scheduler::Duration hold_limit(const config::Mirror& config, bool is_once) {
   return is_once && config.offset_hold == config::Mirror().offset_hold ? config::unbounded_hold : config.offset_hold;
@@ -315,8 +320,10 @@ void Engine::describe_topics(MirrorStatus& status) const {
         status.topics.back().is_incomplete = true;
     status.topics.back().is_released = record && record->is_released;
     if (state == State::starting) ++status.starting_topics;
-    // Without the source, no rebalance revokes the partitions of a promoted topic.
-    if (record && record->is_promoted())
+    // Without the source, no rebalance revokes the partitions of a promoted topic. Those of a deleted topic take
+    // seconds to go, in which their lag would be unknown.
+    if ((record && record->is_promoted()) ||
+        (clusters_.is_service && is_unknown_topic(clusters_.source.metadata(), name)))
       status.partitions.erase(status.partitions.lower_bound({name, 0}),
                               status.partitions.upper_bound({name, INT32_MAX}));
   }

@@ -19,7 +19,8 @@ std::optional<ListEntry> parse_list_entry(const std::string& text) {
     const auto field = [&](const char* key) { return std::string(json.at(key).as_string()); };
     const auto index = std::ranges::find(listed_states, field("state")) - listed_states.begin();
     if (json.at("version") != list_version || index == std::ssize(listed_states)) return std::nullopt;
-    return ListEntry{field("mirror"), static_cast<ListEntry::State>(index), field("topic_id")};
+    return ListEntry{field("mirror"), static_cast<ListEntry::State>(index), field("topic_id"),
+                     json.at("timestamp").as_int64()};
   } catch (const std::exception&) {
     return std::nullopt;
   }
@@ -51,7 +52,7 @@ TopicList read_topic_list(const ReportValues& values, const StoredRecords& recor
     const bool has_new_copy = stored != records.end() && stored->second && stored->second->is_copied() &&
                               stored->second->destination_topic_id.text() != entry.copy_id;
     list[name] = {entry.mirror.substr(0, entry.mirror.find('/')),
-                  has_new_copy ? ListEntry::State::mirrored : entry.state};
+                  has_new_copy ? ListEntry::State::mirrored : entry.state, entry.timestamp};
   }
   for (const auto& [copy, record] : records)
     if (record && record->source_cluster_id == source_id && copy == prefix + record->source_topic)
@@ -71,6 +72,7 @@ std::string list_key_prefix(const std::string& source_id, const std::string& pre
 std::string serialize(const ListEntry& entry) {
   return boost::json::serialize(boost::json::object{{"version", list_version},
                                                     {"mirror", entry.mirror},
+                                                    {"timestamp", entry.timestamp},
                                                     {"state", listed_states.at(static_cast<std::size_t>(entry.state))},
                                                     {"topic_id", entry.copy_id}});
 }

@@ -20,7 +20,11 @@ struct ListEntry {
   State state = State::starting;
   std::string copy_id = {};  // of the destination topic that the state is about
 
-  bool operator==(const ListEntry&) const = default;
+  std::int64_t timestamp = 0;
+
+  bool says_the_same(const ListEntry& other) const {
+    return mirror == other.mirror && state == other.state && copy_id == other.copy_id;
+  }
 };
 using ListEntries = std::map<std::string, ListEntry>;  // by source topic
 
@@ -28,6 +32,7 @@ using ListEntries = std::map<std::string, ListEntry>;  // by source topic
 struct ListedTopic {
   std::string mirror = {};                     // empty: unknown
   std::optional<ListEntry::State> state = {};  // nothing: no mirror has listed the topic
+  std::int64_t timestamp = 0;                  // of the entry
   std::optional<Gap> gap = {};
 
   // Whether group offsets go to the standby without waiting for the topic's records.

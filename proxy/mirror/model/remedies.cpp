@@ -86,7 +86,8 @@ constexpr std::array remedies{
                 "Exclude it, or discard the promotion with `mirrorpid switch cancel`."},
     RemedyTexts{
         Remedy::discard_trial,
-        "If its applications have moved, stop its producers at the source and exclude it. If the promotion was a "
+        "If its applications have moved, keep it: stop its producers at the source, and exclude it or fail back as the "
+        "manual describes. If the promotion was a "
         "test, discard its copy, which may have the last copy of some records. Only if nobody needs them, delete "
         "the topic at the destination and run `mirrorpid promote --cancel` for it.",
         "Exclude it, or discard the promoted copy. The standby may have the last copy of some records. Only if nobody "

@@ -9,7 +9,8 @@ using namespace std::chrono_literals;
 
 // Instances with different files overwrite each other's entries, and do so only this often.
 constexpr auto list_repair_interval = 30s;
-constexpr auto list_renewal_interval = 5min;  // the list's topic has a retention
+constexpr std::chrono::milliseconds producer_move_time = 5min;
+constexpr std::chrono::milliseconds list_renewal_interval = 5min;  // the list's topic has a retention
 constexpr auto list_age_max = 30s;
 
 // A one-off run with fewer topics must not take them out of a service's list. Readers ignore the suffix.
@@ -71,16 +72,15 @@ void ListKeeper::read_lacking() {
   });
 }
 
-// Once no topic is a copy, the applications have failed over, and the source's later records are for `reverse`.
 Async<kafka::Nothing> ListKeeper::measure_promoted() {
   std::vector<std::pair<SelectedTopic, TopicRecord>> promoted;
-  bool has_copies = false;
+  has_copies_ = false;
   const auto& records = clusters_.records.all();
   for (const auto& [name, topic] : topics_.topics()) {
     const auto stored = records.find(topic.topic().destination_name);
     if (stored == records.end() || !stored->second) continue;
     const auto& record = *stored->second;
-    has_copies = has_copies || record.is_copied();
+    has_copies_ = has_copies_ || record.is_copied();
     if (record.is_promoted() && !record.is_released && topic.state() == MirroredTopic::State::promoted)
       promoted.emplace_back(topic.topic(), record);
     else
@@ -88,8 +88,11 @@ Async<kafka::Nothing> ListKeeper::measure_promoted() {
   }
   std::erase_if(has_grown_, [this](const auto& one) { return !topics_.topics().contains(one.first); });
   std::vector<Async<>> pending;
+  if (has_copies_) final_ends_.clear();
+  const auto moved_before = clusters_.scheduler.timestamp() - producer_move_time.count();
   for (const auto& [topic, record] : promoted)
-    if (has_copies && record.is_sealed()) pending.push_back(measure(topic, record));
+    if (record.is_sealed() && (has_copies_ || record.cutover.timestamp < moved_before))
+      pending.push_back(measure(topic, record));
   for (auto& one : pending) co_await one;
   co_return kafka::Nothing();
 }
@@ -108,6 +111,8 @@ Async<> ListKeeper::compare_ends(const SelectedTopic& topic, const TopicRecord& 
   for (TopicPartition partition{topic.name, 0}; partition.partition < topic.partitions; ++partition.partition)
     pending.push_back(clusters_.source.offset(partition, kafka::OffsetSpec::high_watermark));
   const auto ends = co_await gather(std::move(pending));
+  // A real failover of all topics leaves later records at the source too, so only further growth counts then.
+  if (!has_copies_ && final_ends_.try_emplace(topic.name, ends).first->second == ends) co_return;
   bool has_grown = has_outgrown(promotion, topic, ends);
   if (has_grown) {
     // After `reverse`, the source grows as the copy of the promoted topic.
@@ -144,8 +149,10 @@ ListEntries ListKeeper::current_entries(const ListEntries& stored) const {
     if (const auto record = records.find(clusters_.config.topic_prefix + name);
         record != records.end() && record->second)
       entry.copy_id = record->second->destination_topic_id.text();
-  for (auto& [name, entry] : entries)
+  for (auto& [name, entry] : entries) {
     if (!clusters_.is_service) entry.mirror = id_of_single_run(id_, stored, name);
+    entry.timestamp = clusters_.scheduler.timestamp();
+  }
   return entries;
 }
 
@@ -155,12 +162,14 @@ Async<kafka::Nothing> ListKeeper::write() {
     co_await store_.refresh();
   }
   const auto now = clusters_.scheduler.now();
-  const bool repairs = !written_ || now >= next_repair_, renews = now >= next_renewal_;
+  const auto timestamp = clusters_.scheduler.timestamp();
+  const bool repairs = !written_ || now >= next_repair_;
+  const bool renews = std::abs(timestamp - renewed_at_) >= list_renewal_interval.count();
   const auto stored = parse_list_entries(store_.values(), key_prefix_);
   auto entries = current_entries(stored);
   const auto has = [](const ListEntries& all, const ListEntries::value_type& one) {
     const auto found = all.find(one.first);
-    return found != all.end() && found->second == one.second;
+    return found != all.end() && found->second.says_the_same(one.second);
   };
   GapStore::Writes writes;
   for (const auto& one : entries)
@@ -180,7 +189,7 @@ Async<kafka::Nothing> ListKeeper::write() {
   written_ = std::move(entries);
   written_at_ = now;
   if (repairs) next_repair_ = now + list_repair_interval;
-  if (renews) next_renewal_ = now + list_renewal_interval;
+  if (renews) renewed_at_ = timestamp;
   co_return kafka::Nothing();
 }
 

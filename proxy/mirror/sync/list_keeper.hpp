@@ -35,10 +35,13 @@ class ListKeeper {
   const TopicSync& topics_;
   GapStore& store_;
   const std::string id_, key_prefix_;
-  std::map<std::string, bool> has_grown_;  // the promoted topics whose source has been measured
-  std::optional<ListEntries> written_;     // this instance's view at its last write
+  std::map<std::string, bool> has_grown_;                        // the promoted topics whose source has been measured
+  std::optional<ListEntries> written_;                           // this instance's view at its last write
+  std::map<std::string, std::vector<std::int64_t>> final_ends_;  // see compare_ends()
+  bool has_copies_ = false;  // among the mirror's topics, as of the last measurement
+  std::int64_t renewed_at_ = 0;
   TopicList lacking_;
-  Scheduler::Time written_at_, next_repair_, next_renewal_, refused_until_;
+  Scheduler::Time written_at_, next_repair_, refused_until_;
   Coalesced<kafka::Nothing> measure_{clusters_.scheduler, [this] { return measure_promoted(); }};
   Coalesced<kafka::Nothing> write_{clusters_.scheduler, [this] { return write(); }};
 };

@@ -82,7 +82,13 @@ Async<> LogStartSync::sync(TopicPartition partition, CopiedPartition copy) {
     memories_.erase(partition);
     co_return;
   }
-  const auto log_start = co_await clusters_.source.offset(partition, OffsetSpec::log_start);
+  std::int64_t log_start = 0;
+  try {
+    log_start = co_await clusters_.source.offset(partition, OffsetSpec::log_start);
+  } catch (const kafka::Error& error) {
+    if (error.code() != kafka::Code::unknown_topic_or_partition || !clusters_.is_service) throw;
+    co_return;  // the topic task notices the deletion
+  }
   const auto source_start = settings.first_offset(index, log_start);
   const auto note_held = [&](std::int64_t from) {
     memories_[partition].held = settings.held_offsets(index, log_start, from, copy.position);

@@ -103,6 +103,7 @@ void TopicSync::start_due(const SelectedTopic& selected) {
 
 void TopicSync::forget_deleted_topics() {
   std::erase_if(missed_listings_, [this](const auto& entry) {
+    if (entry.second > 0 && tasks_.has_failed("topic " + entry.first)) tasks_.cancel("topic " + entry.first);
     if (entry.second < listings_to_confirm) return false;
     clusters_.warn("topic " + entry.first +
                    " is no longer mirrored: it was deleted at the source, or may not be "
