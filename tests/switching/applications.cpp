@@ -109,7 +109,7 @@ class TransactionalApplication final : public Application {
       ++environment_.oracle.counts["transactions timed out"];
     else if (awake_zombies_ > 0 || zombie_ended_at_ >= committed_at_)
       ++environment_.oracle.counts["transactions aborted by zombies"];
-    else
+    else if (!producer_->has_met_late_end())
       environment_.oracle.report_unless_failed_over("the producer of " + id_ + " has got a fatal error");
   }
 

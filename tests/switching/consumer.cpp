@@ -96,7 +96,8 @@ Async<std::optional<Code>> Consumer::commit_in_transaction(Offsets offsets) {
   ++environment_.oracle.counts[has_committed ? "offsets committed in transactions" : "offsets aborted in transactions"];
   if (has_committed) co_return Code::none;
   if (error == Code::illegal_generation || error == Code::unknown_member_id) co_return Code::rebalance_in_progress;
-  if (producer_->has_fatal_error() && clock_.now() - began_at < memory::Options().transaction_timeout)
+  if (producer_->has_fatal_error() && !producer_->has_met_late_end() &&
+      clock_.now() - began_at < memory::Options().transaction_timeout)
     environment_.oracle.report_unless_failed_over("the producer of " + name_ + " has got a fatal error");
   co_await clock_.sleep(NetworkClient::retry_backoff);
   co_return std::nullopt;

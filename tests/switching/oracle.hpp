@@ -1,6 +1,7 @@
 #pragma once
 #include "mapping/term.hpp"
 #include "tests/copy/world.hpp"
+#include "tests/switching/late_ends.hpp"
 
 namespace switch_simulation {
 
@@ -54,6 +55,7 @@ class Oracle {
   const std::vector<std::string>& violations() const { return violations_; }
 
   std::map<std::string, int>& counts;
+  LateEnds late_ends;
 
  private:
   void check_partition(const memory::Cluster& cluster, std::int32_t index);

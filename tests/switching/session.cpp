@@ -109,8 +109,16 @@ void SimulatedSession::relay_requests() {
   if (window.size() < sizeof(codec::RequestHead) || pipeline_.requests.is_held()) return;
   const auto fault = draw_fault(codec::load<codec::RequestHead>(window).api_key);
   if (fault == Fault::unreachable || fault == Fault::lose_request) return close();
-  if (fault == Fault::delay) broker_->delay(1500ms);
+  if (fault == Fault::delay) {
+    constexpr auto delay = 1500ms;
+    broker_->delay(delay);
+    delayed_until_ = clock_.now() + delay;
+  }
+  // If the client has given up already, the instance has made the request late, and not the network.
+  const bool is_delayed = clock_.now() < delayed_until_ && !client_->has_ended();
+  const auto original = is_delayed ? memory::Bytes(window.begin(), window.end()) : memory::Bytes();
   const auto turn = pipeline_.requests.take(window, *broker_);
+  if (is_delayed) context_.oracle.late_ends.note_delay(std::span(original).first(turn.consumed), delayed_until_);
   client_->consume(turn.consumed);
   check(turn, pipeline_.requests.fault());
   pipeline_.responses.answer_local(*client_);

@@ -73,6 +73,7 @@ class SimulatedSession final : private proxy::TrafficObserver {
   proxy::InFlight in_flight_{100};
   proxy::Pipeline pipeline_;
   memory::Time next_tick_;
+  memory::Time delayed_until_;  // by the network, on the way to the broker
   Async<> running_;
 };
 

@@ -26,6 +26,7 @@ Async<> TransactionalProducer::init_producer_id(kafka::ProducerEpoch current) {
 }
 
 Async<> TransactionalProducer::send(std::vector<std::int32_t> partitions) {
+  if (!is_started_) began_at_ = sender_.client.clock.now();
   if (!has_version_2()) {
     const std::set<std::int32_t> added(partitions.begin(), partitions.end());
     auto calling = to_coordinator(wire::add_partitions_request(id_, sender_.producer(), topic_name, added));
@@ -41,6 +42,7 @@ Async<> TransactionalProducer::send(std::vector<std::int32_t> partitions) {
 
 Async<Code> TransactionalProducer::send_offsets(wire::GroupSender member, std::string topic,
                                                 std::map<std::int32_t, std::int64_t> offsets) {
+  if (!is_started_) began_at_ = sender_.client.clock.now();
   if (!has_version_2()) {
     auto calling = to_coordinator(wire::add_offsets_request(id_, sender_.producer(), member.group));
     const auto response = co_await calling;
@@ -68,6 +70,7 @@ Async<bool> TransactionalProducer::end() {
     auto calling = to_coordinator(wire::end_txn_request(id_, {sender_.producer(), outcome, has_version_2()}));
     const auto response = co_await calling;
     handle(response.error());
+    if (response.error() == Code::none) oracle_.late_ends.note_response(id_, sender_.client.clock.now());
     if (response.error() == Code::none && has_version_2()) sender_.reset(response.producer());
   }
   if (has_fatal_error_) co_return false;
@@ -85,6 +88,9 @@ void TransactionalProducer::handle(Code error) {
   const bool is_abortable = error == Code::topic_authorization_failed ||
                             (error == Code::invalid_producer_id_mapping && release_ == Release::java_3_9);
   (is_abortable ? must_abort_ : has_fatal_error_) = true;
+  has_met_late_end_ = (error == Code::invalid_txn_state || error == Code::transaction_abortable) &&
+                      oracle_.late_ends.has_arrived(id_, began_at_, sender_.client.clock.now());
+  if (has_met_late_end_) ++oracle_.counts["excused: a delayed EndTxn has ended the next transaction"];
 }
 
 // Retries until the response is final.

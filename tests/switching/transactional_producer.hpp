@@ -26,6 +26,8 @@ class TransactionalProducer {
   proxy::Async<bool> end();
 
   bool has_fatal_error() const { return has_fatal_error_; }
+  // Whether that error has the excuse of LateEnds.
+  bool has_met_late_end() const { return has_met_late_end_; }
   // Whether brokers have acknowledged all records of a transaction, and it has not asked for its end yet.
   bool is_before_commit() const { return is_before_commit_; }
 
@@ -41,8 +43,9 @@ class TransactionalProducer {
   Sender sender_;
   std::map<std::string, std::optional<std::uint16_t>> coordinators_;  // by group; the transactions' has none
   std::vector<RecordId> records_;                                     // of the transaction
+  memory::Time began_at_;                                             // of the transaction
   bool is_started_ = false;                                           // the coordinator may know of the transaction
-  bool is_before_commit_ = false, must_abort_ = false, has_fatal_error_ = false;
+  bool is_before_commit_ = false, must_abort_ = false, has_fatal_error_ = false, has_met_late_end_ = false;
 };
 
 }  // namespace switch_simulation
