@@ -14,6 +14,12 @@ CopyAudit::Snapshot CopyAudit::look_at_source() const {
   return snapshot;
 }
 
+bool CopyAudit::has_open_transaction() const {
+  return std::ranges::any_of(look_at_source(), [this](const auto& entry) {
+    return entry.second.end < route_.from->high_watermark(entry.first);
+  });
+}
+
 const char* CopyAudit::difference(const TopicPartition& partition, const Reached& earlier) const {
   const auto &source = *route_.from, &copy = *route_.to;
   if (!copy.has_topic(partition.topic) || copy.partitions(partition.topic) <= partition.partition) return "is missing";
@@ -46,8 +52,11 @@ void CopyAudit::require_true(const char* claim, const Snapshot& earlier) const {
 }
 
 Readiness CopyAudit::status() const {
-  const auto earlier = look_at_source();
+  auto earlier = look_at_source();
+  const bool had_transaction = has_open_transaction();
   auto readiness = world_.status(route_);
+  if (readiness.notes.contains("offsets_held") && (had_transaction || has_open_transaction()))
+    for (auto& entry : earlier) entry.second.commit = std::min<std::int64_t>(entry.second.commit, 0);
   ++world_.counts[readiness.is_ready() ? "status passes" : "status fails"];
   if (readiness.is_ready()) require_true("status says Ready", earlier);
   return readiness;

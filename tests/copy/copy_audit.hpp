@@ -10,7 +10,8 @@ class CopyAudit {
   CopyAudit(World& world, Route route, std::vector<std::string> topics, std::string group = {})
       : world_(world), route_(std::move(route)), topics_(std::move(topics)), group_(std::move(group)) {}
 
-  // If these succeed, the copy must have all that the source had when they began, and nothing else.
+  // If these succeed, the copy must have all that the source had when they began, and nothing else. Only behind an
+  // open transaction, and with a note, may `status` accept an earlier offset of the group.
   Readiness status() const;
   int verify() const;
   // For a copy that is complete and mirrored: neither command, nor the metrics, may raise an alarm.
@@ -25,6 +26,7 @@ class CopyAudit {
   using Snapshot = std::map<TopicPartition, Reached>;
 
   Snapshot look_at_source() const;
+  bool has_open_transaction() const;
   std::string difference(const Snapshot& earlier) const;
   const char* difference(const TopicPartition& partition, const Reached& earlier) const;
   void require_true(const char* claim, const Snapshot& earlier) const;

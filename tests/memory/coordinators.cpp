@@ -83,7 +83,9 @@ Transactions::Transaction* Transactions::open(const std::string& id) {
     transaction.phase = Phase::ongoing;
     transaction.outcome = kafka::TransactionOutcome::none;
     transaction.start_time = cluster_.timestamp();
-    transaction.deadline = cluster_.clock.now() + cluster_.options.transaction_timeout;
+    const auto& timeouts = cluster_.policies.transaction_timeouts;
+    transaction.deadline =
+        cluster_.clock.now() + (timeouts.contains(id) ? timeouts.at(id) : cluster_.options.transaction_timeout);
     if (transaction.deadline < wakes_at_) changed_.notify();
   }
   return transaction.phase == Phase::ongoing ? &transaction : nullptr;

@@ -65,6 +65,10 @@ struct Policies {
   bool are_followers_stalled = false;  // they stay in the ISR, so no high watermark advances
   // Gets each batch that was meant for a deleted topic, and that a broker before Kafka 4.1 has stored in its successor.
   std::function<void(const kafka::TopicPartition&, std::span<const std::byte> batch)> on_misdirected;
+  // Gets the offsets that retention has deleted, and the retention.ms that the leader knew. `to` is not included.
+  std::function<void(const kafka::TopicPartition&, std::int64_t from, std::int64_t to, std::int64_t retention_ms)>
+      on_expiry;
+  std::map<std::string, Duration> transaction_timeouts;  // by transactional id, in place of the option
   // The rest is what other platforms do, and Apache Kafka does not.
   std::function<bool(const kafka::Configs& before, const kafka::Configs& changes)> refuses_change;
   std::set<std::string> ignored_settings;

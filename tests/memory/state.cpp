@@ -270,13 +270,17 @@ State::Located State::coordinator(const std::string& internal_topic, std::string
 void State::apply_retention() {
   const auto now = timestamp();
   for (auto& entry : topics) {
-    for (auto& partition : entry.second.partitions) {
+    for (std::int32_t index = -1; auto& partition : entry.second.partitions) {
+      ++index;
       auto& log = partition.log;
       if (partition.leader < 0 || log.end() == 0) continue;
       if (log.high_watermark() < log.end()) replicate({&entry.second, &partition});  // min ISR may have been lowered
       const auto start = log.start();
-      log.apply_retention(settings(entry.second, partition.leader), now);
-      if (log.start() != start) partition.changed.notify();
+      const auto& known = settings(entry.second, partition.leader);
+      log.apply_retention(known, now);
+      if (log.start() == start) continue;
+      partition.changed.notify();
+      if (policies.on_expiry) policies.on_expiry({entry.first, index}, start, log.start(), known.retention_ms);
     }
   }
 }

@@ -81,6 +81,17 @@ double Drill::metric(std::string_view name) const {
   return metrics.sum(name);
 }
 
+Route Drill::path_of(const std::string& topic) const {
+  auto selection = path;
+  selection.config.topics = {topic};
+  return selection;
+}
+
+void Drill::excuse_last_copies(const Cluster& cluster, const std::string& topic, const Cause& cause) {
+  const auto is_last_copy = records.only_at(cluster);
+  records.excuse(cause, [&](const auto& one) { return one.log.partition.topic == topic && is_last_copy(one); });
+}
+
 void Drill::require_alarm(const std::string& code) {
   if (mirror) world.run_for(37s);  // the metrics allow a lag of 30 s
   const auto readiness = audit().status();
@@ -88,6 +99,10 @@ void Drill::require_alarm(const std::string& code) {
   audit().verify();
   if (const auto difference = audit().difference(); mirror && !difference.empty())
     require(metric("mirror_failover_ready") == 0, "failover_ready is 1, but " + difference);
+}
+
+void Drill::require_healthy() const {
+  audit().require_healthy([this](Metrics& metrics) { mirror->add_metrics(metrics); });
 }
 
 void Drill::exclude(const std::string& topic) {
@@ -98,6 +113,10 @@ void Drill::exclude(const std::string& topic) {
 
 void Drill::delete_copy(const std::string& topic) {
   if (standby.has_topic(topic)) standby.delete_topic(topic);
+}
+
+void Drill::cancel(const Route& selection) {
+  require(world.run(Verb::cancel, selection).exit_code == 0, "the advised --cancel fails");
 }
 
 bool Drill::follow_remedy(const proxy::Finding& problem) {
@@ -118,13 +137,11 @@ bool Drill::follow_remedy(const proxy::Finding& problem) {
       {"delete it at the destination", [&] { delete_copy(topic); }},
       {"Only if nobody needs them, delete the topic at the destination",
        [&] {
-         const auto is_last_copy = records.only_at(standby);
-         records.excuse(because::warned_deletion,
-                        [&](const auto& one) { return one.log.partition.topic == topic && is_last_copy(one); });
+         excuse_last_copies(standby, topic, because::warned_deletion);
          delete_copy(topic);
+         if (has_words(problem.explanation(), "and run `mirrorpid promote --cancel` for it")) cancel(path_of(topic));
        }},
-      {"undo it with --cancel",
-       [this] { require(world.run(Verb::cancel, path).exit_code == 0, "the advised --cancel fails"); }},
+      {"undo it with --cancel", [this] { cancel(path); }},
       {"delete the group there", [this] { standby.delete_group(group); }},
       {"kafka-transactions.sh", [this] { source.end_transaction(group, false); }},
       {"Let it catch up", [this] { process(); }},
@@ -149,9 +166,13 @@ void Drill::recover() {
     world.run_for(15s);
     if (!source.has_open_transaction(group)) records.check();
   }
+  fail_over_when_ready();
+}
+
+void Drill::fail_over_when_ready() {
   process();
   await_copy();
-  audit().require_healthy([this](Metrics& metrics) { mirror->add_metrics(metrics); });
+  require_healthy();
   source.stop();
   const auto outcome = world.run(Verb::failover, path);
   require(outcome.exit_code == 0 && audit().difference().empty(), "a failover after Ready fails: " + outcome.text());

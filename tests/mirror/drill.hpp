@@ -19,15 +19,22 @@ class Drill {
   void await_copy();
   CopyAudit audit() const { return {world, path, topics, group}; }
   double metric(std::string_view name) const;
+  // For a command about one topic.
+  Route path_of(const std::string& topic) const;
+  // Before the topic is deleted there.
+  void excuse_last_copies(const Cluster& cluster, const std::string& topic, const Cause& cause);
 
   // `status` must have a problem with this code. So must the metrics of a running mirror, if the copy differs.
   void require_alarm(const std::string& code);
+  void require_healthy() const;
   // Whether the group's offset at the standby is behind an input whose output is not there.
   bool skips_input() const;
   // Each offset that has appeared at the standby was its group's, or the end of the copy.
   void require_true_offsets() const { require(invented_.empty(), invented_); }
   // Follows the remedies until the standby is Ready, and then fails over.
   void recover();
+  // The same if no remedy must be needed.
+  void fail_over_when_ready();
 
   World& world;
   Cluster &source, &standby;
@@ -42,12 +49,18 @@ class Drill {
   bool follow_remedy(const proxy::Finding& problem);
   void exclude(const std::string& topic);
   void delete_copy(const std::string& topic);
+  void cancel(const Route& selection);
   Async<> watch_offsets();
 
   std::map<std::int64_t, std::string> outputs_;  // their keys, by the offset of their input
   std::string invented_;
   Async<> watching_ = watch_offsets();
 };
+
+// The mishaps of drill_verdicts.cpp.
+void forget_failover_test(Drill& drill);
+void deselect_recreated_topic(Drill& drill);
+void run_long_transactions(Drill& drill);
 
 // Causes the mishap with this number, and recovers from it (drill_mishaps.cpp).
 void run_drill(World& world, Cluster& source, Cluster& standby, std::uint64_t number);

@@ -223,7 +223,7 @@ void start_group_during_hold(Drill& drill) {
   hold_offsets(drill);
   const auto offset = drill.source.log_end(drill.input);
   drill.source.commit("drill-new", drill.input, offset);
-  drill.require_alarm("offsets_held");
+  drill.require_alarm("group_behind");
   const auto synced = drill.standby.committed("drill-new", drill.input);
   require(synced < 0 || synced == offset, "the new group is at the log start");
   require(!is_group_synced(drill), "an offset has overtaken its output");
@@ -260,8 +260,7 @@ void lose_source_during_hold(Drill& drill) {
         break;
       case 3: drill.mirror = world.one_in(2) ? start_mirror(world, drill.path) : nullptr; break;
       default: {
-        auto path = drill.path;
-        if (world.one_in(2)) path.config.topics = {drill.input.topic};
+        const auto path = world.one_in(2) ? drill.path_of(drill.input.topic) : drill.path;
         auto promotion = start_command(world, Verb::prepare, path);
         world.run_for(world.clock.between(0s, 40s));
         promotion.reset();
@@ -355,10 +354,14 @@ void run_drill(World& world, Cluster& source, Cluster& standby, std::uint64_t nu
       {"a promotion times out, and the source is lost", time_out_and_lose_source},
       {"the former source is recreated", recreate_former_source},
       {"a mirror is aimed at an emptied live topic", aim_at_emptied_topic},
+      {"a failover test is forgotten", forget_failover_test},
+      {"a recreated topic leaves the selection", deselect_recreated_topic},
+      {"a sink has long transactions", run_long_transactions},
   };
+  const auto turn = number - number / 7;  // without the turns of the frequent one
   const auto& [name, cause] = number % 600 == 0 ? rare
                               : number % 7 == 0 ? frequent
-                                                : mishaps[number % std::size(mishaps)];
+                                                : mishaps[turn % std::size(mishaps)];
   world.happen(std::string("mishap: ") + name);
   Drill drill(world, source, standby);
   cause(drill);

@@ -32,6 +32,7 @@ void OperatorWalk::run(Opening opening) {
   for (int i = 0; i < 15; ++i) {
     world_.run_for(world_.clock.between(0s, one_in(2) ? 3s : 40s));
     check();
+    if (is_live_adopted_) break;
     one_in(3) ? event() : step();
   }
   world_.run_for(40s);
@@ -51,12 +52,12 @@ void OperatorWalk::move_to_late_copy() {
   forth.config.start.kind = config::Start::Kind::latest;
   back.config.follow_log_start = true;
   world_.note("the operator moves to a late copy at " + late.id());
-  mirrors_.push_back(start_mirror(world_, forth));
+  mirrors_.emplace_back(world_, forth);
   world_.run_for(20s);
   write(former);
   command(Verb::promote, former, late);
   command(Verb::reverse, late, former);
-  mirrors_.push_back(start_mirror(world_, back));
+  mirrors_.emplace_back(world_, back);
   counts_["moves to a late copy"] += live_ == &late ? 1 : 0;
 }
 
@@ -85,6 +86,7 @@ void OperatorWalk::write(Cluster& cluster) {
   const auto key = "s" + std::to_string(++records_);
   if (const auto offset = cluster.produce(user, side(), {{world_.clock.timestamp(), key, "v"}})) {
     written_.add(cluster, side(), *offset, key);
+    blind_spots_.note_write(cluster, *offset, key);
     if (&cluster == live_) cluster.append_aborted(side(), one_in(20) ? 11'000 : 1);
   }
   if (&cluster == live_ || originals_.contains(cluster.options().name))
@@ -116,8 +118,8 @@ void OperatorWalk::start_any_mirror(Cluster& from, Cluster& to) {
   if (one_in(2)) path.config.follow_log_start = true;
   if (one_in(2)) path.config.backfill = config::Backfill::always;
   world_.note(fmt::format("the operator starts {} {}", path.copy().kind(), path.config.name));
-  mirrors_.push_back(start_mirror(world_, path));
-  if (one_in(4)) disturb_links(*mirrors_.back());
+  mirrors_.emplace_back(world_, path);
+  if (one_in(4)) disturb_links(*mirrors_.back().process);
 }
 
 // The operator has asked for whatever a command changes in an original topic, so that becomes the expected state.
@@ -131,6 +133,7 @@ void OperatorWalk::command(Verb verb, Cluster& from, Cluster& to) {
   counts_["commands of the walk that succeed"] += outcome.exit_code == 0 ? 1 : 0;
   world_.run_for(2s);
   if (verb == Verb::recopy) excuse_recopy(written_, last_copies, outcome);
+  excuse_adoption(*live_);
   for (auto* cluster : {&from, &to}) {
     const auto record = cluster->has_topic(side_topic) ? world_.record(*cluster, side_topic) : std::nullopt;
     const auto& name = cluster->options().name;
@@ -180,14 +183,26 @@ void OperatorWalk::follow_remedy(Cluster& from, Cluster& to) {
 }
 
 OperatorWalk::Original OperatorWalk::look_at(const Cluster& cluster) {
-  return {cluster.topic_config(side_topic).values, cluster.log_start(side()), cluster.log_end(side())};
+  return {cluster.topic_config(side_topic).values, cluster.log_start(side()), cluster.log_end(side()),
+          BlindSpots::looks_new(cluster, side_topic)};
+}
+
+void OperatorWalk::excuse_adoption(const Cluster& cluster) {
+  const auto original = originals_.find(cluster.options().name);
+  if (original == originals_.end() || !original->second.looks_new ||
+      !proxy::is_a_copy(world_.record(cluster, side_topic)))
+    return;
+  world_.happen("excused: a topic whose partitions all end at 0 has become a copy");
+  originals_.erase(original);
+  is_live_adopted_ |= &cluster == live_;
 }
 
 void OperatorWalk::check() {
   for (const auto* cluster : clusters_) {
     if (!cluster->has_topic(side_topic)) continue;
+    excuse_adoption(*cluster);
     // A promotion may restore the operator's short retention, which was the last that the mirror saw.
-    if (cluster->topic_config(side_topic).value("retention.ms") == short_retention_ms &&
+    if (cluster->topic_config(side_topic).value("retention.ms") == BlindSpots::short_retention_ms &&
         originals_.contains(cluster->options().name)) {
       const auto start = cluster->log_start(side());
       written_.excuse(because::expired, [&](const auto& record) { return record.offset < start; });

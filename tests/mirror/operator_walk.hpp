@@ -1,5 +1,5 @@
 #pragma once
-#include "tests/copy/acknowledged.hpp"
+#include "tests/mirror/blind_spots.hpp"
 
 namespace standby {
 
@@ -23,10 +23,11 @@ class OperatorWalk {
   struct Original {
     kafka::Configs settings;
     std::int64_t start = 0, end = 0;
+    bool looks_new = false;
     bool operator==(const Original&) const = default;
   };
 
-  static constexpr const char *user = "User:admin", *side_topic = "side", *short_retention_ms = "1000";
+  static constexpr const char *user = "User:admin", *side_topic = "side";
   static TopicPartition side() { return {side_topic, 0}; }
 
   bool one_in(std::uint32_t count) { return world_.clock.random() % count == 0; }
@@ -58,6 +59,8 @@ class OperatorWalk {
   void accept_change(const Cluster& cluster);
 
   static Original look_at(const Cluster& cluster);
+  // An original that looked new, and that a mirror has made its copy, is no original any more.
+  void excuse_adoption(const Cluster& cluster);
   void check();
   void check_backfills_end();
 
@@ -70,8 +73,10 @@ class OperatorWalk {
   // The keys that the live cluster has lost in an unclean election or a recreation. Deleting such an offset there
   // deletes another record, and does not allow the copies to lose this one.
   std::set<std::string> lost_at_live_;
-  std::vector<std::unique_ptr<MirrorProcess>> mirrors_;
+  std::vector<RoutedMirror> mirrors_;
+  BlindSpots blind_spots_{world_, clusters_, side(), written_, mirrors_};
   int records_ = 0;
+  bool is_live_adopted_ = false;  // the applications have no topic, which ends the walk
 };
 
 }  // namespace standby

@@ -52,6 +52,7 @@ void OperatorWalk::elect_unclean(Cluster& cluster) {
   const auto end = std::max(cluster.log_start(side()), cluster.log_end(side()) - 4);
   world_.note("an unclean election at " + cluster.id() + " keeps the offsets before " + std::to_string(end));
   truncate(cluster, end, because::election);
+  blind_spots_.note_election(cluster, end);
   cluster.elect_unclean(side(), end);
   accept_change(cluster);
 }
@@ -69,10 +70,11 @@ void OperatorWalk::lower_retention_for_a_while() {
   world_.note("the retention is lowered at " + live_->id());
   const auto end = live_->log_end(side());
   delete_at_live(end, because::expired);
-  live_->alter_config(side_topic, {{{"retention.ms", short_retention_ms}}});
+  live_->alter_config(side_topic, {{{"retention.ms", BlindSpots::short_retention_ms}}});
   world_.run_for(world_.clock.between(1s, 40s));
   live_->alter_config(side_topic, {{{"retention.ms", "604800000"}}});
   world_.run_for(5s);
+  excuse_adoption(*live_);
   require(!originals_.contains(live_->options().name) || !proxy::is_a_copy(world_.record(*live_, side_topic)),
           "the live topic has become a copy");
   accept_change(*live_);
