@@ -75,7 +75,7 @@ void add_remedies(const MergeRoute& route, const SurveyedPartition& partition, c
         "write those keys again");
     return;
   }
-  if (counts.has_gap())
+  if (counts.has_gap() && partition.position())
     remedies.push_back(
         fmt::format("Setting the position back to the missing records would repeat later ones that have arrived. Write "
                     "the missing ones again, or merge into a new topic with {}",

@@ -257,9 +257,9 @@ void SoughtRecords::note_surplus(Sighting& sighting, const StoredCopy& copy) {
         copy.partition == sighting.copy.partition ? std::max(copy.offset, sighting.copy.offset) : copy.offset;
 }
 
-// Without a sorted list all have come in turn, and so are in order.
+// Without a sorted list all have come in turn, and so are in order. A lookalike can still be another writer's.
 void SoughtRecords::find_twins() {
-  if (contents_.empty()) return;
+  if (contents_.empty() && std::ranges::none_of(sightings_, &StoredCopy::is_lookalike, &Sighting::copy)) return;
   for (const auto proof : {Proof::unshifted_label, Proof::source_id, Proof::none}) {
     const auto depends = [&](const Sighting& one) {
       return (one.is_found() && one.copy.proof == proof) || (one.has_lookalike && proof == Proof::none);
