@@ -226,7 +226,7 @@ void start_group_during_hold(Drill& drill) {
   drill.require_alarm("group_behind");
   const auto synced = drill.standby.committed("drill-new", drill.input);
   require(synced < 0 || synced == offset, "the new group is at the log start");
-  require(!is_group_synced(drill), "an offset has overtaken its output");
+  require(!drill.skips_input(), "an offset has overtaken its output");
   drill.recover();
 }
 

@@ -91,7 +91,7 @@ TEST_CASE_METHOD(Listed, "a one-off run does not take a topic out of a service's
   CHECK_THAT(expect(1, Verb::failover, only(forth, "orders")), mentions("output: group offsets have overtaken"));
 }
 
-TEST_CASE_METHOD(Listed, "a topic that has moved and is copied back has not outgrown its promotion") {
+TEST_CASE_METHOD(Listed, "a topic that has moved and is copied back is a problem only if its source gets ahead") {
   start();
   expect(0, Verb::promote, only(forth, "output"));
   expect(0, Verb::reverse, only(back, "output"));
@@ -100,6 +100,11 @@ TEST_CASE_METHOD(Listed, "a topic that has moved and is copied back has not outg
   run_for(20s);
   expect_status({});
   CHECK(metric() == 1);
+  process();  // the application has not moved after all
+  run_for(10s);
+  expect_status({"promoted"});
+  a.stop();
+  expect(1, Verb::failover, forth);
 }
 
 TEST_CASE_METHOD(Listed, "a topic that leaves the selection leaves the verdict") {
@@ -189,12 +194,16 @@ TEST_CASE_METHOD(Listed, "a failover promotes the copies of a source that has lo
   CHECK(state(b, "orders") == State::promoted);
 }
 
-TEST_CASE_METHOD(Listed, "--once holds the offsets for as long as its copy takes") {
-  forth.config.rate_max = 30'000;
-  fill(a, {"output", 0}, 4800, {}, 10'000);
+TEST_CASE_METHOD(Listed, "a single run holds the offsets for as long as its copy takes") {
+  forth.config.pipelining = false;
+  network.latency_min = network.latency_max = 500ms;
+  for (int step = 0; step < 800; ++step) {  // two round trips each
+    a.append_aborted({"output", 0}, 1);
+    fill(a, {"output", 0}, 1);
+  }
   const auto began_at = clock.now();
   mirror = start_mirror(*this, forth, true);
-  REQUIRE(run_until([&] { return b.committed("billing", orders) >= 0; }, 1h));
+  REQUIRE(run_until([&] { return b.committed("billing", orders) >= 0; }, 3h));
   CHECK(clock.now() > began_at + 21min);
   CHECK(has_all_records(a, b, "output"));
 }
@@ -250,7 +259,7 @@ TEST_CASE_METHOD(Listed, "a list that is out of date is not Ready, and a failove
   REQUIRE(copy_once(forth) == 0);
   expect_status({});
   const auto old =
-      serialize(proxy::ListEntry{"id", proxy::ListEntry::State::mirrored, "", clock.timestamp() - 3'600'000});
+      serialize(proxy::ListEntry{"id", proxy::ListEntry::State::mirrored, "", clock.timestamp() - 7'200'000});
   const std::string entry = GENERATE(false, true) ? old : "damaged";
   REQUIRE(b.produce("User:admin", {"__mirrorpid_progress", 0},
                     {{clock.timestamp(), proxy::list_key_prefix(a.id(), "") + "output", entry}}));

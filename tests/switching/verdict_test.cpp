@@ -25,13 +25,13 @@ TEST_CASE("an unfinished first copy fails switch status and a failover") {
   expect_problem(world, "incomplete_copy", SwitchVerb::failover, 1);
 }
 
-TEST_CASE("held offsets fail switch status, and a group without any fails a failover") {
+TEST_CASE("a group whose first offset is held fails switch status and a failover") {
   Deployment world;
   world.a.create_topic("output", 1, 1);
   world.a.produce_in_transaction("User:admin", "hung", {"output", 0}, {{world.clock.timestamp(), "k", "v"}});
   world.a.commit("newcomer", {topic_name, 0}, 1);
   world.run_for(20s);
-  expect_problem(world, "offsets_held", SwitchVerb::status);
+  expect_problem(world, "group_behind", SwitchVerb::status);
   world.a.stop();
   CHECK_THAT(expect_problem(world, "group_behind", SwitchVerb::failover, 1), mentions("newcomer"));
   expect_clients_at(world, 1);

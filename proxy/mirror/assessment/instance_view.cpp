@@ -106,7 +106,7 @@ std::vector<std::string> failover_obstacles(const MirrorStatus& status, system_c
   if (!status.lacking_topics.empty())
     findings.add(Kind::uncopied, "",
                  "the source has records that are not being copied in " + list_of(status.lacking_topics));
-  if (status.is_list_outdated) findings.add(Kind::outdated_list, "", "the standby's topic list cannot be updated");
+  if (status.is_list_outdated) findings.add(Kind::outdated_list, "", "the standby's topic list is out of date");
   add(Kind::group_behind, groups_behind, "group", late);
   add(Kind::group_missing, std::ranges::count_if(status.groups, &GroupStatus::is_missing), "group",
       "without an offset at the destination");

@@ -99,7 +99,7 @@ void assess_rewinds(const Facts& facts, Collector& findings) {
 
 // Release 0.6 writes reports, and does not renew the list. The margin allows for the instances' clocks.
 bool is_abandoned(const ListedTopic& listed, const TopicFacts& topic) {
-  constexpr std::chrono::milliseconds margin = std::chrono::minutes(20);
+  constexpr std::chrono::milliseconds margin = std::chrono::hours(1);
   return std::ranges::any_of(topic.partitions, [&](const PartitionFacts& one) {
     return one.report.timestamp - margin.count() > listed.timestamp;
   });

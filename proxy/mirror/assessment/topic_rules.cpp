@@ -115,6 +115,9 @@ class TopicRules {
       case Standing::promoted_back:
         return add(Kind::stale, "it has since been promoted at the source, so the destination is stale", make_copy());
       case Standing::copied_back:
+        if (facts_.uses_source() && is_listed_as_outgrown())
+          add(Kind::outgrown, outgrown_reason,
+              "Both clusters have had writes. Stop the producers at one of them, and run `mirrorpid verify`.");
         return add(unless_others_are_copies(Kind::copied_back, Kind::some_copied_back),
                    "it was promoted, and is mirrored in the other direction", Remedy::swap_clusters);
       case Standing::promoted: return assess_promoted();
@@ -145,10 +148,13 @@ class TopicRules {
     });
   }
 
+  bool is_listed_as_outgrown() const {
+    return facts_.list.contains(name_) && facts_.list.at(name_).state == ListEntry::State::outgrown;
+  }
+
   // After a failover of all topics, the source's later records are for `reverse`.
   bool is_outgrown() const {
-    const auto listed = facts_.list.find(name_);
-    const bool is_listed = listed != facts_.list.end() && listed->second.state == ListEntry::State::outgrown;
+    const bool is_listed = is_listed_as_outgrown();
     if (!facts_.uses_source()) return is_listed;
     std::vector<std::int64_t> ends;
     ends.reserve(topic_.partitions.size());

@@ -130,8 +130,11 @@ class Cancellation final : public Operation {
         cancelled_.push_back(topic);
     }
     for (const auto& name : promoted)
-      report_.findings.add(found::past_commit, cancelled_.empty() ? Severity::problem : Severity::warning, {name},
-                           "is past the commit point", "To go back, run `reverse` and promote in the other direction");
+      report_.findings.add(
+          found::past_commit, cancelled_.empty() ? Severity::problem : Severity::warning, {name},
+          "is past the commit point",
+          "To go back, run `reverse` and promote in the other direction. If the applications never moved, "
+          "see \"Failover tests\" in the manual");
     if (!cancelled_.empty())
       report_.plan = {"let " + count_of(cancelled_.size(), "topic") +
                       " at the source accept writes again, and resume mirroring"};

@@ -78,7 +78,9 @@ constexpr std::array remedies{
                 "for this topic alone, with --to this destination and --from the other cluster."},
     RemedyTexts{
         Remedy::prepare_failback,
-        "To prepare a failback, run `mirrorpid reverse` with --from and --to swapped, or with the same --config.",
+        "If that was a test, see \"Failover tests\" in the manual. If its applications have moved, prepare a failback: "
+        "run "
+        "`mirrorpid reverse` with --from and --to swapped, or with the same --config.",
         "If a switch has promoted it, run `mirrorpid reverse` with this file. Otherwise exclude it. The standby may "
         "have the last copy of some records. Only if nobody needs them, delete the topic at the standby and run "
         "`mirrorpid switch cancel`."},

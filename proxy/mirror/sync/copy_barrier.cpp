@@ -92,6 +92,8 @@ Async<kafka::Nothing> CopyBarrier::run(Wait wait) {
   const std::function<bool()> is_time_up = [this, began_at = clusters_.scheduler.now()] {
     return clusters_.scheduler.now() >= began_at + limit_;
   };
+  // First too, because it gives up on a source that is lost, which the wait for the watermarks does not.
+  if (record_unawaited_) co_await record_unawaited_();
   const auto inherited = co_await store_.inherited();
   std::optional<Gaps> missing;
   while (!missing) {
@@ -195,8 +197,10 @@ Async<std::optional<Gaps>> CopyBarrier::await_watermarks(std::vector<SelectedTop
       if (one.has_arrived && wait != Wait::review) overtaken_.erase(one.partition);
       if (one.has_arrived) return true;
       if (!is_late && !(wait == Wait::review ? one.is_halted : is_overdue(one))) return false;
-      const bool may_have_diverged =
-          one.is_halted && (one.copied == 0 || (one.watermark && one.copied > one.watermark));
+      // Every instance sees for itself that a topic has no copy, or was recreated.
+      const auto settings = topics_.find(one.partition.topic).settings;
+      const bool may_have_diverged = settings && settings->source_id == one.source_id && one.is_halted &&
+                                     (one.copied == 0 || (one.watermark && one.copied > one.watermark));
       if (wait != Wait::review)
         overtaken_.try_emplace(one.partition, Missed{one.watermark.value_or(0), began_at, may_have_diverged});
       missing[one.partition.topic] = Gap::overtaken;

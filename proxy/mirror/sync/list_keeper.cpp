@@ -32,7 +32,9 @@ ListKeeper::ListKeeper(MirrorClusters& clusters, const TopicSync& topics, GapSto
 
 Async<> ListKeeper::run() {
   for (;;) {
-    co_await clusters_.scheduler.sleep(has_grown_.empty() ? 2s : 4s);
+    const bool is_starting = !written_ && clusters_.scheduler.now() < written_at_ + 5s;
+    const auto pause = is_starting ? 200ms : has_grown_.empty() ? 2000ms : 4000ms;
+    co_await clusters_.scheduler.sleep(pause);
     co_await update();
   }
 }
@@ -60,7 +62,9 @@ Async<> ListKeeper::record_outgrown() {
 }
 
 bool ListKeeper::is_outdated() const {
-  return written_ && clusters_.scheduler.now() > written_at_ + list_age_max;
+  // A mirror that may not use the list's topic has no list that could mislead a failover.
+  if (!written_) return topics_.selection() && refused_until_ == Scheduler::Time();
+  return clusters_.scheduler.now() > written_at_ + list_age_max;
 }
 
 void ListKeeper::read_lacking() {
@@ -115,9 +119,16 @@ Async<> ListKeeper::compare_ends(const SelectedTopic& topic, const TopicRecord& 
   if (!has_copies_ && final_ends_.try_emplace(topic.name, ends).first->second == ends) co_return;
   bool has_grown = has_outgrown(promotion, topic, ends);
   if (has_grown) {
-    // After `reverse`, the source grows as the copy of the promoted topic.
+    // After `reverse`, the source grows as the copy of the promoted topic, but never beyond it.
     const auto record = co_await clusters_.source_record(topic, kafka::Freshness::refreshed);
     has_grown = !is_a_copy(record) || record->source_cluster_id != clusters_.destination.metadata().cluster_id;
+    std::vector<Async<std::int64_t>> reading;
+    for (TopicPartition live{topic.destination_name, 0}; !has_grown && live.partition < topic.destination_partitions;
+         ++live.partition)
+      reading.push_back(clusters_.destination.offset(live, kafka::OffsetSpec::high_watermark));
+    const auto live_ends = co_await gather(std::move(reading));
+    for (std::int32_t index = 0; index < std::ssize(live_ends); ++index)
+      has_grown = has_grown || offset_of(ends, index) > offset_of(live_ends, index);
   }
   if (!std::exchange(has_grown_[topic.name], has_grown) && has_grown)
     clusters_.warn("topic " + topic.name +

@@ -21,17 +21,20 @@ from tests.support import debian, mirrorpid
 VERSION = "4.4.0"
 FIRST_COPY_SECONDS_MAX = 30  # from the creation of a nightly topic
 FIRST_COPY_OBSTACLE = re.compile(r"1 topic is (starting|in the first copy|not recorded.*)|.* of unknown lag")
+# librdkafka gives up the whole assignment when a subscribed topic is deleted, so nothing is copied until it rejoins.
+REJOIN_OBSTACLE = re.compile(r".*Subscribed topic not available.*|lost its membership.*|.* of unknown lag")
+REJOIN_SECONDS_MAX = 10  # from the deletion
 
 
 def alert_test(scrapes):
     """For `promtool test rules`, of scrapes that are a second apart. Some alerts take longer to fire than the run
-    lasts, so none may be pending either, except the one that a new topic sets off."""
+    lasts, so none may be pending either, except those that a new or deleted topic sets off."""
     series = collections.defaultdict(lambda: ["stale"] * len(scrapes))
     for index, samples in enumerate(scrapes):
         for name, labels, value in [*samples.all, ("up", {}, 1)]:
             pairs = "".join(f',{key}="{text}"' for key, text in labels.items())
             series[f'{name}{{job="mirrorpid",instance="a"{pairs}}}'][index] = f"{value:f}"
-    alerts = ('alertstate="firing"', 'alertname!="MirrorpidStandbyNotReady"')
+    alerts = ('alertstate="firing"', 'alertname!~"MirrorpidStandbyNotReady|MirrorpidMirrorProblem"')
     test = {
         "interval": "1s",
         "input_series": [{"series": name, "values": " ".join(values)} for name, values in series.items()],
@@ -54,6 +57,7 @@ class Healthy(unittest.TestCase):
         self.service = MirrorService(self.standby, entry("standby", self.source, ".*", groups=[".*"]))
         self.stopping = threading.Event()
         self.began = math.inf  # the end of the first copy
+        self.deleted_at = -math.inf  # the last nightly topic
         self.new_topics = {}  # when each nightly topic was created, until its first copy ends
         self.scrapes, self.durations, self.failures = [], [], []
         self.notes = collections.Counter()
@@ -63,6 +67,7 @@ class Healthy(unittest.TestCase):
         if end_offsets(self.standby, topic) != {0: NIGHTLY_RECORDS} or self.service.obstacles():
             return False
         del self.new_topics[topic]
+        self.deleted_at = time.monotonic()
         return True
 
     def has_new_topic(self):
@@ -94,6 +99,10 @@ class Healthy(unittest.TestCase):
             self.scrapes.append(self.service.metrics())
             if not self.scrapes[-1]["mirrorpid_mirror_failover_ready"]:
                 obstacles = self.service.obstacles()
+                if time.monotonic() < self.deleted_at + REJOIN_SECONDS_MAX:
+                    obstacles = [one for one in obstacles if not REJOIN_OBSTACLE.fullmatch(one)]
+                if not obstacles:
+                    continue
                 is_first_copy = had_new_topic or self.has_new_topic()
                 if not is_first_copy or not all(map(FIRST_COPY_OBSTACLE.fullmatch, obstacles)):
                     self.record_failure(f"failover_ready is 0: {obstacles}")
