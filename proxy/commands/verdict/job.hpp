@@ -47,7 +47,7 @@ inline int exit_code_of(Outcome outcome) {
 }
 
 inline constexpr const char* merged_hint =
-    "the topics are judged as a mirror's copies. If a merge writes them, add --merged";
+    "These are judged as a mirror's copies. If a merge writes them, add --merged.\n";
 
 // These fill in the report. They throw std::runtime_error if a cluster cannot be used, and std::invalid_argument if
 // the job's settings make no sense.

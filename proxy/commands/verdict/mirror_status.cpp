@@ -142,8 +142,8 @@ Async<> report_status(const MirrorCommand& command, Connections& clusters, const
   auto findings = assess(result);
   const Verdict verdict(findings);
   const auto is_no_copy = [](const Finding& one) { return one.type->code == std::string_view("diverged"); };
-  if (!command.mirror.is_from_file() && std::ranges::any_of(verdict.reasons, is_no_copy)) log::info(merged_hint);
   print(to_text(result, verdict));
+  if (!command.mirror.is_from_file() && std::ranges::any_of(verdict.reasons, is_no_copy)) print(merged_hint);
   report.json = to_json(result, verdict);
   for (const auto& topic : result.topics) {
     report.checklist.expect(topic.topic.name);

@@ -103,7 +103,7 @@ Async<> report_verification(const MirrorCommand& command, Connections& clusters,
   report.exit_code = exit_code_of(report.checklist.summary().outcome);
   if (differences > 0 && !command.mirror.is_from_file() &&
       clusters.destination().metadata().topics.contains(positions_topic_name))
-    log::info(merged_hint);
+    print(merged_hint);
   if (differences > 0) print(cutover::count_of(differences, "difference") + "\n");
   if (report.exit_code == exit_done) print("the same\n");
   if (verdict.differences.empty() && report.exit_code == exit_failed) co_return;
