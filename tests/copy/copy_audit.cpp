@@ -24,8 +24,11 @@ const char* CopyAudit::difference(const TopicPartition& partition, const Reached
   const auto &source = *route_.from, &copy = *route_.to;
   if (!copy.has_topic(partition.topic) || copy.partitions(partition.topic) <= partition.partition) return "is missing";
   const auto record = world_.record(copy, partition.topic);
-  const auto start =
+  auto start =
       std::max(source.log_start(partition), record ? proxy::offset_of(record->start_offsets, partition.partition) : 0);
+  // A mirror from a late copy has taken the topic over since the verdict, and its record has the late start there.
+  if (record && record->source_cluster_id != source.id())
+    start = std::max(start, proxy::offset_of(record->upstream_starts, partition.partition));
   auto originals = source.read(partition), copies = copy.read(partition);
   for (auto* records : {&originals, &copies})
     std::erase_if(*records, [start](const auto& one) { return one.offset < start; });

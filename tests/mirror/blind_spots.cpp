@@ -59,8 +59,10 @@ void BlindSpots::note_comparisons(Cut& cut) const {
     if (found->second.state == proxy::PartitionStatus::State::copying && cut.cluster->leader(partition_) >= 0)
       copying.insert(path.to);
   }
-  for (const auto* copy : copying)
-    if ((cut.copied_for[copy] += cut_watch_interval) > 15s) cut.compared.insert(copy);
+  for (const auto* copy : copying) {
+    cut.copied_for[copy] += cut_watch_interval;
+    if (cut.copied_for[copy] > 15s) cut.compared.insert(copy);
+  }
 }
 
 // Whether copies of the cut log have the record, and none of them was compared with it.

@@ -23,7 +23,8 @@ TEST_CASE("a late EndTxn is excused if the network has delayed it, and not if an
   world.run_for(100ms);
   instance = 1;
   is_held ? world.instances[0]->set_frozen(true) : world.kill_instance(0);
-  REQUIRE(world.clock.run(std::move(ending)));
+  const bool has_committed = world.clock.run(std::move(ending));
+  REQUIRE(has_committed);
 
   world.clock.run(producer.send({0}));
   if (is_held) world.instances[0]->set_frozen(false);
