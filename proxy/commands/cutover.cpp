@@ -11,8 +11,8 @@ namespace {
 
 using Outcome = CutoverOutput::Outcome;
 
-struct Session {
-  Session(EventLoop& loop, cutover::Run& run, const CutoverCommand& command)
+struct CutoverClients {
+  CutoverClients(EventLoop& loop, cutover::Run& run, const CutoverCommand& command)
       : source(loop, command.mirror.source, "source"),
         destination(loop, command.destination, "destination"),
         context{run, command.mirror, source, destination, std::bind_front(start_mirror, command.destination)} {}
@@ -29,7 +29,7 @@ int run_command(const std::string& name, CutoverCommand& command,
   EventLoop loop;
   cutover::Run run(loop, command.timeout, is_interrupted);
   CutoverOutput output(name, command.format, run.report);
-  std::list<Session> sessions;                    // sockets may use a client for as long as the loop runs
+  std::list<CutoverClients> sessions;             // sockets may use a client for as long as the loop runs
   std::unique_ptr<cutover::Operation> operation;  // outlives the output, because stopping its mirror takes a moment
   try {
     sessions.emplace_back(loop, run, command);
