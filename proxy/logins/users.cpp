@@ -97,6 +97,11 @@ bool Users::is_revoked(const config::Source& source, const config::Cluster& clus
   return std::none_of(first, last, [&](const auto& one) { return *one.second == *proof.password; });
 }
 
+bool Users::has_other_identity(const config::Cluster& cluster, const std::string& user, const BrokerLogin& used) const {
+  const auto current = login_of(cluster, user);
+  return current && current->identity() != used.identity();
+}
+
 std::string Users::summary() const {
   const auto all = fmt::format("{}", fmt::join(names, "/"));
   return fmt::format("{} user{} ({:08x})", names.size(), names.size() == 1 ? "" : "s",

@@ -46,6 +46,8 @@ struct Users {
   // Whether a connection that was identified as `user` must close.
   bool is_revoked(const config::Source& source, const config::Cluster& cluster, const std::string& user,
                   const ClientProof& proof) const;
+  // Whether the user's file names somebody else than `used`, whose permissions an open connection would keep.
+  bool has_other_identity(const config::Cluster& cluster, const std::string& user, const BrokerLogin& used) const;
   // Equal wherever `names` is, and readable: "12 users (3f2a91c0)".
   std::string summary() const;
 

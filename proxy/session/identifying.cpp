@@ -102,14 +102,16 @@ bool Session::admit_user(const std::string& name) {
 }
 
 bool Session::is_revoked() const {
-  return thread_.users->is_revoked(listener_.source.config, route_->upstream.config, user_->name, user_->proof);
+  const auto& cluster = route_->upstream.config;
+  return thread_.users->is_revoked(listener_.source.config, cluster, user_->name, user_->proof) ||
+         (user_->login && thread_.users->has_other_identity(cluster, user_->name, *user_->login));
 }
 
 void Session::follow_users() {
   if (!user_ || is_stranger() || is_over() || !is_revoked()) return;
   thread_.denials.write(
       log::Level::warn,
-      "connection closed: its user is revoked, has no file under `logins`, or has another password now",
+      "connection closed: its user is revoked, has no file under `logins`, or has another password or identity now",
       {{"source", source()}, {"peer", peer()}, {"user", user_->name}});
   close(Cause::revoked);
 }

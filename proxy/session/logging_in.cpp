@@ -52,6 +52,8 @@ asio::awaitable<std::optional<Dialled>> Session::dial_as_user() {
       auto dialled = co_await dial(thread_.server, *route_, listener_, ends_, options.tls);
       Result<> done = dialled.stream ? Result<>() : explain_tls_failure(dialled.stream.error(), options.tls_settings);
       if (done) done = co_await begin_login(dialled, login);
+      follow_users();  // the user's file may have changed during the login
+      if (done && is_over()) co_return std::nullopt;
       if (done) co_return dialled;
       if (!note_failed_login(*login, done.error(), dialled.stream && (*dialled.stream)->is_open()))
         co_return Dialled{dialled.address, done.error()};
