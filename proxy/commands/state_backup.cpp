@@ -1,5 +1,7 @@
 #include "proxy/commands/state_backup.hpp"
 
+#include <unistd.h>
+
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -41,25 +43,31 @@ Result<Snapshot> restore_state(EventLoop& loop, kafka::Client& client, const Sta
   return backup;
 }
 
-void print_summary(const Snapshot& snapshot, const StateBackupOptions& options, std::string_view verb) {
+std::string summarize(const Snapshot& snapshot, const StateBackupOptions& options, std::string_view verb) {
   std::size_t records = 0;
   for (const auto& partition : snapshot.partitions) records += partition.size();
   if (options.format == Format::json)
-    print(boost::json::serialize(boost::json::object{{"file", options.path},
-                                                     {"state_topic", snapshot.topic},
-                                                     {"partitions", snapshot.partitions.size()},
-                                                     {"records", records}}));
-  else
-    print(fmt::format("{} {}: {} records in {} partitions", verb, snapshot.topic, records, snapshot.partitions.size()));
+    return boost::json::serialize(boost::json::object{{"file", options.path},
+                                                      {"state_topic", snapshot.topic},
+                                                      {"partitions", snapshot.partitions.size()},
+                                                      {"records", records}});
+  return fmt::format("{} {}: {} records in {} partitions", verb, snapshot.topic, records, snapshot.partitions.size());
 }
 
-int transfer_state(const StateBackupOptions& options, decltype(back_up_state)& transfer, std::string_view verb) {
+// `stream` is the descriptor that the path "-" stands for.
+int transfer_state(const StateBackupOptions& options, decltype(back_up_state)& transfer, std::string_view verb,
+                   int stream) {
+  const bool is_streamed = options.path == state_topic::standard_stream;
+  if (is_streamed && isatty(stream) == 1) {
+    complain("a terminal would change the backup's bytes: use a file or a pipe, and run kubectl or docker without -t");
+    return exit_usage;
+  }
   try {
     EventLoop loop;
     kafka::WireClient client(loop, options.destination, "destination");
     const auto snapshot = transfer(loop, client, options);
     if (snapshot) {
-      print_summary(*snapshot, options, verb);
+      fmt::print(is_streamed && stream == STDOUT_FILENO ? stderr : stdout, "{}\n", summarize(*snapshot, options, verb));
       return exit_done;
     }
     complain(snapshot.error().reason);
@@ -72,11 +80,11 @@ int transfer_state(const StateBackupOptions& options, decltype(back_up_state)& t
 }  // namespace
 
 int state_backup(const StateBackupOptions& options) {
-  return transfer_state(options, back_up_state, "backed up");
+  return transfer_state(options, back_up_state, "backed up", STDOUT_FILENO);
 }
 
 int state_restore(const StateBackupOptions& options) {
-  return transfer_state(options, restore_state, "restored");
+  return transfer_state(options, restore_state, "restored", STDIN_FILENO);
 }
 
 }  // namespace proxy

@@ -118,6 +118,22 @@ TEST_CASE("a restore appends only to an unfinished restore of the same backup") 
   CHECK_FALSE(check_target(backup, {snapshot_of({"us"}), {}, true}, one_line_advice()).has_value());
 }
 
+TEST_CASE("a restore fills an unused topic only if that has the backup's partitions and is compacted") {
+  const auto backup = snapshot_of({"eu"});
+  Contents unused{.snapshot = snapshot_of({}), .was_written = false, .cleanup_policy = "compact"};
+  CHECK(check_target(backup, unused, one_line_advice()).has_value());
+  SECTION("its records are gone") {
+    unused.was_written = true;
+  }
+  SECTION("it has another policy") {
+    unused.cleanup_policy = "compact,delete";
+  }
+  SECTION("it has another partition") {
+    unused.snapshot.partitions.emplace_back();
+  }
+  CHECK_FALSE(check_target(backup, unused, one_line_advice()).has_value());
+}
+
 TEST_CASE("a restore never advises deleting an application's topic") {
   const Contents orders{{"hub", "orders", {}, {{{"key", "value"}}}}, "it cannot be decoded"};
   CHECK_THAT(check_target(snapshot_of({"eu"}), orders, one_line_advice()).error().reason,

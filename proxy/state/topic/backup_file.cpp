@@ -34,6 +34,35 @@ void require_success(bool has_succeeded) {
   if (!has_succeeded) throw std::system_error(errno, std::generic_category());
 }
 
+void write_all(int file, mapping::ByteView bytes) {
+  while (!bytes.empty()) {
+    const auto written = write(file, bytes.data(), bytes.size());
+    require_success(written > 0);
+    bytes = bytes.subspan(static_cast<std::size_t>(written));
+  }
+}
+
+mapping::Bytes read_backup_file(const std::string& path) {
+  mapping::Bytes bytes(fs::file_size(path));
+  std::ifstream file(path, std::ios::binary);
+  require_success(file.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes)).good());
+  return bytes;
+}
+
+// Stops early at a stream that is no backup, which could otherwise use up the memory of a running pod.
+mapping::Bytes read_standard_input() {
+  constexpr std::size_t stream_size_max = 1 << 30;
+  mapping::Bytes bytes, chunk(64 << 10);
+  while (bytes.size() < magic.size() || std::ranges::equal(std::span(bytes).first(magic.size()), bytes_of(magic))) {
+    const auto count = read(STDIN_FILENO, chunk.data(), chunk.size());
+    require_success(count >= 0);
+    if (count == 0) break;
+    if (bytes.size() >= stream_size_max) throw std::system_error(EFBIG, std::generic_category());
+    bytes.insert(bytes.end(), chunk.begin(), chunk.begin() + count);
+  }
+  return bytes;
+}
+
 void write_atomically(const fs::path& path, mapping::ByteView bytes) {
   const auto temporary = fmt::format("{}.{:x}.partial", path.string(), std::random_device()());
   const int file = open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
@@ -42,11 +71,7 @@ void write_atomically(const fs::path& path, mapping::ByteView bytes) {
     close(file);
     unlink(temporary.c_str());
   });
-  while (!bytes.empty()) {
-    const auto written = write(file, bytes.data(), bytes.size());
-    require_success(written > 0);
-    bytes = bytes.subspan(static_cast<std::size_t>(written));
-  }
+  write_all(file, bytes);
   require_success(fsync(file) == 0);
   fs::rename(temporary, path);
   const int folder = open(path.parent_path().c_str(), O_RDONLY | O_CLOEXEC);
@@ -87,20 +112,25 @@ Result<Snapshot> decode_backup(mapping::Bytes bytes) {
 }
 
 Result<Snapshot> load_backup(const std::string& path) {
+  const auto name = path == standard_stream ? "standard input" : path;
   try {
-    mapping::Bytes bytes(fs::file_size(path));
-    std::ifstream file(path, std::ios::binary);
-    require_success(file.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes)).good());
+    auto bytes = path == standard_stream ? read_standard_input() : read_backup_file(path);
+    if (bytes.empty() && path == standard_stream)
+      return failure("standard input is empty: kubectl and docker pass it on only with -i");
     auto snapshot = decode_backup(std::move(bytes));
-    if (!snapshot) return failure("{} is not a usable backup: {}", path, snapshot.error().reason);
+    if (!snapshot) return failure("{} is not a usable backup: {}", name, snapshot.error().reason);
     return snapshot;
   } catch (const std::system_error& error) {
-    return failure("cannot read {}: {}", path, error.code().message());
+    return failure("cannot read {}: {}", name, error.code().message());
   }
 }
 
 Result<> save_backup(const std::string& path, const Snapshot& snapshot) {
   try {
+    if (path == standard_stream) {
+      write_all(STDOUT_FILENO, encode_backup(snapshot));
+      return {};
+    }
     // file_size() throws for a directory or a device.
     if (fs::exists(path) && fs::file_size(path) > 0) {
       const auto earlier = load_backup(path);
@@ -114,7 +144,8 @@ Result<> save_backup(const std::string& path, const Snapshot& snapshot) {
     write_atomically(fs::weakly_canonical(fs::absolute(path)), encode_backup(snapshot));
     return {};
   } catch (const std::system_error& error) {
-    return failure("cannot write {}: {}", path, error.code().message());
+    if (path == standard_stream) return failure("cannot write standard output: {}", error.code().message());
+    return failure("cannot write {}: {}. Choose another file, or - for standard output", path, error.code().message());
   }
 }
 

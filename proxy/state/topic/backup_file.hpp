@@ -8,8 +8,11 @@ namespace proxy::state_topic {
 mapping::Bytes encode_backup(const Snapshot& snapshot);
 Result<Snapshot> decode_backup(mapping::Bytes bytes);
 
+// In place of a path: standard input or output.
+inline constexpr std::string_view standard_stream = "-";
+
 Result<Snapshot> load_backup(const std::string& path);
-// Atomic. Replaces only an empty file, or an earlier backup of the same state.
+// Atomic for a file. Replaces only an empty file, or an earlier backup of the same state.
 Result<> save_backup(const std::string& path, const Snapshot& snapshot);
 
 }  // namespace proxy::state_topic

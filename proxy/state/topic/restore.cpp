@@ -86,6 +86,25 @@ Async<> change_settings(kafka::Client& client, std::string name, kafka::ConfigCh
   co_await spread;
 }
 
+Async<> unlock_topic(kafka::Client& client, const std::string& name) {
+  return change_settings(client, name, {{{"cleanup.policy", "compact"}}, {"retention.bytes", "retention.ms"}});
+}
+
+// An instance can start on the topic until every broker knows the lock, so the topic is read again after that.
+Async<> lock_unused(kafka::Client& client, const Location& target, const Snapshot& backup, const Snapshot& unused,
+                    const Advice& advice) {
+  kafka::ConfigChanges lock{lock_settings(restoring_retention)};
+  if (unused.expiration < backup.expiration)
+    lock.values["delete.retention.ms"] = std::to_string(backup.expiration.count());
+  co_await change_settings(client, target.name, lock);
+  const auto locked = co_await read_contents(client, target);
+  if (!locked || is_beginning_of(locked->snapshot, backup)) co_return;
+  co_await unlock_topic(client, target.name);
+  throw std::runtime_error(
+      fmt::format("a merge or proxy has just started on '{}'. Stop all of them, run {}, and restore again", target.name,
+                  advice.delete_command(target.name)));
+}
+
 Async<> complete(kafka::Client& client, const Location& target, const Snapshot& backup,
                  const std::optional<Contents>& present, bool is_move) {
   std::vector<Async<>> fills;
@@ -100,9 +119,8 @@ Async<> complete(kafka::Client& client, const Location& target, const Snapshot& 
 
   // In this order, no moment has two unlocked topics.
   const kafka::ConfigChanges lock{lock_settings(moved_retention)};
-  const kafka::ConfigChanges unlock{{{"cleanup.policy", "compact"}}, {"retention.bytes", "retention.ms"}};
   if (is_move) co_await change_settings(client, usual_name, lock);
-  co_await change_settings(client, target.name, unlock);
+  co_await unlock_topic(client, target.name);
 }
 
 }  // namespace
@@ -124,6 +142,7 @@ Async<std::string> restore(kafka::Client& client, const Snapshot& backup, const 
     require(check_target(backup, *present, advice));
   else
     co_await create_locked(client, target.name, backup, config);
+  if (present && !present->is_restoring) co_await lock_unused(client, target, backup, present->snapshot, advice);
   try {
     co_await complete(client, target, backup, present, is_move);
   } catch (const std::runtime_error& error) {

@@ -46,6 +46,13 @@ Result<> check_target(const Snapshot& backup, const Contents& target, const Advi
   if (target.is_restoring)
     return failure("'{}' has a part of another backup: restore that one, or first run {}", name,
                    advice.delete_command(name));
+  if (!target.was_written) {
+    if (target.cleanup_policy == "compact" && target.snapshot.partitions.size() == backup.partitions.size()) return {};
+    return failure(
+        "'{}' is empty, but has {} partitions and cleanup.policy={}. If it was created for this restore, create it "
+        "again with {} partitions and cleanup.policy=compact. Otherwise choose another `state.topic`",
+        name, target.snapshot.partitions.size(), target.cleanup_policy, backup.partitions.size());
+  }
   if (is_foreign(target.snapshot))
     return failure(
         "'{}' exists, but no source is registered in it, so it may be an application's: choose another `state.topic`",

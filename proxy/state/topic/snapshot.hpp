@@ -33,6 +33,8 @@ struct Contents {
   Snapshot snapshot;
   std::optional<std::string> damage = {};
   bool is_restoring = false;
+  bool was_written = true;  // also if those records are gone
+  std::string cleanup_policy = {};
 };
 
 // What complete compaction leaves of a partition. The state is a function of that.

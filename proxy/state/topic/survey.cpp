@@ -16,7 +16,7 @@ using Answers = std::map<std::int32_t, kafka::Metadata>;  // by broker
 enum class Extent { first_batch, all };
 
 struct PartitionLog {
-  std::int64_t start = 0;
+  std::int64_t start = 0, end = 0;
   Records records = {};
 };
 
@@ -24,13 +24,13 @@ struct PartitionLog {
 Async<PartitionLog> read_log(kafka::Client& client, kafka::TopicPartition partition, Extent extent) {
   PartitionLog log;
   log.start = co_await client.offset(partition, kafka::OffsetSpec::log_start);
-  auto end = co_await client.offset(partition, kafka::OffsetSpec::high_watermark);
+  log.end = co_await client.offset(partition, kafka::OffsetSpec::high_watermark);
   kafka::FetchRequest request{log.start, kafka::FetchMode::uncommitted, 128 << 10};
-  for (auto progress = client.scheduler().now(); request.offset < end;) {
+  for (auto progress = client.scheduler().now(); request.offset < log.end;) {
     if (client.scheduler().now() > progress + 30s)
       throw kafka::Error(kafka::Code::no_response, to_string(partition) + " cannot be read to its end");
     auto fetched = co_await client.read(partition, request);
-    end = std::max(end, fetched.high_watermark);
+    log.end = std::max(log.end, fetched.high_watermark);
     if (fetched.records.empty()) co_await client.scheduler().sleep(100ms);
     for (auto batch = codec::take_batch(fetched.records); !batch.empty(); batch = codec::take_batch(fetched.records)) {
       auto records = codec::read_batch(batch);
@@ -166,6 +166,8 @@ Async<std::optional<Contents>> read_contents(kafka::Client& client, Location loc
 
   Contents contents;
   contents.is_restoring = config.value("retention.ms") == restoring_retention;
+  contents.was_written = std::ranges::any_of(logs, [](const PartitionLog& log) { return log.end > 0; });
+  contents.cleanup_policy = config.value("cleanup.policy");
   auto& snapshot = contents.snapshot;
   snapshot.cluster_id = client.metadata().cluster_id;
   snapshot.topic = location.name;
