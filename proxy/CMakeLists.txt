@@ -63,7 +63,7 @@ add_part(proxy asio_headers
   SOURCES base/container_memory.cpp base/local_socket.cpp base/signals.cpp state/*.cpp merge/sending/state_mapper.cpp copy/runner/*.cpp session/*.cpp
           logins/*.cpp demo/*.cpp server/certificates.cpp server/door.cpp server/history.cpp server/instance_thread.cpp
           server/*_checks.cpp server/route_check.cpp server/server.cpp server/service.cpp server/supervisor.cpp
-          server/merge_memory.cpp server/worker.cpp
+          server/merge_memory.cpp server/reload_socket.cpp server/worker.cpp
   HOT session/deadlines.cpp session/events.cpp session/gating.cpp session/session.cpp
   LINKS filters clusters merge switching)
 

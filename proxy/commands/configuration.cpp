@@ -75,7 +75,10 @@ Judged judge_configuration(const std::string& path) {
 }
 
 std::optional<config::Config> load_configuration(const std::string& path, bool* is_empty) {
-  auto judged = judge_configuration(path);
+  return accept_configuration(path, judge_configuration(path), is_empty);
+}
+
+std::optional<config::Config> accept_configuration(const std::string& path, Judged judged, bool* is_empty) {
   for (const auto& warning : judged.warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
   for (const auto& problem : judged.problems) std::fprintf(stderr, "%s\n", problem.c_str());
   if (is_empty) *is_empty = judged.is_empty;

@@ -22,6 +22,9 @@ Judged judge_configuration(const std::string& path);
 // hears whether the file says nothing at all.
 std::optional<config::Config> load_configuration(const std::string& path, bool* is_empty = nullptr);
 
+// The part of that which follows judge_configuration().
+std::optional<config::Config> accept_configuration(const std::string& path, Judged judged, bool* is_empty = nullptr);
+
 // Where somebody has none yet: a file to begin with, and how to get it.
 extern const char* const first_configuration;
 inline constexpr const char* where_to_begin = "`mirrorpid check --config /dev/null` prints an example";

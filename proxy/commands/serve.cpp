@@ -26,6 +26,7 @@
 #include "proxy/commands/configuration.hpp"
 #include "proxy/server/admin.hpp"
 #include "proxy/server/door.hpp"
+#include "proxy/server/reload_socket.hpp"
 #include "proxy/server/service.hpp"
 #include "proxy/server/supervisor.hpp"
 
@@ -181,8 +182,7 @@ void note_taken(Service& service, const std::vector<std::string>& problems) {
     log::error("configuration not taken, keeping the previous one", {{"reason", problem}});
 }
 
-// False: it may go well another time.
-bool reload(Service& service, const std::string& path, Door& door, Watch& watch) {
+Result<> reload(Service& service, const std::string& path, Door& door, Watch& watch) {
   auto judged = judge_again(path);
   constexpr std::chrono::minutes patience{1};  // for a state topic that does not load
   const auto give_up = std::chrono::steady_clock::now() + patience;
@@ -201,12 +201,14 @@ bool reload(Service& service, const std::string& path, Door& door, Watch& watch)
     const auto done = service.reload(std::move(judged.config), std::move(open), is_cancelled);
     if (!done && is_outdated) {
       log::info("configuration not taken: superseded by a newer one");
-      return true;
+      return Failure{"the previous configuration is in use: the file changed again while it was loaded"};
     }
     if (!done) judged.problems.push_back(done.error().reason);
   }
   note_taken(service, judged.problems);
-  return !is_right || judged.problems.empty();
+  if (judged.problems.empty()) return {};
+  if (is_right) watch.try_again();
+  return failure("the previous configuration is in use: {}", fmt::join(judged.problems, "; "));
 }
 
 // Each is used by those behind it.
@@ -231,20 +233,52 @@ bool has_changed(Program& program) {
   return has_changed;
 }
 
+std::string serving_status(const config::Config& config) {
+  return fmt::format("serving; sources: {}, mirrors: {}, merges: {}", config.sources.size(), config.mirrors.size(),
+                     config.merges.size());
+}
+
+// systemd ignores a message whose sender has exited, so this waits until it is read.
+void show_failure(Supervisor& supervisor, const std::string& reason) {
+  supervisor.show("failed: " + reason);
+  supervisor.wait_until_heard();
+}
+
+std::string last_logged_error() {
+  std::string text = "see the log";
+  for (const auto& event : log::recent()) {
+    if (event->level != log::Level::error) continue;
+    text = event->message;
+    for (const auto& [name, value] : event->fields) text += fmt::format(", {}: {}", name, value);
+  }
+  return text;
+}
+
 // Until a signal says that it is enough.
 int wait_for_end(Program& program, const sigset_t& signals) {
   auto& [path, latest, admin, supervisor, door, watch] = program;
   auto& service = *latest;
   constexpr timespec second{1, 0};
+  ReloadSocket requests;
+  supervisor.show(serving_status(service.config()));
+  supervisor.tell("READY=1");
   for (;;) {
     const int signal = sigtimedwait(&signals, nullptr, &second);
     if (is_end(signal)) return signal;
     service.look_after();
     door.answer(service.config(), service.sockets());
-    if (!has_changed(program) && signal != SIGHUP) continue;
-    watch.has_tried();
-    if (!reload(service, path, door, watch)) watch.try_again();
-    supervisor.keep(service.sockets());
+    const bool is_requested = requests.has_requests() || signal == SIGHUP;
+    Result<> reloaded;
+    if (has_changed(program) || is_requested) {
+      watch.has_tried();
+      reloaded = reload(service, path, door, watch);
+      supervisor.keep(service.sockets());
+    }
+    if (!reloaded)
+      supervisor.show("serving, but " + reloaded.error().reason);
+    else if (!service.is_latest_refused)
+      supervisor.show(serving_status(service.config()));
+    requests.respond(reloaded);
   }
 }
 
@@ -273,7 +307,8 @@ std::optional<config::Config> correction(Program& program) {
 // before, unless it cannot listen.
 Result<> begin(Program& program, std::optional<config::Config> config, bool joins, const std::function<void()>& fail) {
   auto& [path, latest, admin, supervisor, door, watch] = program;
-  supervisor.tell("STATUS=waiting for the destination");
+  const std::string waiting = "waiting for the destination";
+  supervisor.show(waiting);
   auto open = Supervisor::kept();
   const bool were_kept = !open.empty();
   if (joins)
@@ -309,6 +344,8 @@ Result<> begin(Program& program, std::optional<config::Config> config, bool join
     if (started)
       started = service.start([&] {
         door.answer(service.config(), service.sockets());
+        const auto conflict = service.server().cluster().pin().problem();
+        supervisor.show(conflict.empty() ? waiting : waiting + ": " + conflict);
         if (!config) config = correction(program);
         return config || is_signal_pending();
       });
@@ -329,8 +366,13 @@ int serve(const std::string& config_path, bool joins) {
   // Before any thread starts.
   sigset_t signals = block_signals({SIGTERM, SIGINT, SIGHUP, drain_signal});
   signal(SIGPIPE, SIG_IGN);
-  auto config = load_configuration(config_path);
-  if (!config) return exit_usage;
+  const auto judged = judge_configuration(config_path);
+  auto config = accept_configuration(config_path, judged);
+  if (!config) {
+    Supervisor supervisor;
+    show_failure(supervisor, judged.problems.front());
+    return exit_usage;
+  }
 
   log::write_in_background();
 
@@ -345,6 +387,7 @@ int serve(const std::string& config_path, bool joins) {
   auto& service = *latest;
   if (!started) {
     log::error(started.error().reason);
+    show_failure(supervisor, started.error().reason);
     return exit_failed;
   }
   warn_of_shared_regions(service.config(), service.server());
@@ -357,9 +400,6 @@ int serve(const std::string& config_path, bool joins) {
                              {"threads", std::to_string(service.server().threads())},
                              {"version", MIRRORPID_VERSION}});
   supervisor.keep(service.sockets());
-  supervisor.tell(fmt::format("READY=1\nSTATUS=serving; sources: {}, mirrors: {}, merges: {}",
-                              service.config().sources.size(), service.config().mirrors.size(),
-                              service.config().merges.size()));
   supervisor.watch([&service](std::function<void()> is_alive) { service.take_pulse(std::move(is_alive)); });
 
   const int signal_number = wait_for_end(program, signals);
@@ -378,6 +418,7 @@ int serve(const std::string& config_path, bool joins) {
   log_totals(service);
   if (!all_through) {
     log::error("stopped with requests unanswered: `limits.drain_timeout` expired");
+    show_failure(supervisor, last_logged_error());
     return exit_failed;
   }
   for (const auto& copy : service.copies()) {
@@ -392,6 +433,7 @@ int serve(const std::string& config_path, bool joins) {
     has_failed = true;
   }
   log::info("stopped");
+  if (has_failed) show_failure(supervisor, last_logged_error());
   return has_failed ? exit_failed : exit_done;
 }
 

@@ -15,6 +15,7 @@
 
 #include "proxy/base/descriptor_limit.hpp"
 #include "proxy/base/local_socket.hpp"
+#include "proxy/base/log.hpp"
 
 namespace proxy {
 namespace {
@@ -57,6 +58,11 @@ void Supervisor::send(const std::string& lines, const std::vector<int>& descript
   const LocalAddress to(address_);
   send_message(socket, lines, descriptors, &to);
   close(socket);
+}
+
+void Supervisor::show(const std::string& status) {
+  constexpr std::size_t size_max = 600;  // before escaping; systemd drops a message of more than 4 KiB
+  if (std::exchange(status_, status) != status) tell("STATUS=" + log::printable(status.substr(0, size_max)));
 }
 
 void Supervisor::keep(const std::vector<int>& sockets) const {

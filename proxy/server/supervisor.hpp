@@ -22,6 +22,9 @@ class Supervisor {
   // Lines as `READY=1`. On any thread; never waits.
   void tell(const std::string& lines) const { send(lines, {}); }
 
+  // The status line of `systemctl status`, which also stays after a failure. On one thread.
+  void show(const std::string& status);
+
   // Has these sockets kept, and none from before: whoever connects while the program starts anew waits for it.
   void keep(const std::vector<int>& sockets) const;
   // Those that were kept, or opened for this process; they are the caller's. Call it once.
@@ -39,7 +42,8 @@ class Supervisor {
   void run(const TakePulse& take_pulse);
   void send(const std::string& lines, const std::vector<int>& descriptors) const;
 
-  std::string address_;                    // of the socket; empty: nobody asked
+  std::string address_;  // of the socket; empty: nobody asked
+  std::string status_;
   std::chrono::microseconds interval_{0};  // zero: no watchdog
   // Questions since the last answer. Who is asked may end before it answers, so some may get lost.
   static constexpr int unanswered_max = 8;

@@ -6,6 +6,7 @@
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/state_backup.hpp"
 #include "proxy/commands/state_list.hpp"
+#include "proxy/server/reload_socket.hpp"
 
 namespace proxy::cli {
 namespace {
@@ -17,6 +18,15 @@ std::string config_path(const Arguments& arguments) {
 
 int run_serve(const Arguments& arguments) {
   return serve(config_path(arguments), arguments.has("--join"));
+}
+
+int run_reload(const Arguments& arguments) {
+  const auto process = Arguments::parsed("--process", arguments.required("--process"), [](std::string_view text) {
+    return config::parse_number(text, 1, std::numeric_limits<pid_t>::max());
+  });
+  const auto reloaded = request_reload(static_cast<pid_t>(process));
+  if (!reloaded) complain(reloaded.error().reason);
+  return reloaded ? exit_done : exit_failed;
 }
 
 int run_check(const Arguments& arguments) {
@@ -108,6 +118,13 @@ std::vector<Command> service_commands() {
        .options = {file, {"--join", "", "Share the ports of a running mirrorpid with the same configuration"}},
        .examples = {"serve --config mirrorpid.yaml"},
        .run = run_serve},
+      {.name = "reload",
+       .summary = "Make `serve` read its file again, and fail if it refuses it",
+       .task = Task::merge,
+       .usages = {"--process NUMBER"},
+       .options = {{"--process", "NUMBER", "The process ID of `serve`, which must run as the same user"}},
+       .examples = {"reload --process 4711"},
+       .run = run_reload},
       {.name = "check",
        .summary = "Validate a configuration file and report all problems",
        .task = Task::inspect,
@@ -151,8 +168,11 @@ std::vector<Command> service_commands() {
        .task = Task::inspect,
        .usages = {"SUBCOMMAND [OPTIONS]"},
        .examples = list.examples,
-       .subcommands = {list, backup_command("backup", "Save the state topic to a file", state_backup),
-                       backup_command("restore", "Create the state topic from a backup", state_restore)}},
+       .subcommands = {list,
+                       backup_command("backup", "Save the state topic to a file, or with - to standard output",
+                                      state_backup),
+                       backup_command("restore", "Fill the state topic from a file, or with - from standard input",
+                                      state_restore)}},
       {.name = "demo",
        .summary = "Show on mock clusters how the proxy separates equal producer IDs",
        .task = Task::merge,
