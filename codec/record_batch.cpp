@@ -50,9 +50,9 @@ void replace_header(const RecordBatchHeader& before, RecordBatchHeader& after) {
   after.crc = crc;
 }
 
-void clear_transactional_bit(RecordBatchHeader& batch) {
+void clear_attributes(RecordBatchHeader& batch, std::int16_t bits) {
   const auto before = batch;
-  batch.attributes = static_cast<std::int16_t>(batch.attributes & ~RecordBatchHeader::transactional_bit);
+  batch.attributes = static_cast<std::int16_t>(batch.attributes & ~bits);
   replace_header(before, batch);
 }
 

@@ -37,6 +37,7 @@ struct RecordBatchHeader {
   bool has_append_time() const { return (attributes & append_time_bit) != 0; }
   bool is_transactional() const { return (attributes & transactional_bit) != 0; }
   bool is_control() const { return (attributes & control_bit) != 0; }
+  bool has_delete_horizon() const { return (attributes & delete_horizon_bit) != 0; }
   std::int64_t last_offset() const { return base_offset + last_offset_delta; }
   // Bytes of the whole batch.
   std::int64_t size() const;
@@ -77,8 +78,8 @@ void rewrite_producer_id(RecordBatchHeader& batch, std::int64_t producer_id);
 // The header `after` in the place of `before`, whose length it has, with the checksum repaired in the same way.
 void replace_header(const RecordBatchHeader& before, RecordBatchHeader& after);
 
-// Clears the transactional bit, and repairs the checksum in the same way.
-void clear_transactional_bit(RecordBatchHeader& batch);
+// Clears bits of the attributes, and repairs the checksum in the same way.
+void clear_attributes(RecordBatchHeader& batch, std::int16_t bits);
 
 // Makes every broker answer INVALID_RECORD (87) for the batch's partition and nothing else: a client's batch begins at
 // offset 0, and the offset is not covered by the checksum.

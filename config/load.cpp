@@ -70,7 +70,8 @@ Destination read_destination(Reader& reader, const Entry& entry, const std::stri
   destination.fingerprint = fingerprint(reader, *entry.value, NamedFiles::left_out);
   destination.fingerprint_with_files = fingerprint(reader, *entry.value, NamedFiles::counted);
   const Section section(reader, *entry.value, entry.key->place,
-                        {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis", "logins"});
+                        {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis", "logins", "cluster_id"});
+  section.read("cluster_id", destination.cluster_id, parse_not_empty);
   read_servers(reader, section, destination);
   const Entry* hidden = section.find("hidden_apis");
   if (hidden && reader.expect(*hidden->value, YamlNode::Kind::list)) {

@@ -201,7 +201,7 @@ Source read_source(Reader& reader, const YamlNode& node, Unique& names, Unique& 
   source.fingerprint = fingerprint(reader, node, NamedFiles::left_out);
   const Section section(reader, node, node.place,
                         {"name", "cluster_id", "region", "listen", "nodes", "tls", "allow_clients", "deny_apis",
-                         "connections_max", "proxy_protocol", "destination_certificate", "identify"});
+                         "connections_max", "proxy_protocol", "destination_certificate", "identify", "transactions"});
 
   if (const auto text = section.read_required("name", source.name, parse_source_name)) names.add(*text);
   source.cluster_id_place = node.place;
@@ -223,6 +223,9 @@ Source read_source(Reader& reader, const YamlNode& node, Unique& names, Unique& 
   if (const Entry* nodes = section.require("nodes")) read_nodes(reader, *nodes, source, ports);
   if (const Entry* tls = section.find("tls")) source.tls = read_listener_tls(reader, *tls);
   read_access(reader, section, source);
+  section.read("transactions", source.transactions, [](std::string_view text) {
+    return parse_choice<Transactions>(text, {{"committed", Transactions::committed}, {"refuse", Transactions::refuse}});
+  });
   if (const Entry* identify = section.find("identify")) source.identify = read_identify(reader, *identify, source);
   return source;
 }

@@ -14,6 +14,7 @@ std::string_view describe(Outcome outcome) {
     case Outcome::no_producer: return "transactional without a producer id";
     case Outcome::is_no_producer_id: return "would be mapped to -1";
     case Outcome::no_salt_left: return "no salt is left for it";
+    case Outcome::transactional: return "of a source's transaction";
     case Outcome::state_topic: return "into the state topic";
     case Outcome::no_topic_id: return "the topic's id is not known yet";
     case Outcome::no_salt: return "its salt is not written yet";

@@ -21,6 +21,7 @@ enum class Outcome : std::uint8_t {
   no_producer,        // pid -1 with the transactional bit: accepted by brokers, and stops the log cleaner
   is_no_producer_id,  // F(region, pid) is -1, which would make the producer anonymous
   no_salt_left,       // no salt gives it a slot of its own
+  transactional,      // of a source's transaction, at a listener with `transactions: refuse`
   state_topic,        // into the topic that holds the salts, which is not for clients
 
   // It is deferred: its client is told to try again, for all of this passes by itself.

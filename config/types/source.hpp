@@ -55,6 +55,9 @@ struct Identify {
   Place place;                    // of the key
 };
 
+// What the operator has declared about the transactional batches of a listener's copying tool.
+enum class Transactions : std::uint8_t { undeclared, committed, refuse };
+
 // One source cluster. What only others can judge (is the cluster id a UUID, can the host be bound) comes with its
 // place, so that their complaint looks like the ones made here.
 struct Source {
@@ -72,6 +75,7 @@ struct Source {
   std::optional<Certificate> destination_certificate;  // instead of the destination's
   Place destination_certificate_place;
   std::optional<Identify> identify;  // none: logins pass through
+  Transactions transactions = Transactions::undeclared;
 
   std::uint64_t fingerprint = 0;  // see fingerprint.hpp
   Place place;                    // of the source's first key

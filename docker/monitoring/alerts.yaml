@@ -81,6 +81,15 @@ groups:
           description: >-
             They are not in the destination. The log names topic, partition and producer; docs/proxy.md says what
             each reason means.
+      - alert: MirrorpidTransactionsUndeclared
+        expr: max by (job, source) (mirrorpid_transactions_undeclared) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumers may get aborted records of {{ $labels.source }}."
+          description: >-
+            Its copying tool sends transactional batches. Set isolation.level=read_committed in the tool, and then
+            `transactions: committed` on its listener.
       - alert: MirrorpidFaults
         expr: >-
           sum by (job, instance, source, cause)

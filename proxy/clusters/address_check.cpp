@@ -27,7 +27,7 @@ struct AddressCheck::Probe {
 };
 
 AddressCheck::AddressCheck(const config::Cluster& cluster, std::chrono::milliseconds timeout)
-    : pin_(ClusterPin::of(cluster.bootstrap_servers)),
+    : pin_(ClusterPin::of(cluster)),
       access_(Access::make(cluster)),
       timeout_(timeout),
       server_name_(cluster.tls ? cluster.tls->server_name : "") {

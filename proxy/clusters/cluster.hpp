@@ -23,8 +23,8 @@ class ClusterMap {
  public:
   using Nodes = std::map<std::int32_t, config::HostPort>;
 
-  explicit ClusterMap(std::vector<config::HostPort> bootstrap_servers)
-      : pin_(ClusterPin::of(bootstrap_servers)), bootstrap_(std::move(bootstrap_servers)) {}
+  explicit ClusterMap(const config::Cluster& cluster)
+      : pin_(ClusterPin::of(cluster)), bootstrap_(cluster.bootstrap_servers) {}
 
   ClusterPin& pin() const { return *pin_; }
   // Why no node can be used, if that is because another cluster responds. Otherwise empty.

@@ -7,13 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "config/host_port.hpp"
+#include "config/types/cluster.hpp"
 #include "proxy/base/result.hpp"
 
 namespace proxy {
 
-// The cluster id that this process first met behind a list of bootstrap servers. Every new connection is checked
-// against it, because an outdated host name or a wrong advertised address can lead to another cluster. Thread-safe.
+// The cluster id that the configuration names for a list of bootstrap servers, or else the first that this process met
+// there. Every new connection is checked against it, because an outdated host name or a wrong advertised address can
+// lead to another cluster. Thread-safe.
 class ClusterPin {
  public:
   using Clock = std::chrono::steady_clock;
@@ -21,11 +22,12 @@ class ClusterPin {
   static constexpr std::chrono::seconds conflict_lifetime{15};
 
   // All users of the same servers share a pin for as long as one of them holds it. So it outlasts a reload, unless that
-  // changes the servers.
-  static std::shared_ptr<ClusterPin> of(const std::vector<config::HostPort>& bootstrap_servers);
+  // changes the servers. A pin never changes, so a reload must compare its `cluster_id` with cluster_id().
+  static std::shared_ptr<ClusterPin> of(const config::Cluster& cluster);
   static std::shared_ptr<ClusterPin> of(const std::string& server_list);
 
-  bool is_set() const;
+  std::string cluster_id() const;
+  bool is_set() const { return !cluster_id().empty(); }
   // Pins the id that the bootstrap servers have reported, by address, unless they differ. The `silent` ones have not
   // responded in time, and the other clients of this start need not wait for them again.
   Result<> agree_on(const std::map<std::string, std::string>& ids, std::set<std::string> silent);
@@ -47,10 +49,14 @@ class ClusterPin {
 
   mutable std::mutex mutex_;
   std::string cluster_id_;
+  bool is_declared_ = false;                   // a restart would then pin the same id
   std::map<std::string, Conflict> conflicts_;  // by address
   std::set<std::string> silent_;
   Clock::time_point silent_until_;
 };
+
+// Fails if the ids that bootstrap servers have reported, by address, differ from each other or from `declared`.
+Result<> check_cluster_ids(const std::map<std::string, std::string>& ids, const std::string& declared = {});
 
 // As in bootstrap.servers.
 std::string server_list(const std::vector<config::HostPort>& servers);

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+
+#include "proxy/clusters/access.hpp"
 
 namespace proxy {
 namespace {
@@ -74,5 +77,23 @@ asio::awaitable<ConnectionResult> open_bootstrap(config::HostPort address, Clien
   co_return std::move(own.connection);
 }
 #pragma GCC diagnostic pop
+
+std::map<std::string, Result<std::string>> ask_cluster_ids(const config::Cluster& cluster) {
+  const auto access = Access::make(cluster);
+  if (!access) return {};  // only librdkafka supports these client settings
+  asio::io_context io;
+  Contacts contacts;
+  for (const auto& server : cluster.bootstrap_servers) {
+    const auto contact = contacts[to_string(server)] = std::make_shared<Contact>();
+    asio::co_spawn(io, make_contact(contact, server, (*access)->options(5s)),
+                   [contact](const std::exception_ptr&) { contact->is_done = true; });
+  }
+  std::map<std::string, Result<std::string>> ids;
+  for (const auto& [address, contact] : contacts) {
+    while (!contact->is_done) io.run_one();
+    ids.emplace(address, contact->connection ? Result<std::string>(contact->cluster_id) : contact->connection.error());
+  }
+  return ids;
+}
 
 }  // namespace proxy

@@ -11,4 +11,8 @@ asio::awaitable<Result<std::unique_ptr<BrokerConnection>>> open_bootstrap(config
                                                                           std::vector<config::HostPort> servers,
                                                                           std::shared_ptr<ClusterPin> pin);
 
+// Asks each bootstrap server once, whatever is pinned. Returns its cluster id or the reason why it has none, by
+// address.
+std::map<std::string, Result<std::string>> ask_cluster_ids(const config::Cluster& cluster);
+
 }  // namespace proxy

@@ -104,7 +104,7 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   rd_kafka_conf_set_log_cb(conf.get(), log_line);
   rd_kafka_conf_set_resolve_cb(conf.get(), resolve);
   set("bootstrap.servers", server_list(cluster.bootstrap_servers));
-  conf.pin = ClusterPin::of(cluster.bootstrap_servers);
+  conf.pin = ClusterPin::of(cluster);
   set("client.id", std::string(own_client_id));
   set("socket.connection.setup.timeout.ms", "5000");
   set("allow.auto.create.topics", "false");

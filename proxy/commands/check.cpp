@@ -30,6 +30,7 @@ namespace types = preflight::found;
 struct Connected {
   ClusterMap::Nodes nodes;  // of the destination
   json::array problems, warnings;
+  json::object cluster_ids;  // by the key of the cluster's section
   trial::Verdict trial, peer_trial;
   int exit_code = exit_done;
 
@@ -70,7 +71,7 @@ preflight::ProxyReport connect_proxy(const config::Config& config, ClusterMap::N
     LoginTests tests(loop);
     loop.run(check_logins(tests, config, destination.metadata(), report));
   } catch (const kafka::Error& error) {
-    if (error.code() == kafka::Code::authentication_failed) {
+    if (error.code() == kafka::Code::authentication_failed || error.code() == kafka::Code::wrong_cluster) {
       report.add(types::unreachable, Severity::failure, {}, error.what());
       return report;
     }
@@ -174,8 +175,22 @@ void try_destinations(const config::Config& config, Format format, Connected& co
     connected.peer_trial = try_one(*config.switching->peer, "switch.peer: ");
 }
 
+void identify_destinations(const config::Config& config, Format format, Connected& connected) {
+  for (const auto* cluster : config::clusters_of(config)) {
+    const std::string section = cluster == &config.destination ? "destination" : "switch.peer";
+    preflight::Report report;
+    const auto id = identify_cluster(*cluster, report);
+    connected.add(report, section + ": ");
+    if (id.empty()) continue;
+    connected.cluster_ids[section] = id;
+    if (format == Format::text) print(fmt::format("{}.cluster_id: {}", section, log::printable(id)));
+  }
+}
+
 Connected connect_all(const config::Config& config, CheckDepth depth, Format format) {
   Connected connected;
+  identify_destinations(config, format, connected);
+  if (connected.exit_code != exit_done) return connected;  // the other checks could meet the wrong cluster
   if (depth == CheckDepth::trial) try_destinations(config, format, connected);
   if (is_interrupted()) return connected;
   const auto maps_ids = [](const config::Merge& merge) { return !merge.listener; };
@@ -284,6 +299,7 @@ int check(const std::string& config_path, CheckDepth depth, Format format) {
       all["users"] = {{"logins", logins}, {"warnings", json::array(warnings.begin(), warnings.end())}};
     if (connect) {
       all["destination_nodes"] = found;
+      all["cluster_ids"] = connected.cluster_ids;
       all["problems"] = connected.problems;
       all["warnings"] = connected.warnings;
     }

@@ -1,6 +1,7 @@
 #include "proxy/commands/preflight.hpp"
 
 #include "proxy/clusters/cluster.hpp"
+#include "proxy/clusters/first_contact.hpp"
 #include "proxy/commands/commands.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/net/event_loop.hpp"
@@ -79,6 +80,21 @@ std::optional<verification::Estimates> estimate_copy(EventLoop& loop, const conf
     report.add_error(error, on_error, std::string("cannot estimate the copy: ") + error.what());
     return std::nullopt;
   }
+}
+
+std::string identify_cluster(const config::Cluster& cluster, preflight::Report& report) {
+  const auto responses = ask_cluster_ids(cluster);
+  std::map<std::string, std::string> ids;
+  for (const auto& [address, id] : responses)
+    if (id) ids[address] = *id;
+  if (ids.empty()) return "";  // the other checks explain why a cluster cannot be reached
+  for (const auto& [address, id] : responses)
+    if (!id)
+      report.add(found::unchecked, Severity::warning, {},
+                 fmt::format("cannot tell to which cluster {} leads: {}", address, id.error().reason));
+  const auto agreed = check_cluster_ids(ids, cluster.cluster_id);
+  if (!agreed) report.add(found::wrong_cluster, Severity::failure, {}, agreed.error().reason);
+  return agreed ? ids.begin()->second : "";
 }
 
 std::string text_below(const std::string& topic, const Finding& finding) {

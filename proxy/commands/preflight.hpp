@@ -28,4 +28,7 @@ void print_findings(const preflight::CopyReport& report, const std::string& cont
 
 int exit_code_for(const preflight::Report& report);
 
+// The id that the cluster's bootstrap servers report. Empty if none responds, or if one leads to another cluster.
+std::string identify_cluster(const config::Cluster& cluster, preflight::Report& report);
+
 }  // namespace proxy

@@ -25,6 +25,9 @@ inline BatchDefect defect_of(const codec::RecordBatchHeader& batch, std::uint32_
   return batch.has_append_time() ? BatchDefect::append_time : BatchDefect::none;
 }
 
+inline constexpr std::string_view declare_transactions =
+    "set isolation.level=read_committed in the copying tool, and then `transactions: committed` on its listener";
+
 struct BatchAdvice {
   std::string_view reason;  // also a label of metrics, so it must not change
   std::string_view remedy;

@@ -78,6 +78,13 @@ bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPl
   const Collisions::Batch facts{{batch.producer_id}, batch.producer_epoch, batch.base_sequence, is_answered};
   auto decision =
       setup_.mapper.decide({facts.pid, facts.epoch, facts.sequence, batch.is_transactional(), batch.is_control()});
+  // Brokers refuse a whole request that has a transactional batch but no transactional id. They keep no transaction for
+  // a negative producer ID, so its bit means nothing to them.
+  const bool leaves_transaction = batch.is_transactional() && !has_transactional_id_ && decision.pid.value < 0;
+  // Other refusals keep their reason, except the one that a salt would lift.
+  if (leaves_transaction && setup_.refuses_transactions &&
+      (!is_refused(decision.outcome) || decision.outcome == mapping::Outcome::is_no_producer_id))
+    decision = {mapping::Outcome::transactional, decision.pid};
   if (setup_.collisions != nullptr) {
     const auto judgement = setup_.collisions->refine(decision, facts, place);
     if (!setup_.collisions->sent(judgement, facts, place.key)) return false;
@@ -88,12 +95,14 @@ bool ProducerIdRequests::on_batch(codec::RecordBatchHeader& batch, const BatchPl
         in_flight.add(DeferredPartition{place.key, judgement.work});
     }
   }
-  if (is_deferred(decision.outcome) || is_refused(decision.outcome)) codec::make_refusable(batch);
+  if (is_deferred(decision.outcome) || is_refused(decision.outcome))
+    codec::make_refusable(batch);
+  else if (leaves_transaction)
+    setup_.observer.on_source_transaction(place);
   if (decision.pid != facts.pid) codec::rewrite_producer_id(batch, decision.pid.value);
-  // Brokers refuse a whole request that has a transactional batch but no transactional id. They keep no transaction for
-  // a negative producer ID, so its bit means nothing to them.
-  if (batch.is_transactional() && !has_transactional_id_ && decision.pid.value < 0)
-    codec::clear_transactional_bit(batch);
+  if (leaves_transaction) codec::clear_attributes(batch, codec::RecordBatchHeader::transactional_bit);
+  // With the source's horizon, the destination would remove tombstones before its own delete.retention.ms.
+  if (batch.has_delete_horizon()) codec::clear_attributes(batch, codec::RecordBatchHeader::delete_horizon_bit);
   if (const auto defect = defect_of(batch, place.batch_index);
       defect != BatchDefect::none && !is_refused(decision.outcome))
     report(defect, place);

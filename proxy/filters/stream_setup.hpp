@@ -38,7 +38,8 @@ struct StreamSetup {
   const Gate& gate = no_gate;
   const PausedProducers* paused = nullptr;
   const GroupOrders* groups = nullptr;
-  const Scheduler* clock = nullptr;  // by which FirstBatches waits; null: the system's
+  const Scheduler* clock = nullptr;   // by which FirstBatches waits; null: the system's
+  bool refuses_transactions = false;  // of the source
 };
 
 }  // namespace proxy

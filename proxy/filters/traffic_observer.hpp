@@ -35,6 +35,7 @@ class TrafficObserver {
   virtual void on_answer(const PendingResponse&) {}  // it begins
   virtual void on_batch(const BatchEvent&) {}
   virtual void on_defect(BatchDefect, const BatchPlace&) {}
+  virtual void on_source_transaction(const BatchPlace&) {}  // its batch is forwarded as an ordinary one
   virtual void on_null_records() {}
   virtual void on_state_topic_protected() {}
   virtual void on_response(std::uint64_t /*bytes of it and of its request*/) {}

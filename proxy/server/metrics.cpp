@@ -135,6 +135,23 @@ void add_missing_ports(Families& families, const Service& service) {
   }
 }
 
+bool has_undeclared_transactions(const config::Config& config, const Totals& total) {
+  const auto source = std::ranges::find(config.sources, total.source, &config::Source::name);
+  return source != config.sources.end() && source->transactions == config::Transactions::undeclared &&
+         total.counters.batches_transactional.get() > 0;
+}
+
+void add_undeclared_transactions(Families& families, const config::Config& config, const std::deque<Totals>& totals) {
+  auto& family = add_family(families, "transactions_undeclared",
+                            "1 if a listener without `transactions` has forwarded transactional batches.",
+                            prometheus::MetricType::Gauge);
+  for (const auto& total : totals) {
+    auto& metric = family.metric.emplace_back();
+    metric.label = {{"source", total.source}};
+    metric.gauge.value = has_undeclared_transactions(config, total) ? 1 : 0;
+  }
+}
+
 double unix_seconds(std::chrono::system_clock::time_point time) {
   return std::chrono::duration<double>(time.time_since_epoch()).count();
 }
@@ -207,6 +224,7 @@ std::string metrics_text(const Service& service) {
   gauge("wrong_cluster_addresses", "Addresses of the destination that lead to a cluster with another id.",
         number(server.cluster().pin().conflicts().size()));
   add_missing_ports(families, service);
+  add_undeclared_transactions(families, service.config(), totals);
   add_traffic(families, totals);
   add_certificates(families, server.certificates());
   add_process(families);
@@ -232,6 +250,7 @@ std::string status_json(const Service& service) {
     if (server.store() != nullptr) counters["batches_deferred"] = object_of(total.counters, mapping::is_deferred);
     sources.push_back({{"name", total.source},
                        {"region", total.region.value},
+                       {"transactions_undeclared", has_undeclared_transactions(service.config(), total)},
                        {"counters", std::move(counters)},
                        {"latency", latency_object(total.counters)}});
   }

@@ -93,6 +93,11 @@ std::string refuse_reload(const config::Config& before, const config::Config& no
   if (before.switching && !now.switching)
     return "`switch` cannot be removed while the program runs: move the clients away, and restart it";
   if (before.state != now.state) return fmt::format("`state` {}", restart);
+  for (const auto* cluster : config::clusters_of(now))
+    if (const auto pinned = ClusterPin::of(*cluster)->cluster_id();
+        !cluster->cluster_id.empty() && cluster->cluster_id != pinned)
+      return fmt::format("the `cluster_id` of {} is {}, and {}", server_list(cluster->bootstrap_servers), pinned,
+                         restart);
   return "";
 }
 

@@ -96,6 +96,8 @@ struct Counters {
   Counter batches_unmarked{all, "batches_unmarked", "Record batches whose producer id was the destination's own."};
   Counter batches_shared{all, "batches_shared",
                          "Chained producer ids that are also a source's own, seen by another route."};
+  Counter batches_transactional{all, "batches_transactional",
+                                "Record batches of a source's transactions that were forwarded as ordinary ones."};
   Counter possible_aliases{all, "possible_aliases", "Mapped producer ids past 31 bits."};
   Counter ids_marked{all, "ids_marked", "Producer ids of the destination's own that were marked for clients."};
   Counter ids_unmarked{all, "ids_unmarked", "Marked producer ids in requests other than Produce."};

@@ -185,6 +185,18 @@ void Session::on_defect(BatchDefect defect, const BatchPlace& place) {
                                  {"remedy", std::string(advice.remedy)}});
 }
 
+void Session::on_source_transaction(const BatchPlace& place) {
+  counters_.batches_transactional.add();
+  if (listener_.source.config.transactions != config::Transactions::undeclared ||
+      !listener_.source.transactional_topics->is_new(static_cast<std::int64_t>(place.key.topic)))
+    return;
+  log::warn("transactional batches are forwarded: consumers get aborted records unless the tool leaves them out",
+            {{"source", listener_.source.name},
+             {"peer", peer()},
+             {"topic", place.topic()},
+             {"remedy", std::string(declare_transactions)}});
+}
+
 void Session::on_deferred_appended() {
   thread_.broker_faults.write(
       log::Level::error, "a broker appended a batch that it should have refused: its producer id is not kept apart",

@@ -57,7 +57,8 @@ Session::Session(tcp::socket client, const tcp::endpoint& from, Admission::Place
       pipeline_({listener.source.mapper, listener.source.advertise, in_flight_, *this,
                  thread.server.config.limits.frame_size_max, pointer_to(collisions_), listener.source.denied_apis,
                  listener.source.hidden_apis, listener.source.config.cluster_id,
-                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate, &thread.paused, &thread.groups},
+                 route_->view ? codec::switch_apis : codec::proxy_apis, thread.gate, &thread.paused, &thread.groups,
+                 nullptr, listener.source.config.transactions == config::Transactions::refuse},
                 route_->view ? &*route_->view : nullptr, &thread.server.usage),
       to_client_(client_),
       room_(client_.socket().get_executor(), asio::steady_timer::time_point::max()) {

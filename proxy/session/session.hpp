@@ -174,6 +174,7 @@ class Session final : private TrafficObserver {
   void on_answer(const PendingResponse& request) override;
   void on_batch(const BatchEvent& event) override;
   void on_defect(BatchDefect defect, const BatchPlace& place) override;
+  void on_source_transaction(const BatchPlace& place) override;
   void on_null_records() override;
   void on_state_topic_protected() override;
   void on_deferred_appended() override;

@@ -19,12 +19,29 @@ TEST_CASE("another cluster id is a conflict until its address is right again or 
 }
 
 TEST_CASE("the users of the same bootstrap servers share a pin while one holds it") {
-  auto held = ClusterPin::of(std::vector<config::HostPort>{{"a", 1}, {"::1", 2}});
+  auto held = ClusterPin::of(config::Cluster{.bootstrap_servers = {{"a", 1}, {"::1", 2}}});
   REQUIRE(held->accept("a:1", "first").has_value());
   CHECK(ClusterPin::of("a:1,[::1]:2") == held);
   CHECK(ClusterPin::of("a:1")->accept("a:1", "second").has_value());
   held.reset();
   CHECK(ClusterPin::of("a:1,[::1]:2")->accept("a:1", "second").has_value());
+}
+
+TEST_CASE("a declared cluster id is the pin before any connection, and no later declaration replaces it") {
+  config::Cluster cluster{.bootstrap_servers = {{"a", 1}}, .cluster_id = "hub"};
+  const auto pin = ClusterPin::of(cluster);
+  CHECK_THAT(ClusterPin::of("a:1")->accept("a:1", "other").error().reason, mentions("which `cluster_id` names"));
+  cluster.cluster_id = "other";
+  CHECK(ClusterPin::of(cluster)->cluster_id() == "hub");
+  CHECK(pin->accept("a:1", "hub").has_value());
+}
+
+TEST_CASE("one bootstrap server of another cluster is found at each place") {
+  std::map<std::string, std::string> ids{{"a:1", "hub"}, {"b:1", "hub"}, {"c:1", "hub"}};
+  const std::string declared = GENERATE("", "hub"), wrong = GENERATE("a:1", "b:1", "c:1");
+  CHECK(check_cluster_ids(ids, declared).has_value());
+  ids[wrong] = "other";
+  CHECK_THAT(check_cluster_ids(ids, declared).error().reason, mentions(wrong));
 }
 
 }  // namespace proxy

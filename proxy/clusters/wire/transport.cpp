@@ -7,13 +7,13 @@ namespace {
 
 class WireTransport final : public Transport {
  public:
-  WireTransport(EventLoop& loop, std::unique_ptr<const Access> access, const std::vector<config::HostPort>& servers,
+  WireTransport(EventLoop& loop, std::unique_ptr<const Access> access, const config::Cluster& cluster,
                 TransportOptions options)
       : loop_(loop),
         access_(std::move(access)),
         budget_(loop, options.memory_max, options.rate_max, options.shared),
         expectation_(std::make_shared<Expectation>(
-            Expectation{options.target, options.listener_of, ClusterPin::of(servers), servers})) {}
+            Expectation{options.target, options.listener_of, ClusterPin::of(cluster), cluster.bootstrap_servers})) {}
 
   Scheduler& scheduler() const override { return loop_; }
   std::string principal() const override { return access_->principal(); }
@@ -36,7 +36,7 @@ class WireTransport final : public Transport {
 std::unique_ptr<Transport> wire_transport(EventLoop& loop, const config::Cluster& config, TransportOptions options) {
   auto access = Access::make(config);
   if (!access) throw Error(Code::invalid_config, access.error().reason);
-  return std::make_unique<WireTransport>(loop, std::move(*access), config.bootstrap_servers, options);
+  return std::make_unique<WireTransport>(loop, std::move(*access), config, options);
 }
 
 }  // namespace proxy::kafka

@@ -34,7 +34,7 @@ class Runner::Run {
         job_(*runner.job_),
         config_(job_.config()),
         lease_(config_.session_timeout),
-        pins_{ClusterPin::of(config_.source.bootstrap_servers), ClusterPin::of(runner.destination_.bootstrap_servers)},
+        pins_{ClusterPin::of(config_.source), ClusterPin::of(runner.destination_)},
         source_(loop_, config_.source, "source",
                 {.memory_max = config_.memory_max,
                  .rate_max = config_.rate_max,

@@ -31,8 +31,7 @@ Async<std::optional<BatchAt>> batch_at(kafka::Client& cluster, TopicPartition pa
 
 // The cleaner gives such a batch a new CRC.
 bool is_cleaned(const codec::RecordBatchHeader& header) {
-  return header.record_count <= header.last_offset_delta ||
-         (header.attributes & codec::RecordBatchHeader::delete_horizon_bit) != 0;
+  return header.record_count <= header.last_offset_delta || header.has_delete_horizon();
 }
 
 // The record before the newest mark is the same in both logs, unless a truncation or a move has set that mark.
