@@ -9,6 +9,7 @@ version: 1  # of this format
 # The cluster that is written to.
 destination:
   bootstrap_servers: [kafka-1.example:9092, kafka-2.example:9092]
+  # cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # as `check --connect` prints it; then no other cluster is ever written to
 
   # TLS of the forwarded connections; without this key they are plain.
   # tls:
@@ -52,6 +53,7 @@ sources:
   - name: eu-west                       # unique; letters, digits, '.', '_', '-'
     cluster_id: MkU3OEVBNTcwNTJENDM2Qg  # as kafka-cluster.sh cluster-id prints it
     listen: 0.0.0.0:19092
+    transactions: committed             # its tool has isolation.level=read_committed; or refuse
     # Every node of the destination has a port here too: node N listens on first_port + N - first_node_id, on the host
     # of `listen`, and clients are told advertise:port. A node outside of the range cannot be reached.
     nodes:

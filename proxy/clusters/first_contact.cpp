@@ -91,7 +91,10 @@ std::map<std::string, Result<std::string>> ask_cluster_ids(const config::Cluster
   std::map<std::string, Result<std::string>> ids;
   for (const auto& [address, contact] : contacts) {
     while (!contact->is_done) io.run_one();
-    ids.emplace(address, contact->connection ? Result<std::string>(contact->cluster_id) : contact->connection.error());
+    if (contact->connection)
+      ids.try_emplace(address, boost::system::in_place_value, contact->cluster_id);
+    else
+      ids.try_emplace(address, contact->connection.error());
   }
   return ids;
 }

@@ -27,7 +27,8 @@ class Service(unittest.TestCase):
 
             with proxy:
                 self.assertEqual(hear(), ["STATUS=waiting for the destination"])
-                self.assertEqual(hear(), ["READY=1", "STATUS=serving; sources: 1, mirrors: 0, merges: 0"])
+                self.assertEqual(hear(), ["STATUS=serving; sources: 1, mirrors: 0, merges: 0"])
+                self.assertEqual(hear(), ["READY=1"])
                 self.assertEqual(hear("WATCHDOG=1"), ["WATCHDOG=1"])
                 proxy.stop()
             self.assertEqual(hear()[0], "STOPPING=1")

@@ -119,6 +119,40 @@ class AnotherCluster(Case):
         wait_for_log(self.proxy, CONFLICT)
 
 
+class DeclaredCluster(Case):
+    def declare(self, **keys):
+        self.proxy.extra["destination"] = {"bootstrap_servers": self.proxy.bootstrap, **keys}
+        self.proxy.replace_config()
+
+    def check(self, *options):
+        command = [mirrorpid.program(), "check", "--connect", "-c", self.proxy.directory / "mirrorpid.yaml", *options]
+        return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+
+    def test_a_reload_can_declare_the_cluster_but_not_another_one(self):
+        self.assertIn("destination.cluster_id: scripted\n", self.check().stdout)
+        self.declare(cluster_id="mistyped")
+        wait_for_log(self.proxy, "configuration not taken", "is scripted")
+        self.assertIn("not of mistyped, which `cluster_id` names", self.check().stderr)
+        self.declare(cluster_id="scripted")
+        wait_for_log(self.proxy, "configuration taken")
+
+    def test_one_wrong_address_of_three_fails_the_check_but_not_a_start_that_knows_its_cluster(self):
+        stranger = self.enterContext(ScriptedBroker(cluster_id="stranger"))
+        self.proxy.kill()
+        self.proxy.bootstrap = [stranger.address, self.broker.address, f"localhost:{self.broker.port}"]
+        for keys in ({}, {"cluster_id": "scripted"}):
+            self.declare(**keys)
+            done = self.check("--format", "json")
+            (problem,) = json.loads(done.stdout)["problems"]
+            self.assertEqual((1, "wrong_cluster"), (done.returncode, problem["code"]))
+            self.assertIn(stranger.address, problem["message"])
+        self.proxy.launch()
+        wait_for_log(self.proxy, "serving")
+        self.wait_for_readyz("ok\n")
+        self.session()
+        self.assertEqual(0, stranger.dialled)
+
+
 class MissingPorts(Case):
     def test_the_instance_is_ready_while_any_broker_has_one(self):
         (address,) = self.broker.nodes.values()

@@ -106,8 +106,27 @@ class Reserving(StateCase):
 
         self.assertEqual(json.loads(self.command(f"{restore} --format json")), summary)
         self.assertEqual((self.salts(FALLBACK), admin.configs(hub, FALLBACK)), (salts, settings))
+        self.restore_stream_into_unused_topic(FALLBACK, good)
+        self.assertEqual(self.salts(FALLBACK), salts)
         self.assertEqual(self.merge("second", 1 << 40, 1), salted)
         self.assertFalse(self.exists(USUAL))
+
+    def restore_stream_into_unused_topic(self, topic, backup):
+        def pipe(verb, data, exit_code):
+            words = [mirrorpid.program(), "state", verb, "-", *self.to.split()]
+            done = subprocess.run(words, input=data, capture_output=True, timeout=TIMEOUT, check=False)
+            self.assertEqual(done.returncode, exit_code, done.stderr)
+            return done
+
+        self.assertEqual(pipe("backup", b"", 0).stdout, backup)
+        self.hub.delete_topic(topic)
+        self.hub.create_topic(topic, 50, {"cleanup.policy": "compact"})
+        settings = admin.configs(self.hub, topic)
+        for size in (0, 10, len(backup) // 2, len(backup) - 1):
+            self.assertIn(b"standard input", pipe("restore", backup[:size], 1).stderr)
+        self.assertEqual((StateTopic(self.hub, topic).records, admin.configs(self.hub, topic)), ([], settings))
+        pipe("restore", backup, 0)
+        self.assertEqual(admin.configs(self.hub, topic), settings)
 
     def test_an_upgrade_leaves_the_owner_working_and_tells_a_salted_source_two_commands(self):
         self.start_hub(kafka.Cluster(VERSION))

@@ -1,6 +1,7 @@
 """A copier that sends fetched batches through the proxy without touching them."""
 
 import struct
+import subprocess
 import zlib
 
 from tests.end_to_end import kafka, shared_clusters, source_topics
@@ -8,10 +9,11 @@ from tests.end_to_end.topic_reader import read_batches
 from tests.end_to_end.versions import on_each_version
 from tests.proxy.peers import wait_for_log
 from tests.support import kafka_batch, kafka_wire, ports, prometheus
-from tests.support.mirrorpid import Mirrorpid, Source
+from tests.support.mirrorpid import Mirrorpid, Source, program
 
 SHARES = "two nodes"
 INVALID_TIMESTAMP, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_RECORD = 32, 53, 87
+DELETE_HORIZON = 0x40
 
 
 class CopiedBatches:
@@ -72,6 +74,35 @@ class CopiedBatches:
         self.assertEqual([batch.records] * 3, [one.records for one in self.batches(hub)])
         self.assertEqual(INVALID_RECORD, self.send(hub, marker.data))
         wait_for_log(self.proxy, hub, "control batch", "leave out commit and abort markers")
+
+    def test_an_aborted_transaction_raises_a_warning_until_the_listener_declares_or_refuses_it(self):
+        source, hub = self.topic("aborted"), self.topic("aborted-hub")
+        source_topics.produce_transaction(self.cluster, source, source_topics.records(5), commit=False)
+        batch, _ = self.batches(source)
+        listener, admin = Source("eu", kafka.random_cluster_id()), ports.free_ports()
+        extra = {"admin": {"listen": f"127.0.0.1:{admin}"}, "state": {"topic": "copied-state", "partitions": 1}}
+        self.proxy = self.enterContext(Mirrorpid([listener], self.cluster.bootstrap, extra))
+        self.assertEqual(0, self.send(hub, batch.data))
+        wait_for_log(self.proxy, hub, "aborted records", "isolation.level=read_committed")
+        self.assertEqual(1, prometheus.scrape(admin)["mirrorpid_transactions_undeclared"])
+        for value, error in (("committed", 0), ("refuse", INVALID_RECORD)):
+            listener.extra["transactions"] = value
+            self.proxy.replace_config()
+            subprocess.run([program(), "reload", "--process", str(self.proxy.process.pid)], check=True, timeout=120)
+            self.assertEqual(error, self.send(hub, batch.data))
+            self.assertEqual(0, prometheus.scrape(admin)["mirrorpid_transactions_undeclared"])
+        self.assertEqual(1, self.proxy.log().count("consumers get aborted records"))
+        wait_for_log(self.proxy, "batch refused", "of a source's transaction")
+        self.assertEqual(0, self.send(hub, kafka_batch.build(source_topics.records(1))))
+        self.assertEqual(11, self.cluster.end_offset(hub, 0))
+
+    def test_a_tombstone_loses_the_sources_delete_horizon(self):
+        hub = self.topic("horizon")
+        tombstone = kafka_batch.build([(b"key", None)], attributes=DELETE_HORIZON)
+        self.assertEqual([0, 0], [self.send(hub, tombstone, source) for source in (None, "eu")])
+        direct, proxied = self.batches(hub)
+        self.assertEqual((DELETE_HORIZON, 0), (direct.attributes, proxied.attributes))
+        self.assertEqual(direct.read_records()[0][1:], proxied.read_records()[0][1:])
 
     def test_the_log_explains_what_a_header_cannot_repair(self):
         hub = self.topic("refusing-hub", {"message.timestamp.type": "LogAppendTime"})

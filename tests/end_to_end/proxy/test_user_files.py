@@ -31,13 +31,14 @@ class UserFiles(unittest.TestCase):
         variables = {"sasl.username": "${env:KAFKA_USER}", "sasl.password": "${env:KAFKA_PASSWORD}"}
         cls.own = cls.cluster.with_password("shop", SCRAM) | PROVIDER | variables
 
-    def start(self, user, login):
+    def start(self, user, login, passwords=None):
         self.folder, own = temporary_directory("logins-"), temporary_directory("own-")
         put(self.folder, user, login)
         put(own, "own", self.own)
         destination = {"bootstrap_servers": self.cluster.login_bootstrap("secure"), "logins": str(self.folder)}
         extra = {"destination": destination | {"client_file": str(own / "own.properties")}}
-        source = mirrorpid.Source("apps", CLUSTER_ID, extra={"identify": {"passwords": [str(self.folder)]}})
+        identify = {"passwords": [str(passwords or self.folder)]}
+        source = mirrorpid.Source("apps", CLUSTER_ID, extra={"identify": identify})
         self.proxy = self.enterContext(mirrorpid.Mirrorpid([source], [], extra, env=VARIABLES))
         wait_for_log(self.proxy, "serving")
 
@@ -65,6 +66,18 @@ class UserFiles(unittest.TestCase):
         self.assertEqual(self.topics_of(self.log_in(secured.USER, secured.PASSWORD)), set(USERS))
         for output in (self.proxy.log(), self.check().stderr):
             self.assertIn(f"as User:{secured.USER}, which is mirrorpid's own login", output)
+
+    def test_a_connection_with_mirrorpid_s_login_ends_when_its_user_gets_its_own(self):
+        login, passwords = self.cluster.with_password("shop", SCRAM), temporary_directory("passwords-")
+        put(passwords, "shop", login)
+        self.start("shop", self.own, passwords)
+        privileged = self.log_in("shop", f"{MARK}-shop")
+        self.assertEqual(self.topics_of(privileged), set(USERS))
+        put(self.folder, "shop", login)
+        wait_for_log(self.proxy, "connection closed", "another password or identity")
+        with self.assertRaises((kafka_wire.Closed, ConnectionError)):
+            kafka_wire.read_frame(privileged.sock)
+        self.assertEqual(self.topics_of(self.log_in("shop", f"{MARK}-shop")), {"shop"})
 
     def test_a_variable_without_its_provider_is_no_password(self):
         login = self.cluster.with_password("shop", SCRAM) | {"sasl.password": "${env:SHOP_PASSWORD}"}
