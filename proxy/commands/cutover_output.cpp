@@ -4,13 +4,12 @@
 #include <unistd.h>
 
 #include <array>
-#include <boost/algorithm/string.hpp>
 #include <boost/json/serialize.hpp>
-#include <iostream>
 
 #include "proxy/commands/mirror_common.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
+#include "proxy/commands/question.hpp"
 
 namespace proxy {
 namespace {
@@ -107,16 +106,11 @@ void CutoverOutput::print_plan(const MirrorCommand& clusters) {
 bool CutoverOutput::ask() {
   if (format_ == Format::json || (isatty(STDERR_FILENO) == 1 && isatty(STDOUT_FILENO) != 1))
     write_lines(stderr, plan_lines(clusters_, report_));
-  std::fputs("Continue? [y/N] ", stderr);
-  std::array<char, 16> answer{};
-  std::cin.getline(answer.data(), answer.size());
-  if (isatty(STDIN_FILENO) != 1) std::fputs("\n", stderr);
-  const auto word = boost::to_lower_copy(boost::trim_copy(std::string(answer.data())));
-  return word == "y" || word == "yes";
+  return ask_to_continue();
 }
 
 int CutoverOutput::finish(Outcome outcome, std::string error) {
-  if (outcome == Outcome::declined) error = "not confirmed, so nothing was changed. --yes skips the question";
+  if (outcome == Outcome::declined) error = not_confirmed;
   constexpr std::array names{"done", "unchanged", "planned", "refused", "declined", "diverged", "failed", "incomplete"};
   const auto problems = texts_of(report_.findings.with(Severity::problem));
   const auto warnings = texts_of(report_.findings.with(Severity::warning));

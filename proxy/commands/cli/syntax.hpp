@@ -73,6 +73,7 @@ Option format_option();
 Option log_level_option();
 
 Command merge_command();
+Command groups_command();
 std::vector<Command> mirror_commands();
 Command switch_command();
 std::vector<Command> service_commands();

@@ -16,7 +16,18 @@ Excuses Comparison::excuses_of(const SurveyedPartition& partition) {
   if (deleted_to > 0) excuses.expired_to = kept == marks.end() ? position : kept->position;
   if (!marks.empty()) excuses.merged_from = marks.front().position;
   excuses.has_rivals = rivals_.has_sources || rivals_.has_partitions;
+  // A group misses a record even if there is a good reason for its absence.
+  if (resources_.purpose == Resources::Purpose::group_move) {
+    excuses.skipped_to = excuses.expired_to = 0;
+    excuses.pending_from = partition.position().value_or(partition.start());
+  }
   return excuses;
+}
+
+std::int64_t Comparison::first_offset(std::size_t partition) const {
+  const auto& surveyed = partitions_[partition];
+  return std::max(surveyed.log_start,
+                  observers_.empty() ? 0 : std::min(observers_[partition].from, surveyed.stable_end));
 }
 
 std::tuple<Copiers, std::int64_t, Copiers> Comparison::copiers_of(const SurveyedPartition& partition) const {
@@ -38,8 +49,8 @@ std::tuple<Copiers, std::int64_t, Copiers> Comparison::copiers_of(const Surveyed
 }
 
 Async<Comparison::Result> Comparison::run() {
-  for (const auto& partition : partitions_)
-    capacity_ += static_cast<std::size_t>(partition.stable_end - partition.log_start);
+  for (std::size_t index = 0; index < partitions_.size(); ++index)
+    capacity_ += static_cast<std::size_t>(partitions_[index].stable_end - first_offset(index));
   capacity_ = std::min(capacity_, resources_.sought_max);
   const bool is_first_start = resources_.purpose == Resources::Purpose::first_start;
   std::int64_t merged_to = is_first_start ? INT64_MAX : 0;
@@ -55,7 +66,7 @@ Async<Comparison::Result> Comparison::run() {
   sought_.emplace(natural_source(resources_.clusters.source.metadata().cluster_id).region, rivals_, capacity_);
   Result result;
   for (const auto& partition : partitions_) {
-    result.verdicts.push_back({partition.from, partition.to, partition.log_start, partition.stable_end});
+    result.verdicts.push_back({partition.from, partition.to, first_offset(tallies_.size()), partition.stable_end});
     tallies_.emplace_back(excuses_of(partition), home_, home.range().from);
     co_await read_source(partition, result.verdicts.back());
     ends_.push_back(sought_->sightings().size());
@@ -104,6 +115,7 @@ Async<> Comparison::read_source(const SurveyedPartition& partition, PartitionVer
     std::erase_if(records,
                   [&](const HashedRecord& one) { return one.offset < scanner.start() || one.offset >= verdict.to; });
     if (passage == Passage::left_out) verdict.left_out += records.size();
+    if (passage != Passage::copied && !records.empty()) verdict.last_left_out = records.back().offset;
     if (passage == Passage::left_out || records.empty()) continue;
     if (sought_->sightings().size() + records.size() > capacity_) {
       co_await search();
@@ -137,7 +149,8 @@ Async<> Comparison::search() {
     if (search_of(home_).is_compacted()) co_await find_superseded(partition, own);
     for (const auto& sighting : own) {
       if (sighting.is_found()) search_of(sighting.copy.partition).take(sighting.copy);
-      tallies_[partition].add(sighting);
+      const bool is_found = tallies_[partition].add(sighting);
+      if (!observers_.empty()) observers_[partition].see(sighting, is_found);
     }
   }
 }

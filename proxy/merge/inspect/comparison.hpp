@@ -10,7 +10,7 @@ namespace proxy::inspect {
 
 // What all comparisons of a command share.
 struct Resources {
-  enum class Purpose { verify, first_start };
+  enum class Purpose { verify, first_start, group_move };
 
   // `readers`: how many comparisons may fetch large responses at a time.
   Resources(MergeClusters& its_clusters, std::size_t records, Purpose its_purpose, std::size_t its_readers)
@@ -37,20 +37,30 @@ class Comparison {
     bool needs_repeat = false;  // a duplicate may be the copy of an equal record that a later search has sought
   };
 
-  // `searches` has one for each partition of the destination's topic.
+  // Receives the records of one source partition in their order. `is_found`: the sighting's copy counts.
+  struct Observer {
+    std::int64_t from = 0;  // the earlier records are not read
+    std::function<void(const Sighting&, bool is_found)> see = {};
+  };
+
+  // `searches` has one for each partition of the destination's topic. `observers` is empty, or has one for each of
+  // `partitions`.
   Comparison(Resources& resources, const std::vector<SurveyedPartition>& partitions,
-             std::deque<DestinationSearch>& searches, Rivals rivals, Elsewhere elsewhere)
+             std::deque<DestinationSearch>& searches, Rivals rivals, Elsewhere elsewhere,
+             std::vector<Observer> observers = {})
       : resources_(resources),
         partitions_(partitions),
         searches_(searches),
         rivals_(rivals),
-        elsewhere_(std::move(elsewhere)) {}
+        elsewhere_(std::move(elsewhere)),
+        observers_(std::move(observers)) {}
 
   Async<Result> run();
 
  private:
   DestinationSearch& search_of(std::int32_t partition) { return searches_.at(static_cast<std::size_t>(partition)); }
   Async<> read_source(const SurveyedPartition& partition, PartitionVerdict& verdict);
+  std::int64_t first_offset(std::size_t partition) const;
   Async<> search();
   Async<> find_superseded(std::size_t partition, std::span<Sighting> sightings);
   Async<> find_later_tombstones(const SurveyedPartition& partition, std::int64_t from, SupersededRecords& superseded);
@@ -63,6 +73,7 @@ class Comparison {
   std::deque<DestinationSearch>& searches_;
   const Rivals rivals_;
   const Elsewhere elsewhere_;
+  const std::vector<Observer> observers_;
   const std::int32_t home_ = partitions_.front().to.partition;
   verification::ReadShare share_{resources_.reads};
   std::size_t capacity_ = 0;

@@ -28,6 +28,11 @@ class DestinationSearch {
   // Fixes the range, unless that is done. Without this call the partition counts as empty. It waits longer for an open
   // transaction that hides offsets before `needed`.
   Async<> open(std::int64_t needed = 0);
+  // Instead fixes a part of the log, which must end at or before the last stable offset.
+  void open_at(const StoredRange& range) {
+    range_ = range;
+    is_open_ = true;
+  }
   const StoredRange& range() const { return range_; }
 
   Async<> search(SoughtRecords& sought, Scope scope, verification::ReadShare& share);
@@ -43,7 +48,8 @@ class DestinationSearch {
 
   // These hold after a search. A hole is an offset without a record.
   bool is_compacted() const { return log_.is_compacted || has_gaps_; }
-  std::int64_t holes() const { return range_.to - range_.from - std::ssize(is_taken_); }
+  std::int64_t records() const { return std::ssize(is_taken_); }
+  std::int64_t holes() const { return range_.to - range_.from - records(); }
 
  private:
   struct Stretch {

@@ -11,7 +11,8 @@ struct PartitionVerdict {
   std::optional<StoredCopy> last_copy = {};  // of `counts.last_found`
   // Records that another merge wrote to the source, and that this one does not copy because of its `chained` setting.
   std::uint64_t left_out = 0;
-  std::uint64_t lost = 0;  // offsets that the source has deleted before they were merged
+  std::int64_t last_left_out = -1;  // the offset of the last one, or of a later one that is withheld
+  std::uint64_t lost = 0;           // offsets that the source has deleted before they were merged
   // The destination's partition has equal records of unknown writers, so a copy by content can be somebody else's.
   bool is_ambiguous = false;
   bool is_compacted = false;  // the destination has removed records from the middle of its log

@@ -33,6 +33,7 @@ const char* name_of(Difference::Kind kind) {
 
 void Tally::add_absent(const Sighting& sighting) {
   const auto offset = sighting.offset;
+  if (offset >= excuses_.pending_from) return;
   if (sighting.is_withheld) {
     ++counts_.withheld;
     return;
@@ -73,14 +74,17 @@ rules::Facts Tally::facts_of(const Sighting& sighting, const Highest& highest) c
   return facts;
 }
 
-void Tally::add(const Sighting& sighting) {
+bool Tally::add(const Sighting& sighting) {
   using rules::Verdict;
   const auto offset = sighting.offset;
   const auto& copy = sighting.copy;
   auto& highest = highest_[{copy.partition, can_be_original(sighting)}];
   const auto facts = facts_of(sighting, highest);
   const auto verdict = verdict_on(facts);
-  if (verdict == Verdict::absent) return add_absent(sighting);
+  if (verdict == Verdict::absent) {
+    add_absent(sighting);
+    return false;
+  }
 
   if (gap_.all) close_gap(gap_.if_followed, holes_before(copy));
   last_copy_ = copy;
@@ -107,11 +111,16 @@ void Tally::add(const Sighting& sighting) {
     if (!sighting.has_twin)
       highest = {copy.offset, facts.copy == rules::Copy::contested ? highest.certain : copy.offset};
   }
+  return true;
 }
 
 Counts Tally::finish(std::int64_t holes) {
   if (!last_copy_ && !excuses_.position && all_)
-    return {.missing = all_->records, .examples = {*all_}, .first_missing = all_->from, .next_missing = all_->from};
+    return {.missing = all_->records,
+            .examples = {*all_},
+            .first_missing = all_->from,
+            .last_missing = all_->to,
+            .next_missing = all_->from};
   const auto& unexplained = holes_before(last_copy_) == holes ? gap_.all : gap_.if_followed;
   if (unexplained) counts_.next_unexplained = unexplained->from;
   if (gap_.all) counts_.next_missing = close_gap(gap_.if_last, holes);
@@ -137,6 +146,7 @@ std::int64_t Tally::close_gap(std::optional<Difference> missing, std::optional<s
   if (!missing) return -1;
   if (counts_.missing == 0) counts_.first_missing = missing->from;
   counts_.missing += missing->records;
+  counts_.last_missing = missing->to;
   note(*missing);
   return missing->from;
 }

@@ -34,7 +34,7 @@ struct Counts {
   std::vector<Difference> examples = {};  // the first few
 
   // Offsets at the source; -1: there is none.
-  std::int64_t first_missing = -1;
+  std::int64_t first_missing = -1, last_missing = -1;
   std::int64_t last_found = -1;
   std::int64_t last_foreign = -1;      // that was found as another tool has copied it
   std::int64_t next_missing = -1;      // the first after `last_found`
@@ -59,6 +59,7 @@ struct Excuses {
   // neither does an equal record in another partition.
   std::int64_t merged_from = INT64_MAX;
   bool has_rivals = false;  // a copy by content can be another source's or partition's, and so proves no wrong order
+  std::int64_t pending_from = INT64_MAX;  // an absent record from there on is not counted, because it arrives later
 };
 
 class Tally {
@@ -69,8 +70,8 @@ class Tally {
 
   // Retention can overtake a search.
   void renew(const Excuses& excuses) { excuses_ = excuses; }
-  // In the order of the source.
-  void add(const Sighting& sighting);
+  // In the order of the source. Returns whether the sighting's copy counts.
+  bool add(const Sighting& sighting);
   // `holes`: the offsets without a record in that whole log.
   Counts finish(std::int64_t holes);
 

@@ -29,14 +29,6 @@ Async<> await_merge(MergeClusters& clusters, SurveyedPartition& partition, Topic
   }
 }
 
-// Otherwise another source's records would pass for this one's.
-Async<> require_own_source_id(MergeClusters& clusters, const Selection& selection) {
-  co_await clusters.positions.refresh();
-  co_await clusters.source_moves.refresh();
-  const auto finding = co_await claim_source_id(clusters, selection, kafka::AdminMode::validate_only);
-  if (finding && finding->severity == Severity::problem) throw BlockedError(finding->text());
-}
-
 Async<> add_verdicts(Resources& resources, const Partitions& partitions, MergeVerification& result) {
   try {
     auto verdicts = co_await verify_topic(resources, partitions);
@@ -53,6 +45,13 @@ Async<> add_verdicts(Resources& resources, const Partitions& partitions, MergeVe
 }
 
 }  // namespace
+
+Async<> require_own_source_id(MergeClusters& clusters, const Selection& selection) {
+  co_await clusters.positions.refresh();
+  co_await clusters.source_moves.refresh();
+  const auto finding = co_await claim_source_id(clusters, selection, kafka::AdminMode::validate_only);
+  if (finding && finding->severity == Severity::problem) throw BlockedError(finding->text());
+}
 
 Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client& source, kafka::Client& destination,
                                       std::size_t sought_max) {

@@ -209,13 +209,19 @@ std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id) 
   for (const auto* first = table_->first_from("", ""); first != nullptr;) {
     const auto colon = first->first.find(':');
     const auto destination = first->first.substr(0, colon);
-    const auto prefix = fmt::format("{}:{}:", destination, source_id);
-    for (const auto* at = table_->first_from(prefix, prefix); at != nullptr && !destination.empty();) {
-      const auto topic_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
-      topics.push_back({destination, source_id, {topic_prefix.substr(prefix.size()), 0}});
-      at = table_->first_from(topic_prefix + ";", prefix);
-    }
+    if (!destination.empty()) std::ranges::move(topics_of(source_id, destination), std::back_inserter(topics));
     first = colon == std::string::npos ? table_->after(*first, "") : table_->first_from(destination + ";", "");
+  }
+  return topics;
+}
+
+std::vector<PositionKey> PositionStore::topics_of(const std::string& source_id, const std::string& destination) const {
+  std::vector<PositionKey> topics;
+  const auto prefix = fmt::format("{}:{}:", destination, source_id);
+  for (const auto* at = table_->first_from(prefix, prefix); at != nullptr;) {
+    const auto topic_prefix = at->first.substr(0, at->first.find(':', prefix.size()));
+    topics.push_back({destination, source_id, {topic_prefix.substr(prefix.size()), 0}});
+    at = table_->first_from(topic_prefix + ";", prefix);
   }
   return topics;
 }

@@ -103,6 +103,8 @@ class PositionStore {
                          const mapping::TopicId& id) const;
   // The topics of this source that have a position, each as a key with partition 0.
   std::vector<PositionKey> topics_of(const std::string& source_id) const;
+  // Those that go to this topic. Both go by the keys alone, and so include what a newer release has stored.
+  std::vector<PositionKey> topics_of(const std::string& source_id, const std::string& destination) const;
   // The positions of all partitions of the key's topic.
   Positions of_topic(const PositionKey& key) const;
   // The first one in the log, so that of two sources that begin together one goes on.

@@ -10,6 +10,7 @@ from functools import partial
 from tests.bench.mirror import (
     cutover_load,
     distant_merge_loads,
+    group_loads,
     history_loads,
     hole_loads,
     hub_loads,
@@ -40,6 +41,9 @@ LOADS = {
     "verify-compacted": verify_load.compacted,
     "new-site-1": partial(joining_load.new_site, gigabytes=1),
     "new-site-10": partial(joining_load.new_site, gigabytes=10),
+    "groups-1": partial(group_loads.accuracy, source_count=1),
+    "groups-2": partial(group_loads.accuracy, source_count=2),
+    "groups-many": group_loads.many_groups,
     "distant": record_loads.distant,
     "live": record_loads.live,
     "fairness": record_loads.fairness,

@@ -134,7 +134,12 @@ class MirrorMaker(Mirror):
             "producer.override.max.in.flight.requests.per.connection": 5,
             "producer.override.send.buffer.bytes": -1,
         }
-        path = f"/connectors/{self.prefix}{min(topics)}"
+        with self.connector(f"{self.prefix}{min(topics)}", config):
+            yield
+
+    @contextlib.contextmanager
+    def connector(self, name: str, config: dict[str, object]) -> Iterator[None]:
+        path = f"/connectors/{name}"
         self._cpu_before = self.total_cpu_seconds()
         body = json.dumps({name: str(value) for name, value in config.items()})
         try:

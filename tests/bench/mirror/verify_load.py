@@ -14,7 +14,7 @@ from tests.support import kafka_batch, mirrorpid
 _BATCH_RECORDS = 2000
 
 
-def _run(bench: Harness, program: pathlib.Path, *words: str) -> tuple[float, float, int]:
+def run(bench: Harness, program: pathlib.Path, *words: str) -> tuple[float, float, int]:
     """The seconds, the CPU seconds and the peak RSS of a command that has to succeed."""
     command = ["timeout", "600", str(program), *words, "--from", bench.direct.source, "--to", bench.direct.destination]
     began = time.monotonic()
@@ -29,24 +29,28 @@ def _compare(bench: Harness, load: str, *words: str) -> None:
     programs = {"mirrorpid": mirrorpid.program()}
     if os.environ.get(released.V0_6.variable):
         programs["0.6"] = released.program(released.V0_6)
-    rounds = [[_run(bench, program, "verify", *words) for program in programs.values()] for _ in range(bench.rounds)]
+    rounds = [[run(bench, program, "verify", *words) for program in programs.values()] for _ in range(bench.rounds)]
     for name, runs in zip(programs, zip(*rounds, strict=True), strict=True):
         seconds, cpu, memory = (statistics.median(column) for column in zip(*runs, strict=True))
         bench.row(load, name, f"{seconds:.1f} s, {cpu:.1f} CPU s, {megabytes(int(memory))}", "300 MB")
 
 
-def _merge(bench: Harness, *words: str) -> None:
-    _run(bench, mirrorpid.program(), "merge", "--once", "--log-level", "error", *words)
+def merge_once(bench: Harness, *words: str) -> None:
+    run(bench, mirrorpid.program(), "merge", "--once", "--log-level", "error", *words)
 
 
-def plain(bench: Harness, load: str, partitions: int) -> None:
+def fill(bench: Harness, load: str, partitions: int) -> None:
     bench.source.create_topics({load: partitions})
     records = "--num-records", bench.scaled(10**7), "--record-size", 20, "--throughput", -1
     properties = "--producer-props", f"bootstrap.servers={bench.direct.source}", "batch.size=65536"
     bench.source.tool("ProducerPerformance", "--topic", load, *records, *properties, timeout=600)
+
+
+def plain(bench: Harness, load: str, partitions: int) -> None:
+    fill(bench, load, partitions)
     for folded in sorted({partitions, min(partitions, 2)}):
         words = load, "--into", f"{load}-{folded}", "--partitions", str(folded)
-        _merge(bench, *words)
+        merge_once(bench, *words)
         _compare(bench, f"{load} into {folded}", *words)
 
 
@@ -63,7 +67,7 @@ def compacted(bench: Harness, load: str) -> None:
         cluster.create_topics(topics)
     for version in range(2):
         bench.source.append(topics, _changes(bench.scaled(10**6), version))
-    _merge(bench, *words)
+    merge_once(bench, *words)
     admin.alter_configs(bench.destination, load, {"cleanup.policy": "compact", "max.compaction.lag.ms": 1})
     bench.destination.append(topics, [kafka_batch.build([(b"roll", b"")], timestamp=int(time.time() * 1000))])
     size = bench.source.disk_bytes(topics, "")

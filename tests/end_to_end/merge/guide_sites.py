@@ -66,13 +66,14 @@ def as_user(cluster):
 
 
 class GuideCase(unittest.TestCase):
+    versions = ("3.9.2", "4.4.0", "4.4.0")  # of eu, us and the hub
+
     @classmethod
     def setUpClass(cls):
         cls.authority = authority = Authority()
         authority.issue("broker")
         cls.eu, cls.us, cls.hub = clusters = [
-            secured.SecuredCluster(version, authority, 0, extra=secured.AUTHORIZER)
-            for version in ("3.9.2", "4.4.0", "4.4.0")
+            secured.SecuredCluster(version, authority, 0, extra=secured.AUTHORIZER) for version in cls.versions
         ]
         kafka.start_all(clusters)
         for cluster in clusters:

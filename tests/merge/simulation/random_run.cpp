@@ -1,5 +1,6 @@
 #include "tests/merge/simulation/audit.hpp"
 #include "tests/merge/simulation/events.hpp"
+#include "tests/merge/simulation/group_audit.hpp"
 
 namespace standby {
 namespace {
@@ -52,6 +53,7 @@ RunResult run_random_merge(std::uint64_t seed) {
     hub.write_burst();  // so that `status` and `verify` always have something to find
     audit_all(hub);
     hub.forgotten.clear();
+    audit_group_moves(hub);
     cause_mishap(hub, seed);
   });
 }

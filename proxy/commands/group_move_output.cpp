@@ -1,0 +1,97 @@
+#include "proxy/commands/group_move_output.hpp"
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include "proxy/commands/commands.hpp"
+#include "proxy/copy/model/finding.hpp"
+
+namespace proxy::group_move {
+namespace {
+
+std::string line_about(const GroupPlan& plan, const std::string& text) {
+  return log::printable(plan.group + ": " + text) + "\n";
+}
+
+std::string reason_text(const std::vector<std::string>& reasons) {
+  return reasons.front() +
+         (reasons.size() > 1 ? fmt::format(" ({} more like this are in the JSON)", reasons.size() - 1) : "");
+}
+
+}  // namespace
+
+std::string offsets_text(const std::vector<GroupPlan>& plans, const Request& request) {
+  std::string text;
+  for (const auto& plan : plans) {
+    if (plan.is_refused(request)) continue;
+    for (const auto& one : plan.offsets)
+      text +=
+          line_about(plan, fmt::format("{}{} at offset {}; {} read again", to_string(one.partition),
+                                       one.source_id.empty() ? "" : " of source " + one.source_id, one.offset,
+                                       one.reread == 0 ? "no record is"
+                                                       : fmt::format("up to {} {}", one.reread,
+                                                                     one.reread == 1 ? "record is" : "records are")));
+    for (const auto& [refusal, reasons] : plan.objections)
+      text += line_about(plan, fmt::format("{} is accepted, so {}: {}", type_of(refusal).code,
+                                           type_of(refusal).if_accepted, reason_text(reasons)));
+    if (!plan.other_topics.empty())
+      text += line_about(plan, "its offsets for these other topics do not move: " + list_of(plan.other_topics));
+  }
+  return text;
+}
+
+std::string refusals_text(const std::vector<GroupPlan>& plans, const Request& request) {
+  std::string text;
+  for (const auto& plan : plans) {
+    for (const auto& [refusal, reasons] : plan.objections) {
+      if (request.accepted.contains(refusal)) continue;
+      const auto& type = type_of(refusal);
+      text += line_about(plan, fmt::format("refused ({}): {}{}", type.code, reason_text(reasons),
+                                           type.if_accepted.empty()
+                                               ? ""
+                                               : fmt::format(". With --accept {}, {}", type.code, type.if_accepted)));
+    }
+    if (plan.commit == GroupPlan::Commit::failed)
+      text += line_about(
+          plan, "its commit has failed, so repeat the command before you start the application: " + plan.commit_error);
+  }
+  return text;
+}
+
+std::string plans_json(const std::vector<GroupPlan>& plans, const Request& request) {
+  namespace json = boost::json;
+  json::array all;
+  for (const auto& plan : plans) {
+    json::array offsets, refusals, accepted;
+    json::object explanations;
+    for (const auto& one : plan.offsets) {
+      json::object offset{{"topic", one.partition.topic},
+                          {"partition", one.partition.partition},
+                          {"offset", one.offset},
+                          {"reread", one.reread}};
+      if (!one.source_id.empty()) offset["source_id"] = one.source_id;
+      offsets.push_back(std::move(offset));
+    }
+    for (const auto& [refusal, reasons] : plan.objections) {
+      const std::string code(type_of(refusal).code);
+      (request.accepted.contains(refusal) ? accepted : refusals).emplace_back(code);
+      explanations[code] = json::array(reasons.begin(), reasons.end());
+    }
+    json::object group{
+        {"group", plan.group},     {"committed", plan.commit == GroupPlan::Commit::done},
+        {"offsets", offsets},      {"reread", plan.reread()},
+        {"refusals", refusals},    {"accepted", accepted},
+        {"reasons", explanations}, {"other_topics", json::array(plan.other_topics.begin(), plan.other_topics.end())}};
+    if (plan.commit == GroupPlan::Commit::failed) group["error"] = plan.commit_error;
+    all.push_back(std::move(group));
+  }
+  return json::serialize(json::object{{"groups", std::move(all)}});
+}
+
+int exit_code_of(const std::vector<GroupPlan>& plans, const Request& request) {
+  if (std::ranges::count(plans, GroupPlan::Commit::failed, &GroupPlan::commit) > 0) return exit_failed;
+  const bool has_refusal = std::ranges::any_of(plans, [&](const GroupPlan& one) { return one.is_refused(request); });
+  return plans.empty() || has_refusal ? exit_findings : exit_done;
+}
+
+}  // namespace proxy::group_move

@@ -1,0 +1,119 @@
+#include "proxy/merge/groups/directions.hpp"
+#include "proxy/merge/groups/offset_rules.hpp"
+
+namespace proxy::group_move {
+namespace {
+
+using CopiesByPartition = std::map<const inspect::SurveyedPartition*, CopiesByOffset>;
+
+std::optional<Mark> mark_before(const Input& input) {
+  return mark_up_to(usable_marks(input.partition), &Mark::position, input.offset());
+}
+
+// The hub's offset before which all that the group has read is stored.
+std::int64_t end_of_read(const Input& input, const Copies& read) {
+  if (input.committed.value_or(0) == 0) return 0;
+  const auto mark = mark_before(input);
+  if (!mark) return INT64_MAX;
+  const auto marks = usable_marks(input.partition);
+  return std::max(read.end, std::ranges::find(marks, mark->position, &Mark::position)->offset);
+}
+
+void check_records(const Input& input, const inspect::PartitionVerdict& verdict, GroupPlan& plan) {
+  const auto offset = input.offset();
+  if (offset < verdict.from)
+    plan.object(Refusal::records_missing, fmt::format("the group is at offset {} of {}, whose log now begins at {}",
+                                                      offset, input.name(), verdict.from));
+  if (offset <= verdict.counts.last_missing)
+    plan.object(Refusal::records_missing,
+                fmt::format("{} lacks unread records of {}. Let the group read past offset {} at the source",
+                            to_string(input.partition.to), input.name(), verdict.counts.last_missing));
+  if (offset <= verdict.last_left_out)
+    plan.object(
+        Refusal::records_missing,
+        fmt::format("`chained` leaves out unread records of {}. Let the group read past offset {} at the source",
+                    input.name(), verdict.last_left_out));
+  if (input.committed > input.partition.end)
+    plan.object(Refusal::records_missing,
+                fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset there", offset,
+                            input.name(), input.partition.end));
+  if (!input.is_merge_behind()) return;
+  const auto position = input.partition.position();
+  plan.object(Refusal::merge_behind,
+              fmt::format("the group is at offset {} of {}, and the merge {}. Let the merge catch up", offset,
+                          input.name(), position ? fmt::format("at {}", *position) : "has no position"));
+}
+
+// Every partition of a topic gets an offset, because auto.offset.reset could skip what arrives in the others.
+void plan_hub_offsets(MoveSearch& search, const CopiesByPartition& copies, MovingGroup& group) {
+  std::map<TopicPartition, HubOffset> offsets;
+  std::map<TopicPartition, std::int64_t> unmerged;  // but read
+  for (const auto& input : group.inputs) {
+    const auto& target = input.partition.to;
+    if (!offsets.contains(target))
+      for (TopicPartition one{target.topic}; const auto& log : search.hub_topic(target.topic).partitions) {
+        offsets.emplace(one, log.end);
+        ++one.partition;
+      }
+    const auto& sought = search.of(input.partition);
+    const auto [read, unread] = copies.at(&input.partition).around(input.offset());
+    offsets.at(target).add(unread, sought.searched, end_of_read(input, read));
+    if (input.is_merge_behind())
+      unmerged[target] +=
+          std::max<std::int64_t>(input.offset() - input.partition.position().value_or(input.partition.start()), 0);
+    check_records(input, sought.verdict, group.plan);
+  }
+  for (const auto& [partition, best] : offsets) {
+    auto offset = group.states.at_hub.offset(partition).value_or(best.offset());
+    if (!best.is_equivalent(offset) || offset < search.hub_partition(partition).log_start) {
+      group.plan.object(Refusal::has_offsets,
+                        fmt::format("it already has offset {} in {} at the destination, instead of {}", offset,
+                                    to_string(partition), best.offset()));
+      offset = best.offset();
+    }
+    group.plan.offsets.push_back({"", partition, offset, best.reread() + unmerged[partition]});
+  }
+}
+
+void check_other_sources(const std::vector<Source>& sources, std::vector<MovingGroup>& groups) {
+  std::map<std::string, std::set<MovingGroup*>> readers;  // by the hub's topic
+  for (auto& group : groups)
+    for (const auto& input : group.inputs) readers[input.partition.to.topic].insert(&group);
+  for (const auto& [topic, some] : readers)
+    for (const auto& reason : unnamed_sources(sources, topic))
+      for (auto* group : some) group->plan.object(Refusal::other_sources, reason);
+  for (std::size_t index = 0; index < sources.size(); ++index)
+    for (const auto& topic : sources[index].selection.topics) {
+      const auto target = sources[index].clusters->destination_of(topic.name);
+      for (auto* group : readers[target])
+        if (!group->states.at_sources[index].reads(topic.name))
+          group->plan.object(Refusal::other_sources,
+                             fmt::format("{} also gets the records of {}, where the group has no offsets. To give it "
+                                         "those records too, commit offsets for it there",
+                                         target, sources[index].place_of(topic.name)));
+    }
+}
+
+}  // namespace
+
+Async<> plan_to_hub(MoveSearch& search, std::vector<MovingGroup>& groups) {
+  CopiesByPartition copies;
+  for (const auto& group : groups)
+    for (const auto& input : group.inputs) {
+      auto& own = copies[&input.partition];
+      own.split_at(input.offset());
+      auto& sought = search.of(input.partition);
+      sought.include(mark_before(input).value_or(Mark{input.offset(), 0}));
+      sought.see = [&own](const inspect::Sighting& sighting, bool is_found) {
+        if (is_found) own.add(sighting);
+      };
+    }
+  // A source stores its position before its first batch, so this shows all that have written before the noted ends.
+  co_await search.sources().front().clusters->positions.refresh();
+  check_other_sources(search.sources(), groups);
+  co_await search.run();
+  refuse_unsearched(search, groups);
+  for (auto& group : groups) plan_hub_offsets(search, copies, group);
+}
+
+}  // namespace proxy::group_move

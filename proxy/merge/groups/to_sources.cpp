@@ -1,0 +1,79 @@
+#include "proxy/merge/groups/directions.hpp"
+#include "proxy/merge/groups/offset_rules.hpp"
+
+namespace proxy::group_move {
+namespace {
+
+// Where the search begins: the group has read all before it, at the source or at the hub.
+Mark known_as_read(const Input& input, std::int64_t hub_offset) {
+  const auto& partition = input.partition;
+  auto marks = usable_marks(partition);
+  // Unlike the last mark, the position lies behind trailing transaction markers.
+  if (!marks.empty() && partition.is_committed())
+    marks.push_back({partition.position().value_or(0), std::max(marks.back().offset, partition.details()->offset)});
+  auto mark = mark_up_to(marks, &Mark::offset, hub_offset).value_or(Mark());
+  mark.position = std::max(mark.position, input.committed.value_or(0));
+  return mark;
+}
+
+// One source partition can be merged into several topics, and then the group's lowest result counts.
+void keep_lowest(std::vector<PlannedOffset>& offsets) {
+  std::ranges::sort(offsets, {},
+                    [](const PlannedOffset& one) { return std::tie(one.source_id, one.partition, one.offset); });
+  const auto rest =
+      std::ranges::unique(offsets, {}, [](const PlannedOffset& one) { return std::tie(one.source_id, one.partition); });
+  offsets.erase(rest.begin(), rest.end());
+}
+
+PlannedOffset plan_source_offset(const Input& input, const SourceOffset& found, const inspect::PartitionVerdict& read,
+                                 GroupPlan& plan) {
+  auto offset = found.offset(read.from, read.to);
+  if (offset < read.from) {
+    plan.object(Refusal::records_missing, fmt::format("the group would continue at offset {} of {}, whose log now "
+                                                      "begins at {}. Let it catch up at the destination",
+                                                      offset, input.name(), read.from));
+    offset = read.from;
+  }
+  return {input.source.clusters->source_id, input.partition.from, offset, found.reread()};
+}
+
+}  // namespace
+
+Async<> plan_back(MoveSearch& search, std::vector<MovingGroup>& groups) {
+  std::map<const inspect::SurveyedPartition*, std::deque<SourceOffset>> by_partition;
+  std::map<const Input*, const SourceOffset*> by_input;
+  for (auto& group : groups) {
+    std::map<TopicPartition, int> writers;
+    for (const auto& input : group.inputs) ++writers[input.partition.to];
+    for (const auto& input : group.inputs) {
+      const auto& target = input.partition.to;
+      const auto& log = search.hub_partition(target);
+      const auto hub_offset = group.states.at_hub.offset(target).value_or(log.log_start);
+      if (hub_offset > log.high_watermark)
+        group.plan.object(
+            Refusal::not_checked,
+            fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset at the destination",
+                        hub_offset, to_string(target), log.high_watermark));
+      const auto begin = known_as_read(input, hub_offset);
+      const bool has_rivals =
+          writers[target] > 1 || input.source.clusters->positions.source_ids(target.topic).size() != 1;
+      auto& all = by_partition[&input.partition];
+      by_input[&input] = &all.emplace_back(begin, hub_offset, log.log_start, has_rivals);
+      auto& sought = search.of(input.partition);
+      sought.include(begin);
+      sought.see = [&all](const inspect::Sighting& sighting, bool is_found) {
+        for (auto& one : all) one.see(sighting, is_found);
+      };
+    }
+  }
+  co_await search.run();
+  refuse_unsearched(search, groups);
+  for (auto& group : groups) {
+    for (const auto& input : group.inputs)
+      group.plan.offsets.push_back(
+          plan_source_offset(input, *by_input.at(&input), search.of(input.partition).verdict, group.plan));
+    keep_lowest(group.plan.offsets);
+  }
+}
+
+}  // namespace proxy::group_move
