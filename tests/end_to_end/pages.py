@@ -19,6 +19,7 @@ from tests.support.process import wait_until
 
 VERSION = "4.4.0"  # of Kafka's tools
 TIMEOUT = 300  # seconds
+HUB_ID = "MkU3OEVBNTcwNTJENDM2Qg"  # in the manual's files
 TOOLS = {
     "kafka-acls.sh": "AclCommand",
     "kafka-configs.sh": "ConfigCommand",

@@ -43,8 +43,9 @@ class Examples(unittest.TestCase):
         authority.issue("broker")
         authority.issue("proxy")
         extra = extra | source_topics.FAST_CLEANER
+        ids = SOURCE_IDS | {"hub": pages.HUB_ID}
         self.clusters = {
-            name: secured.SecuredCluster(pages.VERSION, authority, 0, cluster_id=SOURCE_IDS.get(name), extra=extra)
+            name: secured.SecuredCluster(pages.VERSION, authority, 0, cluster_id=ids[name], extra=extra)
             for name in (*names, "hub")
         }
         kafka.start_all(list(self.clusters.values()))
@@ -91,7 +92,7 @@ class Examples(unittest.TestCase):
         self.shell.expect("kill $(jobs -p); wait")
 
     @checks("merge.md", "state-topic.md", "deployment.md", "monitoring.md", "runbook.md", "proxy.md", "mirror-maker.md")
-    @checks("authentication.md", "permissions.md", "install.md", "drills.md")
+    @checks("authentication.md", "permissions.md", "install.md", "drills.md", "groups.md")
     def test_merging(self):
         self.start("eu", "us")
         self.shell.expect(*pages.opening_commands("docs/install.md")[-1])  # tests/installation builds a clone
@@ -111,6 +112,7 @@ class Examples(unittest.TestCase):
         merge, summary = pages.opening_commands("README.md", self.replacements)[0]
         screen = self.shell.expect(f"script -qec '{merge}' /dev/null", summary)  # on a terminal
         self.shell.expect(screen.splitlines()[-1], "...\n1000 records once and in order")
+        self.run_opening("groups.md")
         self.hub.delete_topic("all-orders")  # each page begins without it
         self.run_opening("merge.md")
         self.shell.follow(self.page("docs/merge.md"), "Checking a merge")

@@ -11,9 +11,9 @@ import time
 import unittest
 import uuid
 
-from tests.end_to_end import kafka, secured
+from tests.end_to_end import admin, kafka, secured
 from tests.end_to_end.merge import image
-from tests.end_to_end.pages import SALT, VERSION, Page, Shell, code_blocks
+from tests.end_to_end.pages import HUB_ID, SALT, VERSION, Page, Shell, code_blocks
 from tests.end_to_end.source_topics import produce, records
 from tests.end_to_end.topic_reader import read_batches
 from tests.support import ports
@@ -47,7 +47,7 @@ class Guide(unittest.TestCase):
         authority.issue("proxy")
         self.clusters = {
             name: secured.SecuredCluster(VERSION, authority, 0, cluster_id=cluster_id, extra=secured.AUTHORIZER)
-            for name, cluster_id in (SOURCE_IDS | {"hub": None}).items()
+            for name, cluster_id in (SOURCE_IDS | {"hub": HUB_ID}).items()
         }
         self.hub, self.archive = self.clusters["hub"], kafka.Cluster(VERSION)
         kafka.start_all([*self.clusters.values(), self.archive])
@@ -121,7 +121,9 @@ class Guide(unittest.TestCase):
 
     def test_every_command_prints_what_the_guide_says(self):
         self.follow("An ID, bit by bit", "Grant access", "Merge with one line", "Merge from a file")
-        self.follow("Check the result", "Two regions that collide")
+        for name, offset in (("eu", 1000), ("us", 300)):
+            admin.commit(self.clusters[name], "billing", "orders", {0: offset})
+        self.follow("Check the result", "Move an application", "Two regions that collide")
         self.assertEqual(self.stored_ids(self.hub)[1], self.salted_id())
         with self.subTest("in a container"):
             self.merge_in_a_container()
