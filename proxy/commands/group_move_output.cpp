@@ -15,7 +15,7 @@ std::string line_about(const GroupPlan& plan, const std::string& text) {
 
 std::string reason_text(const std::vector<std::string>& reasons) {
   return reasons.front() +
-         (reasons.size() > 1 ? fmt::format(" ({} more like this are in the JSON)", reasons.size() - 1) : "");
+         (reasons.size() > 1 ? fmt::format(" (and {} more; --format json lists all)", reasons.size() - 1) : "");
 }
 
 }  // namespace

@@ -161,11 +161,92 @@ TEST_CASE("a move back is refused if a source has deleted unread records") {
 TEST_CASE("a move back passes no record whose copy may be another writer's") {
   using proxy::inspect::Proof;
   const bool has_rivals = GENERATE(false, true);
-  moving::SourceOffset found({10, 0}, 100, 0, has_rivals);
+  moving::SourceOffset found({.marks = {}, .at_source = 10, .at_hub = 100, .has_rivals = has_rivals});
   found.see({.offset = 10, .copy = {.offset = 50, .proof = Proof::none}}, true);
   found.see({.offset = 11, .copy = {.offset = 51, .proof = Proof::shifted_label}}, true);
-  CHECK(found.offset(10, 13) == (has_rivals ? 10 : 13));
-  CHECK(found.reread() == (has_rivals ? 2 : 0));
+  const proxy::inspect::PartitionVerdict read{orders, orders, 10, 13};
+  CHECK(found.offset(read) == (has_rivals ? 10 : 13));
+  CHECK(found.reread(read) == (has_rivals ? 2 : 0));
+}
+
+TEST_CASE("a move back passes no record that the group cannot have read at the hub") {
+  OneSite site;
+  site.request.direction = moving::Direction::back;
+  site.fill(site.b, orders, 5);
+  site.fill(site.a, orders, 50);
+  site.a.commit("billing", orders, 20);
+  SECTION("a late start has left it out") {
+    site.options().start = {config::Start::Kind::latest};
+    for (const int count : {0, 10}) site.merge_records(site.forth, count);
+    site.b.commit("billing", orders, GENERATE(5, 15));
+  }
+  SECTION("it has expired in a partition without a commit") {
+    site.merge_records(site.forth, 0);
+    site.b.delete_records(orders, 55);
+    site.b.add_partitions("orders", 2);
+    site.b.commit("billing", {"orders", 1}, 0);
+  }
+  SECTION("its site has joined after the group's offset") {
+    site.a.delete_group("billing");
+    site.a.delete_records(orders, 20);
+    site.merge_records(site.forth, 0);
+    site.b.commit("billing", orders, 2);
+  }
+  site.moved();
+  CHECK(site.a.committed("billing", orders) == 20);
+}
+
+TEST_CASE("a move back between two directions passes the hub's own records only before a copy that was read") {
+  OneSite site;
+  site.request.direction = moving::Direction::back;
+  site.merge_records(site.forth, 20);
+  site.merge_records(site.back, 50);
+  const int later = GENERATE(0, 10);
+  site.merge_records(site.forth, later);
+  for (const int offset : {20, 69, 70 + later}) {
+    site.b.commit("billing", orders, offset);
+    site.moved();
+    CHECK(site.a.committed("billing", orders) <= offset);
+    CHECK(site.a.committed("billing", orders) >= (offset == 80 ? 80 : 20));
+  }
+}
+
+TEST_CASE("a source without records in the hub's topic refuses no group") {
+  InterleavedSites sites;
+  SECTION("it is empty") {
+    auto& quiet = sites.add(named("quiet"));
+    quiet.create_topic("orders", 1, 1);
+    sites.merge_records(sites.others.emplace_back(merge_route(sites, quiet, sites.b)), 0);
+    CHECK(sites.moved() == 130);
+  }
+  SECTION("it was merged before the topic was recreated") {
+    sites.others.clear();
+    sites.b.delete_topic("orders");
+    sites.merge_records(sites.forth, 0);
+    CHECK(sites.moved() == 150);
+  }
+}
+
+TEST_CASE("a group is refused if some partition's records would not be sought") {
+  OneSite site;
+  site.b.add_partitions("orders", 2);
+  site.options().partitions = 1;
+  site.merge_records(site.forth, 10);
+  site.a.commit("billing", orders, 10);
+  SECTION("the partition is added during the command") {
+    GroupMover mover(site, site.file(), site.request);
+    mover.faults->decide = [&](const config::HostPort&, std::string_view api) {
+      if (api == "ListGroups" && site.a.partitions("orders") == 1) site.a.add_partitions("orders", 2);
+      return memory::Fault::none;
+    };
+    CHECK(site.finish(mover.plan()) == Codes{"not_checked"});
+  }
+  SECTION("the command lacks the merge's partitions") {
+    site.a.add_partitions("orders", 2);
+    site.merge_records(site.forth, 0);
+    site.options().partitions.reset();
+    CHECK(site.move() == Codes{"not_checked"});
+  }
 }
 
 TEST_CASE("the same command finishes an interrupted move") {
@@ -225,6 +306,18 @@ TEST_CASE("a group is refused if either cluster lacks its unread records") {
   if (pruned != nullptr) pruned->delete_records(orders, 50);
   CHECK(site.moved_despite(moving::Refusal::records_missing) == (pruned != nullptr ? 50 : 0));
   CHECK(site.plans.at(1).objections.empty());
+}
+
+TEST_CASE("an expired marker is no missing record, and an offset past the log's end is refused") {
+  OneSite site;
+  site.fill(site.a, orders, 9);
+  REQUIRE(site.a.produce_in_transaction("User:admin", "t", orders, {{site.clock.timestamp(), "k", "v"}}));
+  REQUIRE(site.a.end_transaction("t", true));
+  site.merge_records(site.forth, 0);
+  site.a.delete_records(orders, 11);
+  const auto [offset, codes] = GENERATE(table<int, Codes>({{9, {"records_missing"}}, {10, {}}, {12, {"not_checked"}}}));
+  site.a.commit("billing", orders, offset);
+  CHECK(site.move() == codes);
 }
 
 TEST_CASE("a record that chained leaves out is missing for a group") {

@@ -189,6 +189,11 @@ void GroupMove::find_inputs(MovingGroup& group) const {
           group.inputs.push_back({source, partition, group.states.at_sources[index].offset(partition.from)});
     }
   }
+  for (const auto& input : group.inputs)
+    if (input.committed > input.partition.end)
+      group.plan.object(Refusal::not_checked,
+                        fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset there",
+                                    input.offset(), input.name(), input.partition.end));
   if (group.plan.objections.contains(Refusal::not_checked)) group.inputs.clear();
 }
 

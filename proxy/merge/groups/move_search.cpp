@@ -18,11 +18,19 @@ void add_by_hub_topic(const Source& source, ByHubTopic& topics) {
     for (const auto& partition : entry.second) topics[partition.to.topic].push_back(&partition);
 }
 
-Async<> renew_source_end(kafka::Client& source, SurveyedPartition& partition) {
-  const auto end = co_await source.offset(partition.from, OffsetSpec::last_stable);
-  if (end < partition.stable_end)
-    throw RetriableError(to_string(partition.from) + " has become shorter at its source: repeat the command");
-  partition.stable_end = end;
+// The records of a partition that was added since the survey would not be sought, and so be skipped.
+Async<> renew_source_ends(kafka::Client& source, inspect::Partitions& partitions) {
+  std::vector<Async<std::int64_t>> pending;
+  pending.reserve(partitions.size());
+  for (const auto& partition : partitions) pending.push_back(source.offset(partition.from, OffsetSpec::last_stable));
+  const auto ends = co_await gather(std::move(pending));
+  const auto& first = partitions.front();
+  const auto topic = co_await source.topic(first.from.topic, kafka::Freshness::refreshed);
+  if (topic.id != first.settings->source_id || topic.partitions() != std::ssize(partitions) ||
+      !std::ranges::equal(ends, partitions, std::greater_equal(), {}, &SurveyedPartition::stable_end))
+    throw RetriableError(first.from.topic +
+                         " was recreated, truncated or given partitions at its source: repeat the command");
+  for (std::size_t index = 0; index < ends.size(); ++index) partitions[index].stable_end = ends[index];
 }
 
 }  // namespace
@@ -54,8 +62,7 @@ Async<> MoveSearch::note_source_ends() {
   std::list<Async<>> pending;
   for (auto& source : sources_)
     for (auto& entry : source.partitions)
-      for (auto& partition : entry.second)
-        pending.push_back(guard(partition.to.topic, renew_source_end(source.clusters->source, partition)));
+      pending.push_back(guard(entry.second.front().to.topic, renew_source_ends(source.clusters->source, entry.second)));
   for (auto& one : pending) co_await one;
 }
 

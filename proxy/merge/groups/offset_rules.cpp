@@ -2,6 +2,20 @@
 
 namespace proxy::group_move {
 
+namespace {
+
+Mark first_to_search(const ReturnFacts& facts, Mark passed) {
+  const auto merged_from = facts.marks.empty() ? 0 : facts.marks.front().position;
+  const auto own = facts.at_source.value_or(std::min(merged_from, facts.source_log_start));
+  // The marks say nothing of the records before the first one, which a late start may have left out.
+  if (facts.at_source && std::max(own, facts.source_log_start) < merged_from) return {own, 0};
+  // Without a commit the group has read nothing at the hub, and only what both clusters have deleted is passed.
+  if (!facts.at_hub) passed.position = std::min(passed.position, facts.source_log_start);
+  return {std::max(own, passed.position), passed.offset};
+}
+
+}  // namespace
+
 std::optional<Mark> mark_up_to(const Marks& marks, std::int64_t Mark::* side, std::int64_t limit) {
   const auto after = std::ranges::upper_bound(marks, limit, {}, side);
   return after == marks.begin() ? std::nullopt : std::optional(*std::prev(after));
@@ -38,11 +52,20 @@ std::int64_t HubOffset::reread() const {
   return std::max<std::int64_t>(std::min(delivered_ - unread_, read_end_ - offset_), 0);
 }
 
+SourceOffset::SourceOffset(const ReturnFacts& facts)
+    : hub_offset_(facts.at_hub.value_or(facts.hub_log_start)),
+      has_rivals_(facts.has_rivals),
+      passed_(mark_up_to(facts.marks, &Mark::offset, hub_offset_).value_or(Mark())),
+      begin_(first_to_search(facts, passed_)),
+      offset_(begin_.position),
+      may_have_expired_(begin_.offset < facts.hub_log_start) {}
+
 void SourceOffset::see(const inspect::Sighting& sighting, bool is_found) {
   if (sighting.offset < offset_) return;
   const auto& copy = sighting.copy;
   const bool is_read = is_found && copy.offset < hub_offset_;
-  const bool may_be_anothers = copy.is_by_content() && (has_rivals_ || copy.is_stamped);
+  const bool may_be_anothers = copy.is_by_content() && sighting.offset >= passed_.position &&
+                               (has_rivals_ || copy.is_stamped || sighting.has_twin || sighting.again >= 0);
   if (is_read && !may_be_anothers && !is_final_) {
     offset_ = sighting.offset + 1;
     next_.reset();
@@ -57,8 +80,15 @@ void SourceOffset::see(const inspect::Sighting& sighting, bool is_found) {
   if (!is_removed) is_final_ = true;
 }
 
-std::int64_t SourceOffset::offset(std::int64_t from, std::int64_t to) const {
-  return offset_ < from ? offset_ : std::max(offset_, next_.value_or(to));
+// A record that `chained` leaves out has no sighting. If it has come from the hub, its original precedes the copies of
+// all later records, so only one of those shows that the group has read it.
+std::int64_t SourceOffset::offset(const inspect::PartitionVerdict& read) const {
+  if (offset_ < read.from || offset_ <= read.last_left_out) return offset_;
+  return std::max(offset_, next_.value_or(read.to));
+}
+
+std::int64_t SourceOffset::reread(const inspect::PartitionVerdict& read) const {
+  return reread_ + std::max<std::int64_t>(read.last_left_out + 1 - offset_, 0);
 }
 
 }  // namespace proxy::group_move

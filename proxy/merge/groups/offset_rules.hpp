@@ -1,5 +1,5 @@
 #pragma once
-#include "proxy/merge/inspect/sighting.hpp"
+#include "proxy/merge/inspect/partition_verdict.hpp"
 #include "proxy/merge/model/commit.hpp"
 
 // From the sightings of one source partition to a group's offset, without I/O.
@@ -51,25 +51,33 @@ class HubOffset {
   std::int64_t read_end_ = 0;
 };
 
+// What is known of a group and one source partition before a move back.
+struct ReturnFacts {
+  Marks marks;
+  std::optional<std::int64_t> at_source, at_hub;  // the group's commits
+  std::int64_t source_log_start = 0, hub_log_start = 0;
+  bool has_rivals = false;  // other sources or partitions are merged into the same partition
+};
+
 // A group's offset in one partition of a source: it follows the leading records that the group has read at the hub.
 class SourceOffset {
  public:
-  // The group has read all before `begin`.
-  SourceOffset(Mark begin, std::int64_t hub_offset, std::int64_t hub_log_start, bool has_rivals)
-      : hub_offset_(hub_offset),
-        has_rivals_(has_rivals),
-        offset_(begin.position),
-        may_have_expired_(begin.offset < hub_log_start) {}
+  explicit SourceOffset(const ReturnFacts& facts);
+
+  // Where the search has to begin.
+  const Mark& begin() const { return begin_; }
 
   void see(const inspect::Sighting& sighting, bool is_found);
 
-  // `from` and `to`: the offsets that were read at the source. A result below `from` means that records are gone.
-  std::int64_t offset(std::int64_t from, std::int64_t to) const;
-  std::int64_t reread() const { return reread_; }
+  // After the search. An offset below `read.from` means that the source's log no longer has it.
+  std::int64_t offset(const inspect::PartitionVerdict& read) const;
+  std::int64_t reread(const inspect::PartitionVerdict& read) const;
 
  private:
   const std::int64_t hub_offset_;
   const bool has_rivals_;
+  const Mark passed_;  // the newest mark that the group has passed at the hub
+  const Mark begin_;
   std::int64_t offset_;               // follows the last record that is known to be read
   std::optional<std::int64_t> next_;  // of the first record from there on
   bool may_have_expired_;             // the copy of the next record

@@ -31,7 +31,7 @@ inline constexpr std::array refusal_types{
     RefusalType{Refusal::has_offsets, "has_offsets", "those offsets are replaced"},
     RefusalType{Refusal::other_sources, "other_sources", "the earlier records of such sources are skipped"},
     RefusalType{Refusal::merge_behind, "merge_behind", "more records are read again"},
-    RefusalType{Refusal::records_missing, "records_missing", "the group continues at the records that were found"},
+    RefusalType{Refusal::records_missing, "records_missing", "those records are skipped"},
 };
 
 constexpr const RefusalType& type_of(Refusal refusal) {

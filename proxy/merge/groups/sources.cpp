@@ -27,6 +27,32 @@ bool has_position_key(const Source& source, const PositionKey& key) {
   });
 }
 
+// Whether the positions are for a deleted topic of the hub's name. A mirror's copy has another id too, but the records.
+bool is_for_deleted_topic(const MergeClusters& clusters, const PositionKey& key) {
+  const auto& topics = clusters.destination.metadata().topics;
+  if (!topics.contains(key.destination)) return false;
+  const auto id = topics.at(key.destination).id;
+  if (clusters.destination_moves.record_of(key.destination, id)) return false;
+  try {
+    return std::ranges::none_of(clusters.positions.of_topic(key),
+                                [&](const auto& entry) { return entry.second.destination_id == id; });
+  } catch (const BlockedError&) {
+    return false;  // a newer release has stored them
+  }
+}
+
+// Why the records would be sought in the wrong place, or empty.
+std::string route_problem(const inspect::SurveyedPartition& partition) {
+  if (!partition.has_destination)
+    return fmt::format("the destination lacks or hides {}: check `into`, `partitions` and the ACLs, and run the merge",
+                       to_string(partition.to));
+  if (const auto* details = partition.details(); details != nullptr && details->partition != partition.to.partition)
+    return fmt::format(
+        "the merge sends partition {} to partition {}, not to {}: give this command the merge's `partitions`",
+        partition.from.partition, details->partition, partition.to.partition);
+  return "";
+}
+
 }  // namespace
 
 Async<Source> open_source(NamedMerge merge) {
@@ -60,19 +86,26 @@ Async<> survey_source(Source& source, std::set<std::string> topics) {
   for (const auto& finding : list.findings.all())
     for (const auto& topic : finding.subjects) source.failures[topic] = finding.message;
   for (const auto& partition : partitions)
-    if (!partition.has_destination)
-      source.failures.try_emplace(partition.from.topic, "the destination lacks or hides " + to_string(partition.to) +
-                                                            ": check `into` and the ACLs, and run the merge");
+    if (const auto problem = route_problem(partition); !problem.empty())
+      source.failures.try_emplace(partition.from.topic, problem);
   for (const auto& partition : partitions)
     if (!source.failures.contains(partition.from.topic)) source.partitions[partition.from.topic].push_back(partition);
 }
 
 Marks usable_marks(const inspect::SurveyedPartition& partition) {
   const auto* details = partition.details();
-  if (details == nullptr || details->partition != partition.to.partition) return {};
+  if (details == nullptr) return {};
   auto marks = details->marks;
   std::erase_if(marks, [&](const Mark& mark) { return mark.position > partition.position(); });
   return marks;
+}
+
+bool may_have_deleted(const inspect::SurveyedPartition& partition, std::int64_t offset, std::int64_t log_start) {
+  if (offset >= log_start) return false;
+  if (!partition.is_committed() || partition.position() < log_start) return true;
+  const auto& details = *partition.details();
+  return details.last.offset < 0 || offset <= details.last.offset || details.loss.offsets > 0 ||
+         details.marks.empty() || offset < details.marks.front().position;
 }
 
 std::vector<std::string> unnamed_sources(const std::vector<Source>& sources, const std::string& hub_topic) {
@@ -87,11 +120,13 @@ std::vector<std::string> unnamed_sources(const std::vector<Source>& sources, con
   std::vector<std::string> reasons;
   for (const auto& id : ids) {
     for (const auto& key : positions.topics_of(id, hub_topic))
-      if (std::ranges::none_of(sources, [&](const Source& source) { return has_position_key(source, key); }))
-        reasons.push_back(
-            fmt::format("{} also has records from {} of source {}, which this command does not name. Use --config with "
-                        "a file that has all its merges",
-                        hub_topic, key.source.topic, id));
+      if (std::ranges::none_of(sources, [&](const Source& source) { return has_position_key(source, key); }) &&
+          !is_for_deleted_topic(clusters, key))
+        reasons.push_back(fmt::format("{} also has records from {} of source {}, which this command does not name. {}",
+                                      hub_topic, key.source.topic, id,
+                                      ids.size() == 1 && id != clusters.source_id
+                                          ? "If that is this source, give it that " + clusters.setting("source_id")
+                                          : "Use --config with all merges into that topic, and without --merge"));
   }
   return reasons;
 }

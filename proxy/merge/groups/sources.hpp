@@ -36,6 +36,10 @@ Async<> survey_source(Source& source, std::set<std::string> topics);
 // The marks that hold for the present logs.
 Marks usable_marks(const inspect::SurveyedPartition& partition);
 
+// Whether the source, whose log begins at `log_start`, may have deleted records from `offset` on. A caught-up group
+// often stands before the marker of the last transaction, which is no record.
+bool may_have_deleted(const inspect::SurveyedPartition& partition, std::int64_t offset, std::int64_t log_start);
+
 // Why the hub's topic may have records of sources that the command does not name.
 std::vector<std::string> unnamed_sources(const std::vector<Source>& sources, const std::string& hub_topic);
 

@@ -21,9 +21,12 @@ std::int64_t end_of_read(const Input& input, const Copies& read) {
 
 void check_records(const Input& input, const inspect::PartitionVerdict& verdict, GroupPlan& plan) {
   const auto offset = input.offset();
-  if (offset < verdict.from)
-    plan.object(Refusal::records_missing, fmt::format("the group is at offset {} of {}, whose log now begins at {}",
-                                                      offset, input.name(), verdict.from));
+  if (may_have_deleted(input.partition, offset, verdict.from))
+    plan.object(Refusal::records_missing,
+                fmt::format("the group is at offset {} of {}, whose log now begins at {}. The destination may still "
+                            "have those records, from offset {} of {} on",
+                            offset, input.name(), verdict.from, mark_before(input).value_or(Mark()).offset,
+                            to_string(input.partition.to)));
   if (offset <= verdict.counts.last_missing)
     plan.object(Refusal::records_missing,
                 fmt::format("{} lacks unread records of {}. Let the group read past offset {} at the source",
@@ -33,15 +36,13 @@ void check_records(const Input& input, const inspect::PartitionVerdict& verdict,
         Refusal::records_missing,
         fmt::format("`chained` leaves out unread records of {}. Let the group read past offset {} at the source",
                     input.name(), verdict.last_left_out));
-  if (input.committed > input.partition.end)
-    plan.object(Refusal::records_missing,
-                fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset there", offset,
-                            input.name(), input.partition.end));
   if (!input.is_merge_behind()) return;
   const auto position = input.partition.position();
-  plan.object(Refusal::merge_behind,
-              fmt::format("the group is at offset {} of {}, and the merge {}. Let the merge catch up", offset,
-                          input.name(), position ? fmt::format("at {}", *position) : "has no position"));
+  plan.object(
+      Refusal::merge_behind,
+      fmt::format("the group is at offset {} of {}, and the merge {}. Let the merge catch up", offset, input.name(),
+                  position ? fmt::format("at {}", *position)
+                           : "has no position for " + input.partition.to.topic + ", so check `into`"));
 }
 
 // Every partition of a topic gets an offset, because auto.offset.reset could skip what arrives in the others.
@@ -66,16 +67,30 @@ void plan_hub_offsets(MoveSearch& search, const CopiesByPartition& copies, Movin
   for (const auto& [partition, best] : offsets) {
     auto offset = group.states.at_hub.offset(partition).value_or(best.offset());
     if (!best.is_equivalent(offset) || offset < search.hub_partition(partition).log_start) {
-      group.plan.object(Refusal::has_offsets,
-                        fmt::format("it already has offset {} in {} at the destination, instead of {}", offset,
-                                    to_string(partition), best.offset()));
+      group.plan.object(
+          Refusal::has_offsets,
+          fmt::format("it already has offset {} in {} at the destination, instead of {}. {}", offset,
+                      to_string(partition), best.offset(),
+                      offset < best.offset()
+                          ? "That offset would repeat records"
+                          : "That offset would skip records, unless the application has read them there"));
       offset = best.offset();
     }
     group.plan.offsets.push_back({"", partition, offset, best.reread() + unmerged[partition]});
   }
 }
 
-void check_other_sources(const std::vector<Source>& sources, std::vector<MovingGroup>& groups) {
+// Some clients commit nothing for such a topic, and it has no earlier records to skip.
+Async<bool> was_never_written(kafka::Client& source, std::string topic) {
+  const auto metadata = co_await source.topic(topic, kafka::Freshness::refreshed);
+  std::vector<Async<std::int64_t>> pending;
+  for (TopicPartition one{topic}; one.partition < metadata.partitions(); ++one.partition)
+    pending.push_back(source.offset(one, kafka::OffsetSpec::high_watermark));
+  const auto ends = co_await gather(std::move(pending));
+  co_return std::ranges::count(ends, 0) == std::ssize(ends);
+}
+
+Async<> check_other_sources(const std::vector<Source>& sources, std::vector<MovingGroup>& groups) {
   std::map<std::string, std::set<MovingGroup*>> readers;  // by the hub's topic
   for (auto& group : groups)
     for (const auto& input : group.inputs) readers[input.partition.to.topic].insert(&group);
@@ -85,12 +100,16 @@ void check_other_sources(const std::vector<Source>& sources, std::vector<MovingG
   for (std::size_t index = 0; index < sources.size(); ++index)
     for (const auto& topic : sources[index].selection.topics) {
       const auto target = sources[index].clusters->destination_of(topic.name);
-      for (auto* group : readers[target])
-        if (!group->states.at_sources[index].reads(topic.name))
-          group->plan.object(Refusal::other_sources,
-                             fmt::format("{} also gets the records of {}, where the group has no offsets. To give it "
-                                         "those records too, commit offsets for it there",
-                                         target, sources[index].place_of(topic.name)));
+      auto strangers = readers[target];
+      std::erase_if(strangers, [&](const MovingGroup* one) { return one->states.at_sources[index].reads(topic.name); });
+      if (strangers.empty()) continue;
+      const bool is_empty = co_await was_never_written(sources[index].clusters->source, topic.name);
+      if (is_empty) continue;
+      const auto reason = fmt::format(
+          "{} also gets the records of {}, where the group has no offsets. To give it those records too, use "
+          "kafka-consumer-groups.sh there with --reset-offsets --to-earliest",
+          target, sources[index].place_of(topic.name));
+      for (auto* group : strangers) group->plan.object(Refusal::other_sources, reason);
     }
 }
 
@@ -110,7 +129,7 @@ Async<> plan_to_hub(MoveSearch& search, std::vector<MovingGroup>& groups) {
     }
   // A source stores its position before its first batch, so this shows all that have written before the noted ends.
   co_await search.sources().front().clusters->positions.refresh();
-  check_other_sources(search.sources(), groups);
+  co_await check_other_sources(search.sources(), groups);
   co_await search.run();
   refuse_unsearched(search, groups);
   for (auto& group : groups) plan_hub_offsets(search, copies, group);

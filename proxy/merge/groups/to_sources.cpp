@@ -1,19 +1,17 @@
+#include "proxy/base/log.hpp"
 #include "proxy/merge/groups/directions.hpp"
 #include "proxy/merge/groups/offset_rules.hpp"
 
 namespace proxy::group_move {
 namespace {
 
-// Where the search begins: the group has read all before it, at the source or at the hub.
-Mark known_as_read(const Input& input, std::int64_t hub_offset) {
-  const auto& partition = input.partition;
-  auto marks = usable_marks(partition);
-  // Unlike the last mark, the position lies behind trailing transaction markers.
-  if (!marks.empty() && partition.is_committed())
-    marks.push_back({partition.position().value_or(0), std::max(marks.back().offset, partition.details()->offset)});
-  auto mark = mark_up_to(marks, &Mark::offset, hub_offset).value_or(Mark());
-  mark.position = std::max(mark.position, input.committed.value_or(0));
-  return mark;
+void warn_of_unnamed_sources(const std::vector<Source>& sources, const std::vector<MovingGroup>& groups) {
+  std::set<std::string> topics;
+  for (const auto& group : groups)
+    for (const auto& input : group.inputs) topics.insert(input.partition.to.topic);
+  for (const auto& topic : topics)
+    for (const auto& reason : unnamed_sources(sources, topic))
+      log::warn("only the named sources get offsets", {{"reason", reason}});
 }
 
 // One source partition can be merged into several topics, and then the group's lowest result counts.
@@ -27,14 +25,12 @@ void keep_lowest(std::vector<PlannedOffset>& offsets) {
 
 PlannedOffset plan_source_offset(const Input& input, const SourceOffset& found, const inspect::PartitionVerdict& read,
                                  GroupPlan& plan) {
-  auto offset = found.offset(read.from, read.to);
-  if (offset < read.from) {
+  const auto offset = found.offset(read);
+  if (may_have_deleted(input.partition, offset, read.from))
     plan.object(Refusal::records_missing, fmt::format("the group would continue at offset {} of {}, whose log now "
                                                       "begins at {}. Let it catch up at the destination",
                                                       offset, input.name(), read.from));
-    offset = read.from;
-  }
-  return {input.source.clusters->source_id, input.partition.from, offset, found.reread()};
+  return {input.source.clusters->source_id, input.partition.from, std::max(offset, read.from), found.reread(read)};
 }
 
 }  // namespace
@@ -54,18 +50,20 @@ Async<> plan_back(MoveSearch& search, std::vector<MovingGroup>& groups) {
             Refusal::not_checked,
             fmt::format("the group is at offset {} of {}, which ends at {}. Reset its offset at the destination",
                         hub_offset, to_string(target), log.high_watermark));
-      const auto begin = known_as_read(input, hub_offset);
       const bool has_rivals =
           writers[target] > 1 || input.source.clusters->positions.source_ids(target.topic).size() != 1;
       auto& all = by_partition[&input.partition];
-      by_input[&input] = &all.emplace_back(begin, hub_offset, log.log_start, has_rivals);
+      by_input[&input] = &all.emplace_back(ReturnFacts{usable_marks(input.partition), input.committed,
+                                                       group.states.at_hub.offset(target), input.partition.log_start,
+                                                       log.log_start, has_rivals});
       auto& sought = search.of(input.partition);
-      sought.include(begin);
+      sought.include(all.back().begin());
       sought.see = [&all](const inspect::Sighting& sighting, bool is_found) {
         for (auto& one : all) one.see(sighting, is_found);
       };
     }
   }
+  warn_of_unnamed_sources(search.sources(), groups);
   co_await search.run();
   refuse_unsearched(search, groups);
   for (auto& group : groups) {
