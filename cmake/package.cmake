@@ -34,8 +34,8 @@ set(CPACK_DEBIAN_PACKAGE_RELEASE 1~${distribution}${release})
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS  # procps has the /bin/kill that reloads the service
-    "libsasl2-modules-gssapi-mit, procps, systemd | systemd-standalone-sysusers | systemd-sysusers")
+set(CPACK_DEBIAN_PACKAGE_DEPENDS
+    "libsasl2-modules-gssapi-mit, systemd | systemd-standalone-sysusers | systemd-sysusers")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
     ${package}/conffiles ${package}/postinst ${package}/prerm ${package}/postrm)

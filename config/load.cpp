@@ -229,6 +229,8 @@ Config read_config(Reader& reader, const YamlNode& root, const Place& start) {
       check_half_tls(reader, *config.switching->peer, "switch.peer", sources->key->place);
   }
   note_other_sources(config);
+  for (auto& merge : config.merges)
+    if (merge.listener) merge.listener->cluster_id = config.destination.cluster_id;
   check_logins(reader, config);
   config.fingerprint_without_users = config.fingerprint;
   for (const auto& source : config.sources)

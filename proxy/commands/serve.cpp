@@ -233,6 +233,12 @@ bool has_changed(Program& program) {
   return has_changed;
 }
 
+// They are read apart from the configuration, and a refused one keeps its last content.
+Result<> check_user_files(const Users& users) {
+  if (users.findings.problems.empty()) return {};
+  return Failure{"a user's file has a fault: " + *users.findings.problems.begin()};
+}
+
 std::string serving_status(const config::Config& config) {
   return fmt::format("serving; sources: {}, mirrors: {}, merges: {}", config.sources.size(), config.mirrors.size(),
                      config.merges.size());
@@ -274,6 +280,7 @@ int wait_for_end(Program& program, const sigset_t& signals) {
       reloaded = reload(service, path, door, watch);
       supervisor.keep(service.sockets());
     }
+    if (reloaded && !service.is_latest_refused) reloaded = check_user_files(*service.users());
     if (!reloaded)
       supervisor.show("serving, but " + reloaded.error().reason);
     else if (!service.is_latest_refused)

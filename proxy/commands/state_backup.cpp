@@ -36,10 +36,11 @@ Result<Snapshot> restore_state(EventLoop& loop, kafka::Client& client, const Sta
   auto backup = state_topic::load_backup(options.path);
   if (!backup) return backup;
   const state_topic::Advice advice(options.destination, options.state);
-  backup->topic = loop.run(state_topic::restore(client, *backup, options.state, advice));
+  loop.run(client.refresh_metadata());
   // Not refused, because a destination that was rebuilt has a new ID.
   if (const auto& id = client.metadata().cluster_id; id != backup->cluster_id)
     complain(fmt::format("warning: the backup is of cluster {}, and the destination is {}", backup->cluster_id, id));
+  backup->topic = loop.run(state_topic::restore(client, *backup, options.state, advice));
   return backup;
 }
 

@@ -175,6 +175,8 @@ Result<Service::Begun> Service::begin(config::Config config, std::vector<int> op
   if (generations_.size() == generations_max)
     return failure("connections of {} configurations before this one still wait for answers", generations_max - 1);
   try {
+    for (const auto* cluster : config::clusters_of(config))
+      if (auto checked = check_new_servers(this->config(), *cluster); !checked) return checked.error();
     Begun begun;
     auto store = store_for(config);
     auto& generation = begun.generation.emplace_back(std::move(config), std::move(store), users_);

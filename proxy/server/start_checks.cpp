@@ -1,6 +1,7 @@
 #include "proxy/server/start_checks.hpp"
 
 #include "proxy/base/log.hpp"
+#include "proxy/clusters/first_contact.hpp"
 #include "proxy/clusters/wire/transport.hpp"
 #include "proxy/merge/inspect/check.hpp"
 #include "proxy/server/forwarding_checks.hpp"
@@ -110,6 +111,16 @@ class ProxyStartCheck {
 preflight::CheckCopy checks_of(const config::Copy& copy) {
   if (const auto* merge = dynamic_cast<const config::Merge*>(&copy)) return std::bind_front(report_on_merge, *merge);
   return std::bind_front(report_on_mirror, dynamic_cast<const config::Mirror&>(copy));
+}
+
+Result<> check_new_servers(const config::Config& running, const config::Cluster& cluster) {
+  if (cluster.cluster_id.empty() || std::ranges::count(config::clusters_of(running), cluster.bootstrap_servers,
+                                                       &config::Cluster::bootstrap_servers) > 0)
+    return {};
+  std::map<std::string, std::string> ids;
+  for (const auto& [address, id] : ask_cluster_ids(cluster))
+    if (id) ids[address] = *id;
+  return check_cluster_ids(ids, cluster.cluster_id);
 }
 
 Result<> check_proxy_start(const config::Config& config, const std::function<bool()>& is_cancelled) {

@@ -12,4 +12,7 @@ preflight::CheckCopy checks_of(const config::Copy& copy);
 // a state topic to create, it waits for a destination that is down, and fails if no broker can be used.
 Result<> check_proxy_start(const config::Config& config, const std::function<bool()>& is_cancelled);
 
+// For a reload: fails if bootstrap servers that `running` does not have contradict the cluster's `cluster_id`.
+Result<> check_new_servers(const config::Config& running, const config::Cluster& cluster);
+
 }  // namespace proxy

@@ -34,6 +34,15 @@ TEST_CASE("a merge with a listener writes there, and needs no state topic") {
   CHECK(destination_of(loaded.config, loaded.config.merges.at(0)).bootstrap_servers.at(0).port == 19092);
 }
 
+TEST_CASE("the destination's cluster id also holds for a merge's listener") {
+  const auto loaded = load(
+      "version: 1\n"
+      "destination: {bootstrap_servers: 'b:1', cluster_id: hub}\n"
+      "merges: [{name: eu, source: {bootstrap_servers: 'a:1'}, topics: x, listener: {bootstrap_servers: 'p:1'}}]\n");
+  REQUIRE(loaded.problems.empty());
+  CHECK(destination_of(loaded.config, loaded.config.merges.at(0)).cluster_id == "hub");
+}
+
 TEST_CASE("a merge can rename its topics, join batches and add a header") {
   const auto loaded = load_merge("into: 'eu.{topic}', batches: join, origin_header: origin");
   REQUIRE(loaded.problems.empty());

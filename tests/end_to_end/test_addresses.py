@@ -163,15 +163,14 @@ class WhileRunning(Case):
         service.stop()
         service.extra["destination"] = {"bootstrap_servers": hub.relayed.bootstrap, "cluster_id": hub.cluster_id}
         address = self.redirect(hub, stranger.address())
-        service.start()
-        with kafka_wire.Connection(*service.node_address("us", 1)) as early:
-            early.send("Produce", 8, peers.produce(peers.batch(5), topic=names[0]))
-            peers.wait_for_log(service, conflict(stranger, hub), "which `cluster_id` names")
-            hub.relays[1].target = address
-            self.assertEqual(0, early.receive()["responses"][0]["partition_responses"][0]["error_code"])
+        service.launch()
+        peers.wait_for_log(service, conflict(stranger, hub), "which `cluster_id` names")
+        self.assertFalse(self.produce_through(service, names[0], 5))
+        hub.relays[1].target = address
+        wait_until(lambda: self.produce_through(service, names[0], 5), TIMEOUT, "a forwarded batch")
         self.assertEqual((11, before), (hub.end_offset(names[0], 0), topics(stranger)))
         self.assertEqual([0, 0, 0], [stranger.end_offset(name, 0) for name in (*names, "restart-state")])
-        service.kill()
+        service.kill()  # its jobs are still starting
         service.wait_for_end(exit_code=-9)
 
     def test_nothing_is_read_from_a_cluster_that_takes_the_sources_address(self):

@@ -135,6 +135,9 @@ class DeclaredCluster(Case):
         self.assertIn("not of mistyped, which `cluster_id` names", self.check().stderr)
         self.declare(cluster_id="scripted")
         wait_for_log(self.proxy, "configuration taken")
+        stranger = self.enterContext(ScriptedBroker(cluster_id="stranger"))
+        self.declare(cluster_id="scripted", bootstrap_servers=[stranger.address])
+        wait_for_log(self.proxy, "configuration not taken", CONFLICT)
 
     def test_one_wrong_address_of_three_fails_the_check_but_not_a_start_that_knows_its_cluster(self):
         stranger = self.enterContext(ScriptedBroker(cluster_id="stranger"))

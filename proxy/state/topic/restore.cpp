@@ -58,7 +58,20 @@ Async<> append(kafka::Client& client, const kafka::TopicPartition& partition, co
   co_await client.produce(partition, leader, batch, always);
 }
 
+// A busy broker takes longer to create 50 partitions than a request is retried.
+Async<> await_leader(kafka::Client& client, const kafka::TopicPartition& partition) {
+  for (const auto deadline = client.scheduler().now() + std::chrono::minutes(1);;) {
+    try {
+      co_await client.offset(partition, kafka::OffsetSpec::log_start);
+      co_return;
+    } catch (const kafka::Error& error) {
+      if (!error.is_retriable() || client.scheduler().now() > deadline) throw;
+    }
+  }
+}
+
 Async<> fill(kafka::Client& client, kafka::TopicPartition partition, const Records& records, std::size_t next) {
+  co_await await_leader(client, partition);
   while (next < records.size()) {
     const codec::BatchOptions options{restore_producer_id, 0, static_cast<std::int32_t>(next)};
     std::vector<codec::Record> some;

@@ -1,5 +1,6 @@
 """Users' files before a real broker, whose ACLs let each principal see only the topic of its own name."""
 
+import contextlib
 import subprocess
 import unittest
 
@@ -77,13 +78,21 @@ class UserFiles(unittest.TestCase):
         wait_for_log(self.proxy, "connection closed", "another password or identity")
         with self.assertRaises((kafka_wire.Closed, ConnectionError)):
             kafka_wire.read_frame(privileged.sock)
-        self.assertEqual(self.topics_of(self.log_in("shop", f"{MARK}-shop")), {"shop"})
+
+        def has_own_permissions():
+            with contextlib.suppress(kafka_wire.Closed, ConnectionError):  # each thread takes the file at its next tick
+                return self.topics_of(self.log_in("shop", f"{MARK}-shop")) == {"shop"}
+            return False
+
+        wait_until(has_own_permissions, 60, "a connection with the user's own login")
 
     def test_a_variable_without_its_provider_is_no_password(self):
         login = self.cluster.with_password("shop", SCRAM) | {"sasl.password": "${env:SHOP_PASSWORD}"}
         self.start("shop", login)
         self.assertIsNone(self.try_log_in("shop", "${env:SHOP_PASSWORD}"))
         self.assertRegex(self.check().stderr, r"shop.properties:5:1: .* declare its provider in config.providers")
+        reload = [mirrorpid.program(), "reload", "--process", str(self.proxy.process.pid)]
+        self.assertIn(b"a user's file has a fault", subprocess.run(reload, capture_output=True, check=False).stderr)
         put(self.folder, "shop", login | PROVIDER)
         client = wait_until(lambda: self.try_log_in("shop", f"{MARK}-shop"), 60, "the corrected file")
         self.assertEqual(self.topics_of(client), {"shop"})
