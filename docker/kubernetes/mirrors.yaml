@@ -129,6 +129,8 @@ spec:
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
             timeoutSeconds: 5
+          # `kubectl describe pod` then shows why the program has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
           resources: {"limits":{"memory":"256Mi"},"requests":{"cpu":"250m","memory":"128Mi"}}
           securityContext:
             allowPrivilegeEscalation: false

@@ -119,6 +119,7 @@ spec:
           destination:
             bootstrap_servers:
             - kafka.dest.example:9092
+            cluster_id: q1Sh-9_ISia_zwGINzRvyQ
           log:
             format: json
           sources:
@@ -129,6 +130,7 @@ spec:
               advertise: mirrorpid.mirrorpid.svc
               count: 6
               first_port: 19100
+            transactions: committed
           - cluster_id: 5L6g3nShT-eMCtK--X86sw
             listen: 0.0.0.0:19093
             name: us-east
@@ -136,6 +138,7 @@ spec:
               advertise: mirrorpid.mirrorpid.svc
               count: 6
               first_port: 19200
+            transactions: committed
           version: 1
     spec:
       serviceAccountName: mirrorpid-proxy
@@ -180,6 +183,8 @@ spec:
             # The pod keeps serving until every node has removed it from the Service.
             preStop:
               sleep: {seconds: 5}
+          # `kubectl describe pod` then shows why the program has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
           resources: {"limits":{"memory":"896Mi"},"requests":{"cpu":"500m","memory":"256Mi"}}
           securityContext:
             allowPrivilegeEscalation: false

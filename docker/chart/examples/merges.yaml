@@ -1,6 +1,7 @@
 config:
   destination:
     bootstrap_servers: ["kafka.dest.example:9092"]
+    cluster_id: q1Sh-9_ISia_zwGINzRvyQ  # what `mirrorpid check --connect` prints for the destination
   merges:
     - name: eu
       source_id: eu

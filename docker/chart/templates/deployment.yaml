@@ -86,6 +86,8 @@ spec:
             preStop:
               sleep: {seconds: 5}
           {{- end }}
+          # `kubectl describe pod` then shows why the program has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
