@@ -14,7 +14,8 @@ set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 
 kafka_parts=(kafka-{upgrades,guides,proxy,merge,mirror-faults,cutover,mirror,switch-kills,switch-clients,switch})
-all_parts=(default rest simulations planted-bugs sanitizers threads "${kafka_parts[@]}" installation compilers fuzz)
+all_parts=(default rest simulations planted-bugs sanitizers threads "${kafka_parts[@]}" installation deployment
+  compilers fuzz)
 
 usage() {
   sed -n '2,/^set/{/^set/d; s/^# \{0,1\}//p}' test.sh
@@ -114,7 +115,7 @@ interface_module=tests/proxy/test_released.py
 jobs_module=tests/end_to_end/test_jobs.py
 # Only in --all.
 long_modules=(tests/end_to_end/test_{examples,walkthrough}.py
-  tests/end_to_end/merge/test_merge_{earlier_copies,guide,healthy,mirror_maker,oldest,upgrade}.py
+  tests/end_to_end/merge/test_merge_{earlier_copies,groups,guide,healthy,mirror_maker,oldest,upgrade}.py
   tests/end_to_end/proxy/test_{clients,collisions_faults,reload,restarts,tools,topology}.py
   tests/end_to_end/mirror/test_{backfill,cutover_demo,lineage,pipeline_failover,platforms,replication_{old_sources,tiered}}.py
   tests/end_to_end/mirror/test_{mirror_healthy,topic_list}.py
@@ -240,6 +241,12 @@ part_installation() {
   python_tests installation 10800 $program 1 tests/installation
 }
 
+# One module at a time, because each has an emulated guest.
+part_deployment() {
+  build_program
+  python_tests deployment 7200 $program 1 tests/deployment
+}
+
 part_compilers() {
   step configure build 3600 bash -c 'cmake --preset release && cmake --preset dev'
   step clang-tidy check 21600 scripts/lint.py --only clang-tidy --jobs "$jobs" --alone
@@ -266,6 +273,7 @@ part_fuzz() {
 packages=(build test lint)
 [[ " ${parts[*]}" =~ \ (rest|sanitizers|threads|fuzz|kafka-|installation|compilers) ]] && packages+=(ci)
 [[ " ${parts[*]}" =~ \ (kafka-|installation|compilers) ]] && packages+=(package all)
+[[ " ${parts[*]}" =~ \ deployment ]] && packages+=(package deployment)
 printf '[%4d s] packages\n' $SECONDS
 if ! scripts/install.sh "${packages[@]}"; then
   echo "0 passed, 1 failed, 0 skipped"
@@ -286,6 +294,7 @@ for part in "${parts[@]}"; do
     threads) part_threads ;;
     kafka-*) part_on_kafka ;;
     installation) part_installation ;;
+    deployment) part_deployment ;;
     compilers) part_compilers ;;
     fuzz) part_fuzz ;;
   esac
