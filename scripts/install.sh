@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs the missing packages of scripts/packages-GROUP.txt with apt; does nothing when all are installed.
-#   scripts/install.sh build [test] [lint] [ci] [package] [all]
+#   scripts/install.sh build [test] [lint] [ci] [package] [all] [deployment]
 # A line of a list names one package, or alternatives in order of preference (A | B). It may also contain:
 #   (COMMAND)   the package is not needed if this command exists
 #   [optional]  it is left out where apt does not offer it

@@ -1,4 +1,5 @@
 #include "proxy/commands/group_move_output.hpp"
+#include <fmt/format.h>
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>

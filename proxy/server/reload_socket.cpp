@@ -35,7 +35,7 @@ bool is_connected_to(int connection, pid_t process) {
 // If the name is taken, requests fail, and the file is still watched.
 ReloadSocket::ReloadSocket() : socket_(open_reload_socket()) {
   const auto address = reload_address(getpid());
-  if (bind(socket_, address.data(), address.size) == 0) listen(socket_, reload_backlog);
+  if (socket_ >= 0 && bind(socket_, address.data(), address.size) == 0) listen(socket_, reload_backlog);
 }
 
 ReloadSocket::~ReloadSocket() {

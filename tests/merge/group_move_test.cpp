@@ -37,7 +37,7 @@ struct OneSite : Merging {
   }
   // Requires that the group moves, and returns its offset at the hub.
   std::int64_t moved() {
-    REQUIRE(move() == Codes{});
+    REQUIRE(move().empty());
     REQUIRE(exit_code_of(plans, request) == 0);
     return at_hub();
   }
@@ -360,7 +360,7 @@ TEST_CASE("a group moves while producers and the merge keep running") {
     site.fill(site.a, orders, 1);
     return memory::Fault::delay;
   };
-  CHECK(site.finish(mover.plan()) == Codes{});
+  CHECK(site.finish(mover.plan()).empty());
   CHECK(site.at_hub() == 100);
   CHECK(site.b.committed("billing", {"orders", 1}) == 0);
 }

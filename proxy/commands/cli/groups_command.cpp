@@ -1,4 +1,5 @@
 #include <fmt/ranges.h>
+#include <ranges>
 
 #include "config/parse.hpp"
 #include "config/patterns.hpp"

@@ -1,4 +1,5 @@
 #include "proxy/merge/groups/group_move.hpp"
+#include <fmt/format.h>
 
 #include "config/patterns.hpp"
 #include "proxy/base/log.hpp"

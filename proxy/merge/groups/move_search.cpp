@@ -1,4 +1,5 @@
 #include "proxy/merge/groups/move_search.hpp"
+#include <fmt/format.h>
 
 #include "proxy/base/log.hpp"
 #include "proxy/copy/topics/topic_config.hpp"

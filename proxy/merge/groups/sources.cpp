@@ -1,4 +1,5 @@
 #include "proxy/merge/groups/sources.hpp"
+#include <fmt/format.h>
 
 #include "config/patterns.hpp"
 #include "proxy/merge/inspect/verify.hpp"

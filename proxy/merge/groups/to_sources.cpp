@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include "proxy/base/log.hpp"
 #include "proxy/merge/groups/directions.hpp"
 #include "proxy/merge/groups/offset_rules.hpp"
