@@ -35,13 +35,17 @@ class GroupAudit {
     for (auto& site : hub_.sites) site.instances[0] = start_mirror(world_, site.route);
     world_.run_for(30s);
     place(0);
-    const auto plan = move(
-        Direction::to_hub, [this, skipped = world_.draw(4)](const config::HostPort& to, std::string_view api) mutable {
-          if (api != "ListOffsets" || to.host[0] != hub_.destination->options().name[0] || skipped-- != 0)
-            return memory::Fault::none;
-          hub_.write_burst();
-          return memory::Fault::delay;
-        });
+    bool has_asked_source = false;  // the earlier requests to the hub are for its internal topics
+    auto skipped = world_.draw(3);
+    const auto plan = move(Direction::to_hub, [&](const config::HostPort& to, std::string_view api) {
+      if (api != "ListOffsets") return memory::Fault::none;
+      const bool is_hub = to.host[0] == hub_.destination->options().name[0];
+      if (!is_hub) has_asked_source = true;
+      if (!is_hub || !has_asked_source) return memory::Fault::none;
+      if (skipped-- != 0) return memory::Fault::none;
+      hub_.write_burst();
+      return memory::Fault::delay;
+    });
     for (auto& site : hub_.sites) MergeAudit(hub_, site).drain();
     if (is_moved(plan)) require_no_skip();
   }
