@@ -94,6 +94,10 @@ TEST_CASE("every golden batch leaves as the vectors say in every form of a Produ
     for (auto one = codec::take_batch(rest); !one.empty(); one = codec::take_batch(rest))
       if (std::equal(one.begin(), one.begin() + 8, row.in.begin() + (one.data() - forwarded.data())))
         std::ranges::fill(one.first(8), std::byte{0});
+    // They also keep a source's delete horizon, which the proxy clears.
+    if (std::string_view(row.name).find("_horizon_") != std::string_view::npos)
+      codec::clear_attributes(codec::overlay<codec::RecordBatchHeader>(forwarded),
+                              codec::RecordBatchHeader::delete_horizon_bit);
     const auto expected = support::produce_with_transactional_id(version, forwarded);
     for (const auto piece : piece_sizes()) {
       INFO(row.name << " in version " << version << ", pieces of " << piece);
