@@ -2,11 +2,12 @@
 # `cmake -P cmake/librdkafka.cmake` fills the cache without configuring the project.
 cmake_minimum_required(VERSION 3.25)
 include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)
-include(${CMAKE_CURRENT_LIST_DIR}/librdkafka_fixes.cmake)
 
 set(LIBRDKAFKA_ARCHIVE "$ENV{LIBRDKAFKA_ARCHIVE}" CACHE FILEPATH "librdkafka's source archive, for an offline build")
 
 set(librdkafka_version 2.14.2)
+# Each patch begins with its reason. They are applied in the order of their names.
+file(GLOB librdkafka_patches ${CMAKE_CURRENT_LIST_DIR}/librdkafka/*.patch)
 # The checksum is that of the archive in Debian's source package: a `git archive` of upstream's commit 6516057. The
 # archive on upstream's release page has another top directory, and so another checksum.
 set(librdkafka_sha256 4d53568c13717b167d12c7b2a0fe12aeb5d6bfe02de53df5b68f86d870a81b33)
@@ -94,7 +95,9 @@ function(build_librdkafka prefix)
   file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${work})
 
   set(source ${work}/${librdkafka_directory})
-  fix_librdkafka(${source})
+  foreach(patch IN LISTS librdkafka_patches)
+    run_librdkafka_step(-E env patch --strip=1 --fuzz=0 --forward --batch --directory=${source} --input=${patch})
+  endforeach()
   set(generator "${CMAKE_GENERATOR}")
   if(NOT generator)
     set(generator Ninja)
@@ -122,9 +125,12 @@ block(PROPAGATE librdkafka_prefix)
     set(cache ${CMAKE_BINARY_DIR})
   endif()
   cmake_host_system_information(RESULT system QUERY DISTRIB_ID DISTRIB_VERSION_ID OS_PLATFORM)
-  file(SHA256 ${CMAKE_CURRENT_LIST_DIR}/librdkafka_fixes.cmake fixes)
-  file(SHA256 ${CMAKE_CURRENT_LIST_DIR}/librdkafka_cluster_check.c check)
-  string(SHA256 key "${system};${librdkafka_sha256};${librdkafka_options};${fixes};${check}")
+  set(key "${system};${librdkafka_sha256};${librdkafka_options}")
+  foreach(patch IN LISTS librdkafka_patches)
+    file(SHA256 ${patch} checksum)
+    list(APPEND key ${checksum})
+  endforeach()
+  string(SHA256 key "${key}")
   string(SUBSTRING ${key} 0 12 key)
   set(librdkafka_prefix ${cache}/librdkafka/${librdkafka_version}-${key})
 endblock()

@@ -6,7 +6,8 @@ WORKDIR /src
 COPY scripts/install.sh scripts/jobs.sh scripts/packages-build.txt scripts/
 RUN scripts/install.sh build \
  && rm -rf /var/lib/apt/lists/*
-COPY cmake/hardening.cmake cmake/librdkafka* cmake/
+COPY cmake/hardening.cmake cmake/librdkafka.cmake cmake/
+COPY cmake/librdkafka cmake/librdkafka
 RUN cmake -P cmake/librdkafka.cmake
 COPY . .
 RUN CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh) cmake --workflow --preset demo

@@ -14,7 +14,7 @@
 #include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/net/resolver.hpp"
 
-// See cmake/librdkafka_cluster_check.c.
+// See cmake/librdkafka/07-check-cluster-id.patch.
 extern "C" int (*rd_kafka_accepts_cluster)(const char* bootstrap_servers, const char* broker, const char* cluster_id);
 
 namespace proxy {

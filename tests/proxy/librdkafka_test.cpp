@@ -20,7 +20,7 @@ int note_wakeups(rd_kafka_t*, char* json, std::size_t size, void* opaque) {
   return 0;
 }
 
-// The state topic's producer is idempotent. Needs the fix in cmake/librdkafka_fixes.cmake.
+// The state topic's producer is idempotent. Needs a patch in cmake/librdkafka/.
 TEST_CASE("an idempotent producer sleeps while it has as many records in flight as it may") {
   std::optional<std::int64_t> wakeups;
   proxy::KafkaConf conf(rd_kafka_conf_new());

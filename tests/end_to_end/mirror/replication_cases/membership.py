@@ -62,7 +62,7 @@ class Cases(Case):
         self.assert_every_partition_is_copied()
 
     def test_four_mirrors_with_overlapping_topics_share_a_group(self):
-        """Needs the fix in cmake/librdkafka_fixes.cmake."""
+        """Needs a patch in cmake/librdkafka/."""
         self.share_among(["ab", "cde", "bc", "ae"])
 
     @long_only
@@ -76,7 +76,7 @@ class Cases(Case):
 
     @long_only
     def test_a_new_topic_is_selected_while_the_instance_joins_again(self):
-        """Needs the fix in cmake/librdkafka_fixes.cmake."""
+        """Needs a patch in cmake/librdkafka/."""
         relay, late = self.source.relay, f"{self.topic}-late"
         self.mirror_from = self.source.relayed
         self.join(EVERY_TOPIC)
