@@ -3,27 +3,58 @@
 # Installs what is missing, builds the program and runs `mirrorpid demo` with the arguments given.
 # ./demo.sh --kafka downloads Kafka instead, and shows the proxy, the mirror and a switch on three local brokers.
 # It builds nothing if MIRRORPID is the path of the program.
+
+# Up to the check for Linux, this script keeps to POSIX, because macOS has bash 3.2 and BSD's tools.
+repository=$(CDPATH='' cd "$(dirname "$0")" && pwd) || exit 1
+
+fail_with_container_commands() {  # REASON
+  cat >&2 <<END
+demo.sh: $1
+To run the demo on mock clusters in a container instead, enter these commands in $repository:
+
+    docker build -t mirrorpid -f docker/Dockerfile .
+    docker run --rm --no-healthcheck mirrorpid demo
+END
+  exit 1
+}
+
+system=$(uname -s)
+[ "$system" = Linux ] || fail_with_container_commands "mirrorpid runs only on Linux, and this system is $system."
+
 set -euo pipefail
 [ -z "${MIRRORPID:-}" ] || MIRRORPID=$(realpath -m "$MIRRORPID")
-cd "$(dirname "$0")"
+cd "$repository"
 
-[[ -x build/release/mirrorpid || (${1:-} = --kafka && -n ${MIRRORPID:-}) ]] ||
-  echo "Installing and building take 6 to 8 minutes on two cores." >&2
+install_packages() {  # GROUP
+  scripts/install.sh "$1" || fail_with_container_commands "cannot install the packages of scripts/packages-$1.txt."
+}
+
+# Without apt, install.sh cannot tell what is missing. CMake names a missing library before it compiles anything.
+require_build_tools() {
+  local tool missing=() tools=(cmake ninja patch pkg-config)
+  [ -n "${CXX:-}" ] || tools+=(c++)
+  for tool in "${tools[@]}"; do command -v "$tool" >/dev/null || missing+=("$tool"); done
+  [ ${#missing[@]} = 0 ] || fail_with_container_commands "cannot build without these programs: ${missing[*]}"
+}
 
 demo=(build/release/mirrorpid demo "$@")
 if [ "${1:-}" = --kafka ]; then
   [ $# = 1 ] || { echo "demo.sh: --kafka takes no other arguments" >&2; exit 2; }
+  install_packages demo
   echo "The demo on real brokers takes about 2 minutes." >&2
-  scripts/install.sh demo
   demo=(python3 -B -m scripts.demo_kafka)
   [ -z "${MIRRORPID:-}" ] || exec "${demo[@]}"
 fi
 
-scripts/install.sh build
+install_packages build
+require_build_tools
 
 log=build/demo-build.log
 mkdir -p build
-[ -x build/release/mirrorpid ] || echo "Building librdkafka, and then mirrorpid (log: $log)" >&2
+if [ ! -x build/release/mirrorpid ]; then
+  echo "The first run takes 6 to 8 minutes on two cores." >&2
+  echo "Building librdkafka, and then mirrorpid (log: $log)" >&2
+fi
 
 # The elapsed time and Ninja's count of steps: in one line on a terminal, and otherwise in a line every 20 s.
 show_progress() {
@@ -47,8 +78,7 @@ CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh)
 export CMAKE_BUILD_PARALLEL_LEVEL
 if ! cmake --workflow --preset demo </dev/null 2>&1 | tee "$log" | show_progress; then
   tail -n 60 "$log" >&2
-  echo "demo.sh: the build failed; all of its output is in $log" >&2
-  exit 1
+  fail_with_container_commands "the build failed (log: $log). It needs the packages of scripts/packages-build.txt."
 fi
 
 exec "${demo[@]}"

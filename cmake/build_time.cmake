@@ -1,10 +1,11 @@
 # What keeps a build short.
 option(UNITY "Compile the files of a target together, which makes a whole build faster" ON)
 
-find_program(CCACHE ccache)
-if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+# NO_CACHE: a build folder must keep working after ccache has been removed.
+find_program(ccache_program ccache NO_CACHE)
+if(ccache_program AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # ccache skips files with precompiled headers without this sloppiness. Depend mode saves preprocessing on a miss.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ccache_program})
   add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 

@@ -4,6 +4,7 @@
 # A line of a list names one package, or alternatives in order of preference (A | B). It may also contain:
 #   (COMMAND)   the package is not needed if this command exists
 #   [optional]  it is left out where apt does not offer it
+#   [extra]     nothing needs it, so it is installed only together with other packages, and only where apt offers it
 #   [service]   it brings a service of the same name, which is stopped and disabled if this script installed it
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -40,9 +41,11 @@ first() {  # TEST LINE
 }
 
 missing=()
+extras=()
 while read -r line; do
   if [[ $line =~ \((.+)\) ]] && command -v "${BASH_REMATCH[1]}" >/dev/null; then continue; fi
-  first is_installed "$line" >/dev/null || missing+=("$line")
+  if first is_installed "$line" >/dev/null; then continue; fi
+  if [[ $line == *"[extra]"* ]]; then extras+=("$line"); else missing+=("$line"); fi
 done < <(for group; do sed '/^#/d; /^$/d' "packages-$group.txt"; done | sort -u)
 [ ${#missing[@]} -gt 0 ] || exit 0
 
@@ -71,7 +74,7 @@ apt_get() {
 }
 
 apt_get update
-find_available "${missing[@]}"
+find_available "${missing[@]}" "${extras[@]}"
 packages=()
 services=()
 unavailable=()
@@ -88,6 +91,9 @@ done
 [ ${#unavailable[@]} = 0 ] || fail "apt does not offer these packages:" "${unavailable[@]}" \
   "Use Debian 12 or newer, or Ubuntu 24.04 or newer with the universe and updates repositories enabled."
 [ ${#packages[@]} -gt 0 ] || exit 0
+for line in "${extras[@]}"; do
+  if package=$(first is_available "$line"); then packages+=("$package"); fi
+done
 
 echo "Installing ${packages[*]}" >&2
 apt_get install --no-install-recommends "${packages[@]}"

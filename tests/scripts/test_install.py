@@ -50,6 +50,15 @@ class Install(unittest.TestCase):
         self.assertEqual(calls, ["update", f"{INSTALL} available"])
         self.assertIn("skipped: virtual", messages)
 
+    def test_an_extra_package_alone_installs_nothing(self):
+        calls, _ = self.install("installed", "available [extra]", "virtual [optional]")
+        self.assertEqual(calls, [])
+
+    def test_extra_packages_come_with_needed_packages_where_apt_offers_them(self):
+        calls, messages = self.install("available-a [extra]", "available-b", "virtual [extra]")
+        self.assertEqual(calls, ["update", f"{INSTALL} available-b available-a"])
+        self.assertNotIn("virtual", messages)
+
     def test_names_all_unavailable_packages_before_installing_any(self):
         calls, messages = self.install("available", "unknown", "virtual", status=1)
         self.assertEqual(calls, ["update"])
