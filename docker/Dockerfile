@@ -10,8 +10,9 @@ COPY cmake/hardening.cmake cmake/librdkafka.cmake cmake/
 COPY cmake/librdkafka cmake/librdkafka
 RUN cmake -P cmake/librdkafka.cmake
 COPY . .
-RUN CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh) cmake --workflow --preset demo
-RUN python3 -B -m scripts.package.image_root build/release /image \
+RUN cmake --preset package \
+ && cmake --build --preset package --parallel "$(scripts/jobs.sh)"
+RUN python3 -B -m scripts.package.image_root build/package /image \
  && chroot /image /usr/local/bin/mirrorpid version
 
 FROM scratch

@@ -7,5 +7,5 @@ scripts/install.sh build package
 CMAKE_BUILD_PARALLEL_LEVEL=$(scripts/jobs.sh)
 export CMAKE_BUILD_PARALLEL_LEVEL
 cmake --workflow --preset package
-scripts/package/tarball.py build/release build/packages >/dev/null
+scripts/package/tarball.py build/package build/packages >/dev/null
 ls build/packages/*.deb build/packages/*.tar.gz

@@ -48,7 +48,7 @@ def create(build: Path, root: Path) -> None:
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=Path, help="the build directory, such as build/release")
+    parser.add_argument("build", type=Path, help="the build directory, such as build/package")
     parser.add_argument("root", type=Path, help="a new directory")
     options = parser.parse_args()
     create(options.build, options.root.resolve())

@@ -87,7 +87,7 @@ def version_of(root: Path) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=Path, help="the build directory, such as build/release")
+    parser.add_argument("build", type=Path, help="the build directory, such as build/package")
     parser.add_argument("output", type=Path, help="the directory for the archive")
     options = parser.parse_args()
     options.output.mkdir(parents=True, exist_ok=True)

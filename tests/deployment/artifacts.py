@@ -1,25 +1,21 @@
-"""The .deb and the container image, from the build directory of $MIRRORPID. The program is not compiled again."""
+"""The .deb and the container image, from one build of the preset `package`."""
 
 import functools
 import re
 import sys
 
 from tests.deployment.host import run
-from tests.support import mirrorpid
+from tests.support import mirrorpid, packages
 from tests.support.process import temporary_directory
 
 REGISTRY = "localhost"  # only a part of the images' names: nothing is pulled
 SANDBOX_IMAGE = f"{REGISTRY}/pause:1"
 
 
-def _build_directory():
-    return mirrorpid.program().resolve().parent
-
-
 @functools.cache
 def deb():
     directory = temporary_directory("mirrorpid-deb-")
-    run("cpack", "--config", _build_directory() / "CPackConfig.cmake", "-B", directory)
+    run("cpack", "--config", packages.build() / "CPackConfig.cmake", "-B", directory)
     (package,) = directory.glob("*.deb")
     return package
 
@@ -33,9 +29,9 @@ def image():
     """An archive of the Dockerfile's last stage. This machine's program and libraries replace its first stage."""
     context = temporary_directory("mirrorpid-image-")
     collect = sys.executable, "-B", "-m", "scripts.package.image_root"
-    run(*collect, _build_directory(), context / "image", cwd=mirrorpid.REPOSITORY)
+    run(*collect, packages.build(), context / "image", cwd=mirrorpid.REPOSITORY)
     stages = re.split(r"^(?=FROM )", (mirrorpid.REPOSITORY / "docker/Dockerfile").read_text(), flags=re.MULTILINE)
-    version = run(mirrorpid.program(), "version").split()[-1]
+    version = run(packages.build() / "mirrorpid", "version").split()[-1]
     return _archive(f"{REGISTRY}/mirrorpid:{version}", stages[-1].replace("--from=build ", ""), context)
 
 

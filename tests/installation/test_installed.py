@@ -1,6 +1,6 @@
 """The program merges and mirrors topics outside the checkout when installed from the tarball, the .deb or a git clone.
 
-The packages are made from the build directory of $MIRRORPID. The clone is built from the last commit.
+The packages are made from a build of the preset `package`. The clone is built from the last commit.
 """
 
 import hashlib
@@ -14,7 +14,7 @@ import unittest
 from tests.end_to_end import copying, kafka
 from tests.end_to_end.merge import merge_service, merging
 from tests.end_to_end.topic_reader import read_batches
-from tests.support import kafka_batch, mirrorpid
+from tests.support import kafka_batch, mirrorpid, packages
 from tests.support.hardening import missing_protections
 from tests.support.process import temporary_directory, wait_until
 
@@ -33,6 +33,7 @@ def run(*command, **options):
 
 
 def setUpModule():
+    packages.build()  # before the brokers take their memory
     kafka.start_all([SOURCE, OTHER_SOURCE, DESTINATION])
     for cluster in (SOURCE, OTHER_SOURCE, DESTINATION):
         unittest.addModuleCleanup(cluster.close)
@@ -41,7 +42,7 @@ def setUpModule():
 class Installed(unittest.TestCase):
     def setUp(self):
         self.directory = temporary_directory("installed-").resolve()
-        self.build = mirrorpid.program().resolve().parent
+        self.build = packages.build()
 
     def assert_works(self, prefix, topic):
         self.assertEqual(missing_protections(prefix / "bin/mirrorpid"), [])
@@ -94,10 +95,10 @@ class Installed(unittest.TestCase):
         external = {name for name, path in re.findall(r"(\S+) => (.*)", listing) if not path.startswith(str(root))}
         self.assertEqual(external - GLIBC, set())
 
-        own, *packages = json.loads((documents / "mirrorpid.spdx.json").read_text())["packages"]
+        own, *bundled = json.loads((documents / "mirrorpid.spdx.json").read_text())["packages"]
         self.assertEqual(own["checksums"][0]["checksumValue"], hashlib.sha256(program.read_bytes()).hexdigest())
         licensed = {path.stem for path in documents.glob("licenses/*.txt")}
-        self.assertEqual({package["name"] for package in packages}, licensed)
+        self.assertEqual({package["name"] for package in bundled}, licensed)
         self.assertIn("libsasl2-modules-gssapi-mit", licensed)
         self.assert_works(root, "from-tarball")
 
@@ -116,7 +117,7 @@ class Installed(unittest.TestCase):
             self.skipTest("this source tree is not a git checkout")
         clone, prefix = self.directory / "clone", self.directory / "prefix"
         run("git", "clone", mirrorpid.REPOSITORY.as_uri(), clone)
-        # Unoptimised, to save time: the other tests cover the release build.
+        # Unoptimised, to save time: the other tests cover the packages' build.
         run("cmake", "-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None", cwd=clone)
         run("cmake", "--build", "build", "--parallel", run(clone / "scripts/jobs.sh").strip(), cwd=clone)
         run("cmake", "--install", "build", "--prefix", prefix, cwd=clone)
