@@ -1,5 +1,6 @@
 # What keeps a build short.
 option(UNITY "Compile the files of a target together, which makes a whole build faster" ON)
+option(OPTIMISE_FULLY "Compile all of the program at -O2, not only the code that records pass through" OFF)
 
 # NO_CACHE: a build folder must keep working after ccache has been removed.
 find_program(ccache_program ccache NO_CACHE)
@@ -18,8 +19,11 @@ function(compile_together)
   set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${UNITY} UNITY_BUILD_BATCH_SIZE 30)
 endfunction()
 
-# -O1, without the passes that take longest on coroutines.
+# -O1, without the passes that take longest on coroutines. With OPTIMISE_FULLY, the build type's -O2 stays.
 function(optimise_lightly target)
+  if(OPTIMISE_FULLY)
+    return()
+  endif()
   set(skipped -fno-tree-pta -fno-ipa-modref -fno-thread-jumps -fno-tree-dominator-opts -fno-tree-dse -fno-dse
               -fno-inline-functions-called-once)
   target_compile_options(${target} PRIVATE "$<$<CONFIG:RelWithDebInfo>:-O1;$<$<CXX_COMPILER_ID:GNU>:${skipped}>>")
