@@ -2,6 +2,7 @@ name: Release
 
 on:
   push: {tags: ["v*"]}
+  workflow_dispatch:  # a rehearsal, which publishes nothing even if it is started on a tag
 
 permissions: {contents: read}
 
@@ -13,15 +14,18 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
         with: {persist-credentials: false}
-      - run: scripts/package/release.sh check "$GITHUB_REF_NAME"
+      - run: scripts/package/release.sh check ${TAG:+"$TAG"}
+        env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
 
   tests:
     needs: check
     uses: ./.github/workflows/run.yml
     with: {command: .ci/run}
 
+  # The packages and the image use no cache, so that nothing from an earlier run gets into a release.
   packages:
     needs: check
     strategy:
@@ -32,11 +36,11 @@ jobs:
     container: debian:${{ matrix.debian }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
         with: {persist-credentials: false}
       - run: scripts/package/build.sh
       - run: scripts/package/try.sh
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4  # v5.0.0
         with:
           name: release-packages-${{ matrix.runner }}-${{ matrix.debian }}
           path: |
@@ -52,24 +56,37 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
         with: {persist-credentials: false}
-      - run: scripts/package/release.sh image "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v5
+      - run: scripts/package/release.sh image
+      - uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4  # v5.0.0
         with:
           name: release-image-${{ matrix.runner }}
           path: build/packages/image-*.tar
           if-no-files-found: error
 
+  rehearse:
+    if: github.event_name == 'workflow_dispatch'
+    needs: [tests, packages, image]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
+        with: {persist-credentials: false}
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0  # v5.0.0
+        with: {pattern: "release-*", path: build/packages, merge-multiple: true}
+      - run: scripts/package/release.sh rehearse
+
   publish:
+    if: github.event_name == 'push'
     needs: [tests, packages, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions: {contents: write, packages: write}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
         with: {persist-credentials: false}
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0  # v5.0.0
         with: {pattern: "release-*", path: build/packages, merge-multiple: true}
       - run: printenv TOKEN | docker login "${IMAGE%%/*}" --username "$LOGIN" --password-stdin
         env:

@@ -15,15 +15,60 @@ jobs:
     env:
       LANG: C.UTF-8
       COMMAND: ${{ inputs.command }}
+      CCACHE_DIR: /root/.cache/ccache
+      CCACHE_MAXSIZE: 2G
+      # The compiler's output: ccache's files, librdkafka, and the earlier releases that tests build.
+      COMPILED: |
+        /root/.cache/ccache
+        /root/.cache/mirrorpid/librdkafka
+        /root/.cache/mirrorpid/released
     steps:
-      - name: Install git, without which the checkout is no repository
+      # Without git, the checkout is no repository. zstd must be there before the cache is restored, because a cache
+      # is found only with the compression that it was saved with.
+      - name: Install git and zstd
         run: |
           apt-get update -q
-          apt-get install -qy --no-install-recommends ca-certificates git
+          apt-get install -qy --no-install-recommends ca-certificates git zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@93cb6efe18208431cddfb8368fd83d5badbf9bfd  # v5.0.1
         with: {persist-credentials: false, fetch-depth: 0}
+
+      - name: Install Go for the tests with franz-go
+        uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c  # v6.4.0
+        with: {go-version: "1.26", cache: false}
+      # The chart's tests can install these programs themselves, but they skip if that fails. This step fails instead.
+      - name: Install Helm, etcd and the API server for the chart's tests
+        id: chart
+        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476  # v3.0.0
+        with:
+          environment-name: chart
+          create-args: kubernetes-helm=4.2 etcd=3.4 kubernetes-server=1.34
+          init-shell: none
+          generate-run-shell: false
+      - name: Put the chart's programs on the PATH
+        run: |
+          for program in helm etcd kube-apiserver; do
+            test -x "$PREFIX/bin/$program"
+            ln -s "$PREFIX/bin/$program" /usr/local/bin/
+          done
+        env:
+          PREFIX: ${{ steps.chart.outputs.environment-path }}
+
+      # A saved cache cannot be changed, so each run restores the newest cache and saves it under a new key.
+      - name: Restore the compiler's output
+        id: compiled
+        uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae  # v5.0.5
+        with:
+          path: ${{ env.COMPILED }}
+          key: compiled-bookworm-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: compiled-bookworm-
       - run: HOME=/root sh -c "$COMMAND"  # Java and the scripts must agree on the home directory
+      - name: Save the compiler's output, also after a failed test
+        if: ${{ !cancelled() && steps.compiled.outcome == 'success' }}
+        uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae  # v5.0.5
+        with:
+          path: ${{ env.COMPILED }}
+          key: ${{ steps.compiled.outputs.cache-primary-key }}
       - if: failure()
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@330a01c490aca151604b8cf639adc76d48f6c5d4  # v5.0.0
         with: {name: test-logs, path: build/test-logs, overwrite: true}

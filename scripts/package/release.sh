@@ -1,8 +1,9 @@
 #!/bin/bash
 # The steps of the release workflow. TAG is like v1.2.3, and the variable IMAGE is the image's name with its registry.
-#   release.sh check TAG     the tag is the project's version, and the changelog has it
-#   release.sh image TAG     builds and tries this machine's image, and saves it in build/packages
+#   release.sh check [TAG]   the changelog has the project's version, and the tag is that version
+#   release.sh image         builds and tries this machine's image, and saves it in build/packages
 #   release.sh publish TAG   pushes the images there, and creates a GitHub release with the packages and their checksums
+#   release.sh rehearse      does the local steps of `publish`, and only prints the commands that would publish
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -29,23 +30,32 @@ write_checksums() (
   sha256sum -- *.deb *.tar.gz >SHA256SUMS
 )
 
+# Runs a command that changes the registry or GitHub. A rehearsal prints the command instead.
+publicly() {
+  if [ "$action" = publish ]; then "$@"; else echo "A release would run: $*"; fi
+}
+
 publish() {
   write_checksums
+  cat build/packages/SHA256SUMS
   for architecture in amd64 arm64; do docker load --input "build/packages/image-$architecture.tar"; done
-  for architecture in amd64 arm64; do docker push "$IMAGE:$version-$architecture"; done
-  docker buildx imagetools create --tag "$IMAGE:$version" "$IMAGE:$version"-{amd64,arm64}
-  gh release create "v$version" --verify-tag --title "mirrorpid $version" --notes "$(notes)" \
+  for architecture in amd64 arm64; do publicly docker push "$IMAGE:$version-$architecture"; done
+  publicly docker buildx imagetools create --tag "$IMAGE:$version" "$IMAGE:$version"-{amd64,arm64}
+  publicly gh release create "v$version" --verify-tag --title "mirrorpid $version" --notes "$(notes)" \
     build/packages/{*.deb,*.tar.gz,SHA256SUMS}
 }
 
-[[ $# = 2 && $1 =~ ^(check|image|publish)$ ]] || fail "usage: release.sh check|image|publish TAG"
+case $#,${1:-} in
+  1,check | 2,check | 1,image | 2,publish | 1,rehearse) action=$1 ;;
+  *) fail "usage: release.sh check [TAG] | image | publish TAG | rehearse" ;;
+esac
 version=$(sed -n 's/^project(mirrorpid VERSION \([0-9.]*\) .*/\1/p' CMakeLists.txt)
-[ "$2" = "v$version" ] || fail "the tag is $2, but CMakeLists.txt has version $version: correct one of them"
+[[ $# = 1 || $2 = "v$version" ]] || fail "the tag is $2, but CMakeLists.txt has version $version: correct one of them"
 [ -n "$(notes)" ] || fail "CHANGELOG.md has no section '## $version': add it"
 [[ ${IMAGE:-} =~ ^[a-z0-9-]+[.:][a-z0-9.:-]+/[a-z0-9._/-]+$ ]] ||
   fail "set the variable IMAGE to a registry and a name in lower case, such as registry.example/team/mirrorpid"
 
-case $1 in
+case $action in
   image) build_image ;;
-  publish) publish ;;
+  publish | rehearse) publish ;;
 esac

@@ -50,6 +50,26 @@ class Release(unittest.TestCase):
         checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=self.packages, text=True)
         self.assertEqual(checked, "m_1.deb12.deb: OK\nm.tar.gz: OK\n")
 
+    def test_a_rehearsal_loads_the_images_and_only_prints_what_a_release_would_run(self):
+        for name in ("m_1~deb12.deb", "m.tar.gz"):
+            (self.packages / name).write_text(name)
+        rehearsal = self.release("rehearse")
+        self.assertEqual(rehearsal.returncode, 0, rehearsal.stderr)
+        self.assertEqual(re.findall(r"(?m)^(?:docker|gh) \w+", rehearsal.stdout), ["docker load"] * 2)
+        published = self.release("publish", "v1.2.3")
+        self.assertEqual(rehearsal.stdout.replace("A release would run: ", ""), published.stdout)
+
+    def test_a_rehearsal_fails_without_packages_or_notes(self):
+        self.assertEqual(self.release("rehearse").returncode, 1)
+        (self.root / "CHANGELOG.md").write_text("## 1.2.2\nolder\n")
+        self.assert_refused(self.release("rehearse"), "no section")
+
+    def test_publishing_needs_a_tag_and_checking_does_not(self):
+        self.assertEqual(self.release("check").returncode, 0)
+        self.assert_refused(self.release("check", "v1.2.4"), "has version 1.2.3")
+        self.assert_refused(self.release("publish"), "usage")
+        self.assert_refused(self.release("publish", ""), "has version 1.2.3")
+
     def test_each_script_that_a_workflow_calls_can_be_run(self):
         text = "".join(path.read_text() for path in REPOSITORY.glob(".github/workflows/*.yml"))
         scripts = set(re.findall(r"(?:run|command): ([\w.]+/[\w./]+)", text))
