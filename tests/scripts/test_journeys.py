@@ -6,6 +6,7 @@ import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 JOURNEYS = {
+    "docs/internals/architecture.md": "The journey of a Produce request",
     "docs/internals/merge.md": "The journey of a record",
     "docs/internals/switch.md": "The journey of a request",
 }
