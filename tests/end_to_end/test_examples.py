@@ -106,10 +106,11 @@ class Examples(unittest.TestCase):
         for name, source_id in SOURCE_IDS.items():  # the guide's ids, whose regions collide
             source = f"--from {name}:9092 --source-id {source_id}"
             self.run_mirrorpid(f"merge {source} --to hub:9092 orders --into collided --once")
-        self.write_file_of("README.md", "mirrorpid.yaml")
+        readme = self.page("README.md").sections["Merge clusters"]
+        self.shell.write({"mirrorpid.yaml": pages.code_blocks(readme, "yaml")[0]})
         self.run_opening("state-topic.md")
 
-        merge, summary = pages.opening_commands("README.md", self.replacements)[0]
+        merge, summary = pages.commands(readme)[0]
         screen = self.shell.expect(f"script -qec '{merge}' /dev/null", summary)  # on a terminal
         self.shell.expect(screen.splitlines()[-1], "...\n1000 records once and in order")
         self.run_opening("groups.md")
