@@ -26,6 +26,11 @@ def rows_of(page):
             yield title, [cell.strip() for cell in re.split(r"(?<!\\)\|", row)]
 
 
+def documented_codes():
+    rows = rows_of((REPOSITORY / "docs/findings.md").read_text())
+    return {cells[0].strip("`*") for _, cells in rows}
+
+
 def faults_of(page, codes):
     """What keeps a page from giving each of the codes a row of its own, with a meaning and a remedy."""
     faults, seen = [], set()
