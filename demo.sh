@@ -52,7 +52,7 @@ require_build_tools
 log=build/demo-build.log
 mkdir -p build
 if [ ! -x build/release/mirrorpid ]; then
-  echo "The first run takes 6 to 8 minutes on two cores." >&2
+  echo "The first run takes 6 to 11 minutes on two cores." >&2
   echo "Building librdkafka, and then mirrorpid (log: $log)" >&2
 fi
 

@@ -238,12 +238,14 @@ part_on_kafka() {
 
 part_installation() {
   build_program
+  build build-package package
   python_tests installation 10800 $program 1 tests/installation
 }
 
 # One module at a time, because each has an emulated guest.
 part_deployment() {
   build_program
+  build build-package package
   python_tests deployment 7200 $program 1 tests/deployment
 }
 
