@@ -282,6 +282,31 @@ TEST_CASE("a group ahead of a stopped merge is refused, wherever it stands among
   CHECK(site.plans[0].reread() == 20);
 }
 
+TEST_CASE("a group with members at the source moves only if that is accepted") {
+  OneSite site;
+  site.merge_records(site.forth, 100);
+  site.a.commit("billing", orders, 40);
+  site.a.set_members("billing", one_member());
+  CHECK(site.moved_despite(moving::Refusal::members) == 40);
+}
+
+TEST_CASE("a move fails if its pattern matches no group") {
+  OneSite site;
+  site.merge_records(site.forth, 10);
+  site.request.groups = {"audit-.*"};
+  site.move();
+  CHECK(exit_code_of(site.plans, site.request) == 3);
+}
+
+TEST_CASE("a long search for a group's records shows its progress") {
+  OneSite site;
+  site.merge_records(site.forth, 100);
+  site.a.commit("billing", orders, 40);
+  site.network.latency_min = site.network.latency_max = 2s;
+  CHECK(site.moved() == 40);
+  CHECK(site.has_logged("searching for the groups' records"));
+}
+
 TEST_CASE("a group moves to a record that another tool has copied") {
   OneSite site;
   site.fill(site.b, orders, 5);
