@@ -43,9 +43,9 @@ class ContentFields {
 std::optional<RecordContent> RecordContent::parse(std::span<const std::byte> content) {
   ContentFields fields(content);
   RecordContent parts;
-  fields.sized();
+  parts.key_bytes = fields.sized();
   parts.key = content.first(content.size() - fields.rest().size());
-  fields.sized();
+  parts.value_bytes = fields.sized();
   parts.key_and_value = content.first(content.size() - fields.rest().size());
   parts.header_count = fields.number();
   parts.headers = fields.rest();
@@ -61,6 +61,14 @@ std::optional<RecordContent> RecordContent::parse(std::span<const std::byte> con
 bool RecordContent::has_header(std::string_view name) const {
   for (ContentFields fields(headers); !fields.rest().empty(); fields.sized())
     if (std::ranges::equal(fields.sized(), std::as_bytes(std::span(name)))) return true;
+  return false;
+}
+
+bool RecordContent::has_header_like(std::string_view prefix) const {
+  for (ContentFields fields(headers); !fields.rest().empty(); fields.sized()) {
+    auto name = fields.sized();
+    if (std::ranges::equal(take_front(name, prefix.size()), std::as_bytes(std::span(prefix)))) return true;
+  }
   return false;
 }
 

@@ -18,7 +18,8 @@ struct RecordContent {
   std::span<const std::byte> headers;
   std::int32_t header_count = 0;
   std::size_t last_header_size = 0;
-  std::span<const std::byte> key = {};  // as encoded, with its length
+  std::span<const std::byte> key = {};                          // as encoded, with its length
+  std::span<const std::byte> key_bytes = {}, value_bytes = {};  // without their lengths
 
   // Nothing: the content is malformed.
   static std::optional<RecordContent> parse(std::span<const std::byte> content);
@@ -27,6 +28,7 @@ struct RecordContent {
   bool has_null_key() const { return key.size() == 1 && key.front() == std::byte{1}; }
   bool has_null_value() const { return key_and_value.size() == key.size() + 1 && key_and_value.back() == std::byte{1}; }
   bool has_header(std::string_view name) const;
+  bool has_header_like(std::string_view prefix) const;
 };
 
 std::vector<std::byte> encode_header(std::string_view name, std::string_view value);

@@ -34,6 +34,11 @@ class RecordReader {
   // empty at the record's end or on failure.
   std::span<const std::byte> read_content();
 
+  // The current record's unread content, which stays unread. Empty unless it is at hand in one piece.
+  std::span<const std::byte> peek_content() const {
+    return input_.first(content_left_ <= input_.size() ? content_left_ : 0);
+  }
+
   bool failed() const { return failed_; }
 
  private:

@@ -100,6 +100,7 @@ merges:
     source_id: africa                 # unique among all sources of the destination; without it the cluster id
     source:
       bootstrap_servers: [kafka.africa.example:9092]
+      # schema_registry: https://registry.africa.example:8081  # its ids are translated; `destination` needs one too
     topics: [orders]
     exclude: ['.*-repartition']       # Kafka Streams deletes their records within seconds
     into: all-orders                  # or a template like africa.{topic}; without it each topic keeps its name
@@ -109,6 +110,8 @@ merges:
     # listener: {bootstrap_servers: ["mirrorpid.example:19092"]}  # without it the merge maps the IDs itself
     # batches: join                   # small batches become large ones, under one ID instead of their producers'
     # origin_header: origin           # each record gets this header, with the merge's name
+    # translate_schemas: [events-value]  # its schema ids belong to other subjects, such as those of record names
+    # ignore_schemas: [clicks-key]    # its bytes only look like a schema id
     # pipelining: off                 # one acknowledged request per batch, for gateways that drop acks=0 requests
     # A mirror's group, rate_max, memory_max, session_timeout and replication_factor apply too.
 

@@ -69,8 +69,11 @@ Destination read_destination(Reader& reader, const Entry& entry, const std::stri
   destination.client_key = key + ".client";
   destination.fingerprint = fingerprint(reader, *entry.value, NamedFiles::left_out);
   destination.fingerprint_with_files = fingerprint(reader, *entry.value, NamedFiles::counted);
-  const Section section(reader, *entry.value, entry.key->place,
-                        {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis", "logins", "cluster_id"});
+  const Section section(
+      reader, *entry.value, entry.key->place,
+      {"bootstrap_servers", "tls", "client", "client_file", "hidden_apis", "logins", "cluster_id", "schema_registry"});
+  read_schema_registry(reader, section, key == "destination" ? RegistryKey::allowed : RegistryKey::refused,
+                       destination);
   section.read("cluster_id", destination.cluster_id, parse_not_empty);
   read_servers(reader, section, destination);
   const Entry* hidden = section.find("hidden_apis");

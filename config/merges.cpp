@@ -28,12 +28,30 @@ std::optional<std::chrono::milliseconds> parse_time(const std::string& text) {
 
 Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std::set<std::string>& names) {
   const Section section(reader, node, node.place,
-                        {"name",       "source",   "topics",        "exclude",         "into",
-                         "partitions", "start",    "chained",       "region",          "listener",
-                         "group",      "rate_max", "memory_max",    "session_timeout", "replication_factor",
-                         "pipelining", "batches",  "origin_header", "source_id",       "earlier_copies"});
+                        {"name",
+                         "source",
+                         "topics",
+                         "exclude",
+                         "into",
+                         "partitions",
+                         "start",
+                         "chained",
+                         "region",
+                         "listener",
+                         "group",
+                         "rate_max",
+                         "memory_max",
+                         "session_timeout",
+                         "replication_factor",
+                         "pipelining",
+                         "batches",
+                         "origin_header",
+                         "source_id",
+                         "earlier_copies",
+                         "translate_schemas",
+                         "ignore_schemas"});
   Merge merge;
-  read_copy(reader, node, section, config, names, merge);
+  read_copy(reader, node, section, config, names, RegistryKey::allowed, merge);
   merge.fingerprint += 1;  // a mirror that becomes a merge has changed, although its keys may not have
   section.read("into", merge.into, parse_merged_topic);
   section.read("partitions", merge.partitions, parse_partition_count);
@@ -46,7 +64,8 @@ Merge read_merge(Reader& reader, const YamlNode& node, const Config& config, std
     reader.complain(choice->place, "'earlier_copies' " + start_conflict(merge));
   const auto region = section.read("region", merge.region, parse_region);
   if (const Entry* listener = section.find("listener"))
-    merge.listener = read_cluster(reader, *listener, "merges[].listener.client");
+    merge.listener = read_cluster(reader, *listener, "merges[].listener.client", RegistryKey::refused);
+  read_schema_settings(reader, section, config.destination, merge);
   if (region && merge.listener)
     reader.complain(region->place, "'region' has no effect beside 'listener': give it to that listener's source");
   return merge;

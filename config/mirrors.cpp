@@ -19,25 +19,6 @@ Parsed<std::vector<std::string>> parse_pattern_list(std::string_view text) {
   return {std::move(patterns), {}};
 }
 
-void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>& patterns) {
-  if (!entry) return;
-  const auto add = [&](const std::string& pattern, const Text& text) {
-    patterns.push_back(pattern);
-    if (const auto warning = pattern_warning(pattern))
-      reader.warn(text.place, text.from_environment
-                                  ? in_quotes(text.written) +
-                                        " looks like a shell wildcard or a list, but is one regular expression"
-                                  : *warning);
-  };
-  if (entry->value->kind == YamlNode::Kind::text) {
-    if (const auto list = reader.read(*entry->value, parse_pattern_list))
-      for (const auto& pattern : list->value) add(pattern, list->text);
-  } else if (reader.expect(*entry->value, YamlNode::Kind::list)) {
-    for (const YamlNodePtr& item : entry->value->items)
-      if (const auto pattern = reader.read(*item, parse_pattern)) add(pattern->value, pattern->text);
-  }
-}
-
 Parsed<std::string> parse_mirror_name(std::string_view text) {
   constexpr std::size_t name_size_max = 64;
   return parse_name(text, name_size_max);
@@ -66,7 +47,7 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, const Config& config, s
                          "acls",
                          "quotas"});
   Mirror mirror;
-  read_copy(reader, node, section, config, names, mirror);
+  read_copy(reader, node, section, config, names, RegistryKey::refused, mirror);
   read_mirror_settings(section, mirror);
   read_patterns(reader, section.find("groups"), mirror.groups);
   section.read("topic_prefix", mirror.topic_prefix, parse_topic_part);
@@ -75,9 +56,30 @@ Mirror read_mirror(Reader& reader, const YamlNode& node, const Config& config, s
 
 }  // namespace
 
-Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key) {
+void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>& patterns) {
+  if (!entry) return;
+  const auto add = [&](const std::string& pattern, const Text& text) {
+    patterns.push_back(pattern);
+    if (const auto warning = pattern_warning(pattern))
+      reader.warn(text.place, text.from_environment
+                                  ? in_quotes(text.written) +
+                                        " looks like a shell wildcard or a list, but is one regular expression"
+                                  : *warning);
+  };
+  if (entry->value->kind == YamlNode::Kind::text) {
+    if (const auto list = reader.read(*entry->value, parse_pattern_list))
+      for (const auto& pattern : list->value) add(pattern, list->text);
+  } else if (reader.expect(*entry->value, YamlNode::Kind::list)) {
+    for (const YamlNodePtr& item : entry->value->items)
+      if (const auto pattern = reader.read(*item, parse_pattern)) add(pattern->value, pattern->text);
+  }
+}
+
+Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key, RegistryKey registry) {
   Cluster cluster{.client_key = std::move(client_key)};
-  const Section section(reader, *entry.value, entry.key->place, {"bootstrap_servers", "client", "client_file"});
+  const Section section(reader, *entry.value, entry.key->place,
+                        {"bootstrap_servers", "client", "client_file", "schema_registry"});
+  read_schema_registry(reader, section, registry, cluster);
   read_servers(reader, section, cluster);
   read_client(reader, section, cluster);
   return cluster;
@@ -108,7 +110,7 @@ void read_mirror_settings(const Section& section, Mirror& mirror) {
 }
 
 void read_copy(Reader& reader, const YamlNode& node, const Section& section, const Config& config,
-               std::set<std::string>& names, Copy& copy) {
+               std::set<std::string>& names, RegistryKey registry, Copy& copy) {
   copy.origin = Origin::mirrors;
   copy.place = node.place;
   // Its own connections go to the destination too, and read such files when they begin.
@@ -118,7 +120,7 @@ void read_copy(Reader& reader, const YamlNode& node, const Section& section, con
   if (name && !names.insert(name->value).second)
     reader.complain(name->place, "name " + in_quotes(name->written) + " is already used by another mirror or merge");
   if (const Entry* source = section.require("source"))
-    copy.source = read_cluster(reader, *source, copy.kind() + std::string("s[].source.client"));
+    copy.source = read_cluster(reader, *source, copy.kind() + std::string("s[].source.client"), registry);
   section.require("topics");
   read_copy_settings(reader, section, copy);
   section.read("group", copy.group, parse_not_empty);

@@ -5,6 +5,7 @@
 
 #include "config/config.hpp"
 #include "config/reader.hpp"
+#include "config/schemas.hpp"
 
 namespace config {
 
@@ -14,8 +15,10 @@ void read_mirrors(Reader& reader, const Section& root, Config& config, std::set<
 // What `mirrors` shares with `merges`: the items of the list, the keys of an item, and a cluster.
 std::vector<YamlNodePtr> items_of(Reader& reader, const Entry* list, const std::string& what);
 void read_copy(Reader& reader, const YamlNode& node, const Section& section, const Config& config,
-               std::set<std::string>& names, Copy& copy);
-Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key);
+               std::set<std::string>& names, RegistryKey registry, Copy& copy);
+Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key, RegistryKey registry);
+// A list of patterns, or one text with commas. `entry` may be null.
+void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>& patterns);
 
 // The keys that a mirror shares with `switch`. A merge has the first kind too.
 void read_copy_settings(Reader& reader, const Section& section, Copy& copy);

@@ -47,6 +47,7 @@ struct Cluster {
   std::string client_file = {};           // client properties that `client` overrides; empty: none
   std::vector<std::string> schemes = {};  // of the addresses that have one; they must equal security.protocol
   std::string cluster_id = {};            // that every broker must report; empty: the first one that is met
+  std::string schema_registry = {};       // its URL, without a final slash; empty: none
 
   void add(const BootstrapServer& server) {
     bootstrap_servers.push_back(server.address);

@@ -31,7 +31,12 @@ struct Merge final : Copy {
   // What else the file names. Those are different sources, so their equal records are no copies.
   std::vector<std::string> other_merges = {}, other_source_ids = {};
 
+  // Patterns for TOPIC-key and TOPIC-value: parts that have schema ids of any subject, and parts that have none.
+  std::vector<std::string> translate_schemas = {}, ignore_schemas = {};
+
   const char* kind() const override { return "merge"; }
+  bool translates_schemas() const { return !source.schema_registry.empty(); }
+  bool changes_records() const { return !origin_header.empty() || translates_schemas(); }
 };
 
 }  // namespace config

@@ -1,6 +1,7 @@
 #include "proxy/clusters/access.hpp"
 
 #include "proxy/clusters/auth/credential_cache.hpp"
+#include "proxy/clusters/auth/registry_settings.hpp"
 #include "proxy/clusters/auth/settings.hpp"
 #include "proxy/clusters/auth/shared_tls.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
@@ -18,6 +19,8 @@ Result<std::unique_ptr<const Access>> Access::make(const config::Cluster& cluste
   }
   auto security = auth::read_security(cluster);
   if (!security) return security.error();
+  if (!cluster.schema_registry.empty())
+    if (const auto registry = auth::read_registry_settings(cluster); !registry) return registry.error();
 
   auto access = std::make_unique<Access>();
   if (security->tls) {

@@ -10,6 +10,7 @@
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/kerberos.hpp"
 #include "proxy/clusters/auth/rdkafka_login.hpp"
+#include "proxy/clusters/auth/registry_settings.hpp"
 #include "proxy/clusters/auth/settings.hpp"
 #include "proxy/clusters/cluster_pin.hpp"
 #include "proxy/net/resolver.hpp"
@@ -83,7 +84,7 @@ std::vector<std::pair<std::size_t, std::string>> refused_properties(const config
   std::vector<std::pair<std::size_t, std::string>> refused;
   for (std::size_t i = 0; i < cluster.client.size(); ++i) {
     const auto& [name, value] = cluster.client[i];
-    if (auth::is_translated_property(name)) continue;
+    if (auth::is_translated_property(name) || auth::is_registry_property(name)) continue;
     if (const auto tried = try_property(cluster, conf.get(), name, value); !tried)
       refused.emplace_back(i, tried.error().reason);
   }
@@ -109,7 +110,7 @@ Result<KafkaConf> make_conf(const config::Cluster& cluster) {
   set("socket.connection.setup.timeout.ms", "5000");
   set("allow.auto.create.topics", "false");
   for (const auto& [name, value] : cluster.client)
-    if (!auth::is_translated_property(name)) set(name, value);
+    if (!auth::is_translated_property(name) && !auth::is_registry_property(name)) set(name, value);
   // Java accepts a backoff above its maximum, which librdkafka rejects.
   if (const auto backoff = number_in(conf, "reconnect.backoff.ms");
       backoff > number_in(conf, "reconnect.backoff.max.ms"))

@@ -16,6 +16,7 @@
 #include "proxy/commands/trial.hpp"
 #include "proxy/logins/login_tests.hpp"
 #include "proxy/logins/user_reader.hpp"
+#include "proxy/merge/inspect/registry_checks.hpp"
 #include "proxy/merge/model/identity.hpp"
 #include "proxy/server/forwarding_checks.hpp"
 #include "proxy/server/server.hpp"
@@ -135,7 +136,10 @@ void connect_merges(const config::Config& config, Connected& connected) {
   std::vector<preflight::MergeReach> checked;
   for (const auto& merge : config.merges) {
     auto report = connect_merge(config, merge);
-    for (const auto& earlier : checked) preflight::check_distinct_sources(earlier, report);
+    for (const auto& earlier : checked) {
+      preflight::check_distinct_sources(earlier, report);
+      preflight::check_shared_registry(earlier, report);
+    }
     connected.add_copy(report, merge);
     checked.push_back(std::move(report.reach));
   }

@@ -9,6 +9,7 @@
 
 #include "config/load.hpp"
 #include "proxy/clusters/auth/client_properties.hpp"
+#include "proxy/clusters/auth/registry_settings.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/copy/runner/runner.hpp"
 #include "proxy/server/certificates.hpp"
@@ -20,6 +21,15 @@ namespace {
 auth::ClientFileReport apply_client_file(config::Cluster& cluster) {
   if (cluster.client_file.empty()) return {};
   return auth::apply_client_file(config::read_client_file(cluster.client_file, config::process_environment), cluster);
+}
+
+// A merge that writes through a listener still uses the destination's registry.
+void lend_registry_properties(const config::Cluster& destination, config::Cluster& listener) {
+  for (std::size_t index = 0; index < destination.client.size(); ++index) {
+    if (!auth::is_registry_property(destination.client[index].first)) continue;
+    listener.client.push_back(destination.client[index]);
+    listener.client_places.push_back(destination.client_places.at(index));
+  }
 }
 
 void apply_client_files(config::Config& config, Judged& judged) {
@@ -38,6 +48,8 @@ void apply_client_files(config::Config& config, Judged& judged) {
       judged.problems.push_back(fmt::format("{} ({}_file{})", problem, cluster->client_key, hint));
   }
   const auto& destination = config.destination;
+  for (auto& merge : config.merges)
+    if (merge.listener && merge.translates_schemas()) lend_registry_properties(destination, *merge.listener);
   if (destination.client_file.empty() || !config::passes_logins_through(config) || destination.tls) return;
   for (const auto& [name, value] : destination.client)
     if (name == "security.protocol" && (value.ends_with("SSL") || value.ends_with("ssl")))

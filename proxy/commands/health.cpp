@@ -23,8 +23,8 @@ config::HostPort own_address(const config::HostPort& listen) {
 
 // Empty if the service is ready.
 std::string ask_readiness(const config::HostPort& admin) {
-  const auto response =
-      auth::send_http({.peer = "admin endpoint", .url = "http://" + to_string(admin) + "/readyz", .is_local = true});
+  const auto response = auth::send_http(
+      {.peer = "admin endpoint", .url = "http://" + to_string(admin) + "/readyz", .route = auth::HttpRoute::local});
   if (!response) return response.error().reason;
   return response->status == 200 ? "" : "not ready; /readyz says why";
 }

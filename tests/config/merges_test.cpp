@@ -43,6 +43,31 @@ TEST_CASE("the destination's cluster id also holds for a merge's listener") {
   CHECK(destination_of(loaded.config, loaded.config.merges.at(0)).cluster_id == "hub");
 }
 
+TEST_CASE("a source's schema registry needs one at the destination, which a listener shares") {
+  const std::string merges =
+      "merges: [{name: eu, source: {bootstrap_servers: 'a:1', schema_registry: 'HTTP://eu:8081/apis/ccompat/v6/'},\n"
+      "          topics: x, listener: {bootstrap_servers: 'p:1'}, translate_schemas: 'x-key, x-value'}]\n";
+  const auto loaded =
+      load("version: 1\ndestination: {bootstrap_servers: 'b:1', schema_registry: 'https://[::1]'}\n" + merges);
+  REQUIRE(loaded.problems.empty());
+  const auto& merge = loaded.config.merges.at(0);
+  CHECK(merge.source.schema_registry == "http://eu:8081/apis/ccompat/v6");
+  CHECK(merge.translate_schemas == std::vector<std::string>{"x-key", "x-value"});
+  CHECK(destination_of(loaded.config, merge).schema_registry == "https://[::1]");
+  CHECK_THAT(load("version: 1\ndestination: {bootstrap_servers: 'b:1'}\n" + merges).problems.at(0).message,
+             mentions("'destination' needs one too"));
+}
+
+TEST_CASE("a wrong URL of a registry is refused without being repeated") {
+  const std::string url = GENERATE("https://user:secret@r", "secret:8081", "ftp://secret", "http://a,http://secret",
+                                   "http://r/?secret", "http://secret:99999", "http://user:secret");
+  const auto loaded = load("version: 1\ndestination: {bootstrap_servers: 'b:1', schema_registry: '" + url +
+                           "'}\n"
+                           "merges: [{name: eu, source: {bootstrap_servers: 'a:1'}, topics: x}]\n");
+  REQUIRE(loaded.problems.size() == 1);
+  CHECK_THAT(loaded.problems[0].message, mentions("'schema_registry' must") && !mentions("secret"));
+}
+
 TEST_CASE("a merge can rename its topics, join batches and add a header") {
   const auto loaded = load_merge("into: 'eu.{topic}', batches: join, origin_header: origin");
   REQUIRE(loaded.problems.empty());
@@ -91,6 +116,11 @@ TEST_CASE("what a merge cannot do is refused") {
       {"origin_header: 'my origin'", "", "is not a header's name"},
       {"origin_header: --once", "", "the header's name alone"},
       {"origin_header: off", "", "the header's name alone"},
+      {"ignore_schemas: [x-key]", "", "needs a 'schema_registry'"},
+      {"listener: {bootstrap_servers: 'p:1', schema_registry: 'http://r'}", "", "belongs only in"},
+      {"into: all",
+       "mirrors: [{name: m, source: {bootstrap_servers: 'a:1', schema_registry: 'http://r'}, topics: x}]\n",
+       "belongs only in"},
       {"groups: billing", "", "only mirrors sync"},
       {"partitions: 0", "", "no number from 1"},
       {"into: salts", "state: {topic: salts}\n", "is the state topic"},

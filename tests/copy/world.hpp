@@ -45,6 +45,7 @@ struct Route {
   bool maps_ids = false;                         // itself, and not through a listener
   std::function<bool()> may_write = {};          // see MirrorJob
   memory::Duration skew = {};                    // of its host's date
+  std::shared_ptr<kafka::SchemaRegistry> source_registry = {}, destination_registry = {};
 
   const config::Copy& copy() const { return merge ? static_cast<const config::Copy&>(*merge) : config; }
 };
@@ -170,10 +171,11 @@ class World {
 // The two clients of a process.
 struct Clients {
   Clients(World& world, const Route& route, const std::shared_ptr<memory::Faults>& faults = {})
-      : source(world.network.transport(route.source_user, faults, nullptr, route.skew), route.copy().source, "source"),
-        destination(
-            world.network.transport(route.destination_user, faults, route.maps_ids ? nullptr : route.ids, route.skew),
-            route.to->config(), "destination") {}
+      : source(world.network.transport(route.source_user, faults, nullptr, route.skew, route.source_registry),
+               route.copy().source, "source"),
+        destination(world.network.transport(route.destination_user, faults, route.maps_ids ? nullptr : route.ids,
+                                            route.skew, route.destination_registry),
+                    route.to->config(), "destination") {}
 
   kafka::Client source, destination;
 };

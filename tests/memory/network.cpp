@@ -327,7 +327,8 @@ class MemoryBroker final : public kafka::Broker {
 
 class MemoryTransport final : public kafka::Transport {
  public:
-  explicit MemoryTransport(Process process) : process_(std::make_shared<const Process>(std::move(process))) {}
+  MemoryTransport(Process process, std::shared_ptr<kafka::SchemaRegistry> registry)
+      : process_(std::make_shared<const Process>(std::move(process))), registry_(std::move(registry)) {}
 
   proxy::Scheduler& scheduler() const override { return process_->network.clock(process_->skew); }
   std::shared_ptr<kafka::Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
@@ -336,17 +337,20 @@ class MemoryTransport final : public kafka::Transport {
   std::string principal() const override { return process_->principal; }
   kafka::FetchPressure fetch_pressure() const override { return kafka::FetchPressure::none; }
   bool is_listener() const override { return process_->listener != nullptr; }
+  kafka::SchemaRegistry* schema_registry() const override { return registry_.get(); }
 
  private:
   std::shared_ptr<const Process> process_;
+  std::shared_ptr<kafka::SchemaRegistry> registry_;
 };
 
 }  // namespace
 
 std::unique_ptr<kafka::Transport> Network::transport(std::string principal, std::shared_ptr<Faults> faults,
-                                                     std::shared_ptr<IdListener> listener, Duration skew) {
+                                                     std::shared_ptr<IdListener> listener, Duration skew,
+                                                     std::shared_ptr<kafka::SchemaRegistry> registry) {
   return std::make_unique<MemoryTransport>(
-      Process{*this, std::move(principal), std::move(faults), std::move(listener), skew});
+      Process{*this, std::move(principal), std::move(faults), std::move(listener), skew}, std::move(registry));
 }
 
 proxy::Scheduler& Network::clock(Duration skew) {

@@ -61,7 +61,8 @@ class Network {
 
   // `principal` has the form "User:name". A request that was sent takes effect even if its caller is destroyed.
   std::unique_ptr<kafka::Transport> transport(std::string principal, std::shared_ptr<Faults> faults = {},
-                                              std::shared_ptr<IdListener> listener = {}, Duration skew = {});
+                                              std::shared_ptr<IdListener> listener = {}, Duration skew = {},
+                                              std::shared_ptr<kafka::SchemaRegistry> registry = {});
 
   Clock& clock() const { return clock_; }
   // That of the hosts whose date is this far ahead.

@@ -157,7 +157,7 @@ class CredentialSearch {
   // ---- Services of the host
 
   Result<std::string> get_local(HttpRequest request) const {
-    request.is_local = true;
+    request.route = HttpRoute::local;
     auto response = host_.send(request);
     // One lost request must not pass for a host that has no such service.
     if (!response && !is_authentication_failure(response.error())) response = host_.send(request);

@@ -10,6 +10,7 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/clusters/auth/jaas_settings.hpp"
+#include "proxy/clusters/auth/registry_settings.hpp"
 #include "proxy/clusters/auth/settings.hpp"
 #include "proxy/clusters/rdkafka_conf.hpp"
 
@@ -138,6 +139,9 @@ class Translation {
                                             (is_msk_class(file_.value("sasl.login.callback.handler.class")) ||
                                              is_msk_class(file_.value("sasl.client.callback.handler.class"))));
   }
+  bool is_for_registry(const std::string& key) const {
+    return !cluster_.schema_registry.empty() && is_registry_property(key);
+  }
   // Some platforms put a prefix before the package.
   static bool is_msk_class(const std::string& name) { return name.find("software.amazon.msk.") != npos; }
 
@@ -154,7 +158,8 @@ class Translation {
     const auto property = std::ranges::find(file_.properties, problem.place.line, &Property::line);
     if (property == file_.properties.end())
       report_.problems.push_back(log::printable(problem.place.file + ' ' + problem.message));
-    else if (is_security_property(property->key) || ask_librdkafka(*property) != RD_KAFKA_CONF_UNKNOWN)
+    else if (is_security_property(property->key) || is_for_registry(property->key) ||
+             ask_librdkafka(*property) != RD_KAFKA_CONF_UNKNOWN)
       fail(property->line, problem.message);
   }
 
@@ -194,7 +199,7 @@ class Translation {
     if (key == "sasl.jaas.config" && uses_sasl() && !property.value.empty()) return translate_login(property);
     // Instances that share an application's static member id would fence each other.
     if (key == "group.instance.id" && !is_basic_file()) return ignored_.push_back(&property);
-    if (is_supported_property(key)) return translate_security(property);
+    if (is_supported_property(key) || is_for_registry(key)) return translate_security(property);
     if (uses_msk_iam() && is_msk_class(property.value)) return;  // built in
     if (is_security_property(key) && !is_harmless(property) && key.ends_with(".class") && is_msk_class(property.value))
       return fail(property.line, "this handler needs sasl.mechanism=AWS_MSK_IAM, and values take no quotes");

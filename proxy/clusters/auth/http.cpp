@@ -69,12 +69,13 @@ Result<HttpResponse> send_http(const HttpRequest& request) {
     curl_easy_setopt(curl, CURLOPT_PASSWORD, request.password.c_str());
   }
   if (!request.aws_scope.empty()) curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, ("aws:amz:" + request.aws_scope).c_str());
-  if (request.is_local) curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+  const bool is_local = request.route == HttpRoute::local;
+  if (request.route != HttpRoute::usual) curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
   curl_easy_setopt(curl, CURLOPT_USERAGENT, "mirrorpid");
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, request.is_local ? 1L : 10L);
-  curl_easy_setopt(curl, CURLOPT_TIMEOUT, request.is_local ? 3L : 20L);
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, is_local ? 1L : 10L);
+  curl_easy_setopt(curl, CURLOPT_TIMEOUT, is_local ? 3L : 20L);
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, append_response);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &response.body);
   set_trust(curl, request);
@@ -83,7 +84,8 @@ Result<HttpResponse> send_http(const HttpRequest& request) {
   if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE)
     return authentication_failure(
         fmt::format("the {}'s certificate is not trusted: {}", request.peer, request.trust_advice));
-  if (result == CURLE_WRITE_ERROR) return authentication_failure("the " + request.peer + "'s response exceeds 1 MiB");
+  if (result == CURLE_WRITE_ERROR)
+    return Failure{"the " + request.peer + "'s response exceeds 1 MiB", FailureCause::authentication};
   if (result != CURLE_OK) return failure("cannot reach the {}: {}", request.peer, curl_easy_strerror(result));
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response.status);
   return response;

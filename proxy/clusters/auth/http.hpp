@@ -7,6 +7,12 @@
 
 namespace proxy::auth {
 
+enum class HttpRoute {
+  usual,   // through the proxy that the environment names, if any
+  direct,  // without a proxy
+  local,   // likewise, to a service of this host, which responds at once
+};
+
 struct HttpRequest {
   std::string peer;  // what messages call the server
   std::string url;
@@ -17,7 +23,7 @@ struct HttpRequest {
   std::string aws_scope = {};             // "REGION:SERVICE" signs with SigV4, where the two above are the keys
   std::string ca_file = {}, ca_pem = {};  // both empty: the system's
   std::string trust_advice = {};
-  bool is_local = false;  // a service of this host: it is reached without a proxy, and responds at once
+  HttpRoute route = HttpRoute::usual;
 };
 
 struct HttpResponse {

@@ -4,6 +4,7 @@
 
 #include "proxy/base/scheduler.hpp"
 #include "proxy/clusters/client/error.hpp"
+#include "proxy/clusters/client/registry.hpp"
 #include "proxy/clusters/client/security_types.hpp"
 #include "proxy/clusters/client/types.hpp"
 
@@ -149,6 +150,9 @@ class Transport {
 
   // Whether the brokers are behind a listener of the proxy. Known once one has responded.
   virtual bool is_listener() const = 0;
+
+  // Null: the cluster's settings name none.
+  virtual SchemaRegistry* schema_registry() const = 0;
 };
 
 }  // namespace proxy::kafka

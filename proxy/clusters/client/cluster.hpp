@@ -58,6 +58,7 @@ class Cluster {
   std::string tool_command(std::string_view tool) const;
   std::string principal() const { return transport_->principal(); }
   bool is_listener() const { return transport_->is_listener(); }
+  SchemaRegistry* schema_registry() const { return transport_->schema_registry(); }
   FetchPressure fetch_pressure() const { return transport_->fetch_pressure(); }
   const std::vector<config::HostPort>& bootstrap_servers() const { return bootstrap_servers_; }
   const std::string& role() const { return role_; }

@@ -1,5 +1,6 @@
 #include "proxy/clusters/wire/transport.hpp"
 
+#include "proxy/clusters/wire/http_registry.hpp"
 #include "proxy/clusters/wire/wire_broker.hpp"
 
 namespace proxy::kafka {
@@ -13,12 +14,14 @@ class WireTransport final : public Transport {
         access_(std::move(access)),
         budget_(loop, options.memory_max, options.rate_max, options.shared),
         expectation_(std::make_shared<Expectation>(
-            Expectation{options.target, options.listener_of, ClusterPin::of(cluster), cluster.bootstrap_servers})) {}
+            Expectation{options.target, options.listener_of, ClusterPin::of(cluster), cluster.bootstrap_servers})),
+        registry_(cluster.schema_registry.empty() ? nullptr : http_registry(loop, cluster)) {}
 
   Scheduler& scheduler() const override { return loop_; }
   std::string principal() const override { return access_->principal(); }
   FetchPressure fetch_pressure() const override { return budget_.pressure(); }
   bool is_listener() const override { return expectation_->target == Target::listener; }
+  SchemaRegistry* schema_registry() const override { return registry_.get(); }
 
   std::shared_ptr<Broker> broker(const config::HostPort& address, const std::string& cluster_id) override {
     return std::make_shared<WireBroker>(Endpoint{loop_, address, cluster_id, expectation_}, *access_, budget_);
@@ -29,6 +32,7 @@ class WireTransport final : public Transport {
   std::unique_ptr<const Access> access_;
   FetchBudget budget_;
   std::shared_ptr<Expectation> expectation_;
+  std::unique_ptr<SchemaRegistry> registry_;
 };
 
 }  // namespace

@@ -25,6 +25,7 @@ std::vector<Option> merge_options() {
       {"--group,--instance-group", "NAME",
        "The instances' consumer group at the source, for one --into only (default: named after the destination and "
        "--into)"}};
+  std::ranges::copy(schema_options(), std::back_inserter(all));
   std::ranges::copy(copy_options(), std::back_inserter(all));
   all.push_back(log_level_option());
   all.push_back(format_option());

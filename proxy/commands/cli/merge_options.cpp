@@ -11,8 +11,35 @@
 namespace proxy::cli {
 namespace {
 
-constexpr std::array settings_of_merges{"--into",    "--partitions", "--start",
-                                        "--chained", "--source-id",  "--earlier-copies"};
+constexpr std::array settings_of_merges{"--into",
+                                        "--partitions",
+                                        "--start",
+                                        "--chained",
+                                        "--source-id",
+                                        "--earlier-copies",
+                                        "--source-registry",
+                                        "--destination-registry",
+                                        "--translate-schemas",
+                                        "--ignore-schemas"};
+
+void read_schema_options(const Arguments& arguments, MergeCommand& command) {
+  auto& merge = command.merge;
+  for (const auto& [name, cluster] :
+       {std::pair("--source-registry", &merge.source), std::pair("--destination-registry", &command.destination)}) {
+    if (!arguments.has(name)) continue;
+    const auto url = config::parse_registry_url(arguments.value(name));
+    if (!url.value) throw UsageError(fmt::format("{} {}", name, url.problem));
+    cluster->schema_registry = *url.value;
+  }
+  if (merge.translates_schemas() == command.destination.schema_registry.empty())
+    throw UsageError("--source-registry and --destination-registry must be given together");
+  for (const auto& [name, patterns] : {std::pair("--translate-schemas", &merge.translate_schemas),
+                                       std::pair("--ignore-schemas", &merge.ignore_schemas)}) {
+    *patterns = read_patterns(name, arguments.values(name));
+    if (arguments.has(name) && !merge.translates_schemas())
+      throw UsageError(fmt::format("{} needs --source-registry and --destination-registry", name));
+  }
+}
 
 }  // namespace
 
@@ -30,7 +57,15 @@ MergeCommand merge_of_flags(const Arguments& arguments) {
   arguments.read("--origin-header", merge.origin_header, config::parse_header_name);
   arguments.read("--earlier-copies", merge.earlier_copies, config::parse_earlier_copies);
   if (const auto conflict = start_conflict(merge); !conflict.empty()) throw UsageError("--earlier-copies " + conflict);
+  read_schema_options(arguments, command);
   return command;
+}
+
+std::vector<Option> schema_options() {
+  return {{"--source-registry", "URL", "The source's schema registry, whose ids are translated"},
+          {"--destination-registry", "URL", "The destination's schema registry, which gets the schemas that it lacks"},
+          {"--translate-schemas", "PATTERN,...", "TOPIC-key or TOPIC-value, where ids belong to other subjects"},
+          {"--ignore-schemas", "PATTERN,...", "TOPIC-key or TOPIC-value, where the bytes only look like an id"}};
 }
 
 // The name of a merge's default consumer group depends on its `topics`, so replacing them with the TOPIC operands could
@@ -53,7 +88,7 @@ std::vector<Option> merge_selection_options() {
       "Accepted so that the command line of `merge` can be repeated; it does not limit or change this command";
   std::vector<Option> all{
       {"--merge", "NAME", "Only this merge of the file (default: all its mirrors and merges)"},
-      {"--merged", "", "The topics are merged, not mirrored. Each option from --into to --origin-header implies that"},
+      {"--merged", "", "The topics are merged, not mirrored. Each option from --into to --ignore-schemas implies that"},
       {"--into", "TOPIC", "As given to `merge`"},
       {"--partitions", "K", "As given to `merge`"},
       {"--start", "earliest|latest|TIME", "As given to `merge`"},
@@ -61,8 +96,9 @@ std::vector<Option> merge_selection_options() {
       {"--source-id", "ID", "As given to `merge`"},
       {"--earlier-copies", "ask|continue|none", "As given to `merge`"},
       {"--batches", "keep|join", "As given to `merge`"},
-      {"--origin-header", "NAME", "As given to `merge`"},
-      {"--pipelining", "on|off", unused}};
+      {"--origin-header", "NAME", "As given to `merge`"}};
+  for (const auto& option : schema_options()) all.push_back({option.names, option.value, "As given to `merge`"});
+  all.push_back({"--pipelining", "on|off", unused});
   for (const auto& option : copy_options()) all.push_back({option.names, option.value, "Accepted like --pipelining"});
   return all;
 }

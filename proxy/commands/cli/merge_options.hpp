@@ -17,4 +17,7 @@ bool names_merges(const Arguments& arguments);
 // The command line that verifies what `merge` has copied with these arguments.
 std::string verify_command_for(const Arguments& arguments);
 
+// Those of `merge` for schema registries.
+std::vector<Option> schema_options();
+
 }  // namespace proxy::cli

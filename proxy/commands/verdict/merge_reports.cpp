@@ -67,6 +67,9 @@ std::string difference_text(const inspect::Difference& one) {
   const auto place =
       one.from == one.to ? fmt::format("offset {}", one.from) : fmt::format("offsets {} to {}", one.from, one.to);
   if (one.kind == Kind::missing) return fmt::format("{}: {} missing", place, one.records);
+  if (one.kind == Kind::wrong_schema)
+    return fmt::format("{}: {} with a wrong schema, from offset {} of the destination", place, one.records,
+                       one.destination_offset);
   if (one.kind == Kind::undecided)
     return fmt::format("{}: {} possibly doubled or out of order, near offset {} of the destination", place, one.records,
                        one.destination_offset);
@@ -104,6 +107,7 @@ std::string verdict_text(const inspect::PartitionVerdict& verdict) {
   add(counts.out_of_order, "out of order");
   add(counts.undecided, "undecided");
   add(verdict.lost, "lost");
+  add(verdict.wrong_schema, "with a wrong schema");
   if (counts.by_content > 0) line += fmt::format(" ({} found by content alone)", counts.by_content);
   auto text = line + "\n";
   for (const auto& one : counts.examples) text += wrap_text("  ", difference_text(one));
@@ -141,6 +145,7 @@ boost::json::object verdict_json(const inspect::PartitionVerdict& verdict) {
           {"by_content", counts.by_content > 0},
           {"undecided", counts.undecided},
           {"lost", verdict.lost},
+          {"wrong_schema", verdict.wrong_schema},
           {"reset_to", or_null(verdict.reset_to)},
           {"examples", std::move(examples)},
           {"remedies", boost::json::array(verdict.remedies.begin(), verdict.remedies.end())}};

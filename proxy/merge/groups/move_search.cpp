@@ -142,10 +142,11 @@ Async<> MoveSearch::search_topic(inspect::Resources& resources, Inputs inputs) {
   const auto authors = co_await authors_of(clusters, all);
   const auto config = co_await config_of(clusters.destination, first.to.topic);
   const bool is_table = config ? is_compacted(*config) : first.settings->is_source_compacted;
+  const auto translated = inspect::translated_in_any(all);
   std::deque<inspect::DestinationSearch> searches;
   for (TopicPartition one{first.to.topic}; one.partition <= by_partition.rbegin()->first; ++one.partition)
     searches.emplace_back(verification::Log{clusters.destination, one, "destination", is_table}, authors,
-                          first.settings->is_stamped);
+                          first.settings->is_stamped, translated);
   std::vector<Async<kafka::Nothing>> pending;
   pending.reserve(by_partition.size());
   for (const auto& entry : by_partition) pending.push_back(compare(resources, searches, authors, entry.second));

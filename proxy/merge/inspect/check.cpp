@@ -4,6 +4,7 @@
 
 #include "proxy/copy/preflight/permissions.hpp"
 #include "proxy/merge/inspect/obstacles.hpp"
+#include "proxy/merge/inspect/registry_checks.hpp"
 #include "proxy/merge/model/partition_findings.hpp"
 #include "proxy/merge/topics/merged_topics.hpp"
 
@@ -32,7 +33,7 @@ Async<> check_merge_acls(MergeClusters& clusters, CopyReport& report) {
   for (auto& check : checks) co_await check;
   const auto keeping = co_await permissions_to_own(clusters.destination, at_destination, positions_topic_name);
   using kafka::Permission;
-  at_destination.require({Severity::warning,
+  at_destination.require({clusters.translator ? Severity::problem : Severity::warning,
                           "to keep positions at the destination",
                           {Permission::create, Permission::read, Permission::write}},
                          topic_resource(positions_topic_name), keeping);
@@ -126,6 +127,7 @@ Async<MergeReport> check_merge(const config::Merge& config, kafka::Client& sourc
     co_await check_merge_acls(*clusters, report);
     if (positions == Positions::checked && !report.has(Severity::problem) && !report.has(Severity::failure))
       co_await check_positions(*clusters, report);
+    if (positions == Positions::checked) co_await check_registries(*clusters, report);
   } catch (const std::runtime_error& error) {
     report.add_error(error, Severity::failure, error.what());
   }

@@ -10,13 +10,16 @@ struct MergeReach {
   std::string source_id = {};
   std::set<std::string> brokers = {};  // of the source, as they advertise themselves
   bool has_begun = false;
+  // The source's topics whose values keep what looks like a schema id, by the topics that they are merged into.
+  std::map<std::string, std::string> framed_topics = {};
 };
 
 struct MergeReport : CopyReport {
   MergeReach reach = {};
 };
 
-// A merge that starts searches the destination itself, and must not read it twice.
+// A merge that starts searches the destination itself, and must not read it twice. It also starts without its schema
+// registries.
 enum class Positions { checked, left_to_merge };
 
 // Takes the steps with which the merge would begin, without changing either cluster.

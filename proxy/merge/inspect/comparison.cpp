@@ -67,6 +67,7 @@ Async<Comparison::Result> Comparison::run() {
   Result result;
   for (const auto& partition : partitions_) {
     result.verdicts.push_back({partition.from, partition.to, first_offset(tallies_.size()), partition.stable_end});
+    id_pairs_.emplace_back();
     tallies_.emplace_back(excuses_of(partition), home_, home.range().from);
     co_await read_source(partition, result.verdicts.back());
     ends_.push_back(sought_->sightings().size());
@@ -75,6 +76,7 @@ Async<Comparison::Result> Comparison::run() {
   sought_.reset();
   for (std::size_t index = 0; index < partitions_.size(); ++index) {
     result.verdicts[index].counts = tallies_[index].finish(home.holes());
+    result.verdicts[index].id_pairs = std::move(id_pairs_[index]);
     result.verdicts[index].last_copy = tallies_[index].last_copy();
   }
   const bool has_undecided =
@@ -105,7 +107,7 @@ Async<> Comparison::read_source(const SurveyedPartition& partition, PartitionVer
     try {
       if (!scanner.advance()) co_await scanner.fetch();
       if (scanner.batch().empty()) continue;
-      if (!hash_records(scanner.batch(), records))
+      if (!hash_records(scanner.batch(), search_of(home_).translated(), records))
         throw verification::UnreadableLog(log, scanner.header().base_offset, "the batch is corrupt");
       if (filter.concerns(scanner.producer_id())) passage = co_await filter.passage_of(scanner.producer_id());
     } catch (const std::runtime_error& error) {
@@ -140,6 +142,7 @@ Async<> Comparison::search() {
   sought_->find_twins();
   has_twins_ = has_twins_ || std::ranges::any_of(sightings, &Sighting::has_twin);
   has_unsure_surplus_ = has_unsure_surplus_ || sought_->has_unsure_surplus();
+  const bool collects_ids = resources_.purpose == Resources::Purpose::verify && search_of(home_).translated().any();
   for (std::size_t partition = 0, begin = 0; partition < tallies_.size(); ++partition) {
     const auto end = partition < ends_.size() ? std::exchange(ends_[partition], 0) : sightings.size();
     const auto own = sightings.subspan(begin, end - begin);
@@ -150,6 +153,7 @@ Async<> Comparison::search() {
     for (const auto& sighting : own) {
       if (sighting.is_found()) search_of(sighting.copy.partition).take(sighting.copy);
       const bool is_found = tallies_[partition].add(sighting);
+      if (is_found && collects_ids) id_pairs_[partition].add(sighting, partitions_[partition].settings->translated);
       if (!observers_.empty()) observers_[partition].see(sighting, is_found);
     }
   }
@@ -181,7 +185,7 @@ Async<> Comparison::find_later_tombstones(const SurveyedPartition& partition, st
   for (std::vector<HashedRecord> records; !scanner.is_at_end() && superseded.lacks_tombstones(); scanner.skip_batch()) {
     if (!scanner.advance()) co_await scanner.fetch();
     if (scanner.batch().empty()) continue;
-    hash_records(scanner.batch(), records);
+    hash_records(scanner.batch(), search_of(home_).translated(), records);
     for (const auto& record : records)
       if (record.is_tombstone && record.offset >= from && record.offset < scanner.position())
         superseded.see_later_tombstone(record.key);

@@ -80,6 +80,7 @@ class Comparison {
   std::optional<SoughtRecords> sought_;
   std::vector<std::size_t> ends_;  // in `sought_`, of the partitions that are read to their end
   std::vector<Tally> tallies_;
+  std::vector<IdPairs> id_pairs_;
   int search_count_ = 0;
   bool has_unsure_surplus_ = false;
   bool has_twins_ = false;  // a copy may have been counted for an equal record, also of another partition

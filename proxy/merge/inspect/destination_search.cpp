@@ -73,7 +73,7 @@ Author DestinationSearch::author_of(std::int64_t producer_id) {
 }
 
 void DestinationSearch::hash(const verification::LogScanner& scanner, std::vector<HashedRecord>& records) const {
-  if (!hash_records(scanner.batch(), records))
+  if (!hash_records(scanner.batch(), translated_, records))
     throw verification::UnreadableLog(log_, scanner.header().base_offset, "the batch is corrupt");
 }
 
@@ -113,6 +113,7 @@ Async<> DestinationSearch::scan(Stretch stretch, SoughtRecords& sought, Scope sc
     for (const auto& record : records) {
       if (record.offset < stretch.from || record.offset >= stretch.to) continue;
       copy.offset = record.offset;
+      copy.schema_ids = record.schema_ids;
       copy.can_be_surplus = !is_set(was_taken_, copy.ordinal);
       if (is_first) index(record, copy);
       if (is_in_scope && (copy.is_stamped || sought.overlaps(record.timestamp, record.timestamp)) &&

@@ -22,8 +22,8 @@ class DestinationSearch {
     absent,  // all, but one without a label only stands in for an absent copy, and is never a duplicate
   };
 
-  DestinationSearch(verification::Log log, const Authors& authors, bool is_stamped)
-      : log_(std::move(log)), authors_(authors), is_stamped_(is_stamped) {}
+  DestinationSearch(verification::Log log, const Authors& authors, bool is_stamped, schemas::Parts translated)
+      : log_(std::move(log)), authors_(authors), is_stamped_(is_stamped), translated_(translated) {}
 
   // Fixes the range, unless that is done. Without this call the partition counts as empty. It waits longer for an open
   // transaction that hides offsets before `needed`.
@@ -34,6 +34,8 @@ class DestinationSearch {
     is_open_ = true;
   }
   const StoredRange& range() const { return range_; }
+  // The sought records must be hashed without the schema ids of these parts.
+  schemas::Parts translated() const { return translated_; }
 
   Async<> search(SoughtRecords& sought, Scope scope, verification::ReadShare& share);
   // Passes on every record, whoever has written it.
@@ -71,6 +73,7 @@ class DestinationSearch {
   const verification::Log log_;
   const Authors& authors_;
   const bool is_stamped_;
+  const schemas::Parts translated_;
   StoredRange range_;
   bool is_open_ = false, has_gaps_ = false;
   Index index_ = Index::none;

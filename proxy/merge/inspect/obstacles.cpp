@@ -2,6 +2,7 @@
 
 #include "proxy/copy/reading/kafka_log.hpp"
 #include "proxy/merge/position/after_move.hpp"
+#include "proxy/merge/position/schema_change.hpp"
 
 namespace proxy::inspect {
 
@@ -9,6 +10,7 @@ Async<std::optional<Finding>> Obstacles::find(const SurveyedPartition& partition
   const auto route = partition.route(clusters_);
   try {
     if (const auto& departure = partition.choice.departure) throw source_has_moved(route, *departure);
+    require_same_schemas(route, partition.choice);
     if (partition.position() > partition.end && !partition.choice.position->source)
       throw BlockedError(beyond_log_end(clusters_.group, *partition.position(), partition.end).what());
     if (partition.choice.position) co_await require_complete_move(route, *partition.choice.position);

@@ -59,6 +59,7 @@ class OverlapSearch {
   static std::size_t words_for(std::size_t memory) { return memory / 3 / sizeof(std::uint64_t); }
 
   Async<bool> run(std::span<const SurveyedPartition> sources, std::set<std::int32_t> places) {
+    translated_ = translated_in_any(sources);
     for (const auto& source : sources)
       for (auto from = source.start(); from < source.stable_end; from += slice_length_)
         slices_.push_back({&source, from, std::min(from + slice_length_, source.stable_end)});
@@ -99,7 +100,7 @@ class OverlapSearch {
            scanner.skip_batch()) {
         if (!scanner.advance()) co_await scanner.fetch();
         if (scanner.batch().empty()) continue;
-        if (!hash_records(scanner.batch(), records_)) may_overlap_ = true;
+        if (!hash_records(scanner.batch(), translated_, records_)) may_overlap_ = true;
         for (const auto& record : records_) visit(slice, record);
       }
     } catch (const std::runtime_error&) {
@@ -151,7 +152,7 @@ class OverlapSearch {
     if (candidates_.size() >= words_max_ / 2) co_await check_candidates(words_max_ / 2);
     const bool has_own_time =
         header.has_append_time() || (author == Author::mirror && topic_.config && is_stamped(*topic_.config));
-    if (!hash_records(batch, records_)) may_overlap_ = true;
+    if (!hash_records(batch, translated_, records_)) may_overlap_ = true;
     for (const auto& record : records_) {
       const auto period = has_own_time ? period_ : Period{record.timestamp, record.timestamp};
       for (const auto content : {std::optional(record.content), record.bare}) {
@@ -187,6 +188,7 @@ class OverlapSearch {
   const std::int64_t slice_length_;
   ContentFilter filter_;
   Semaphore source_readers_, destination_readers_, checking_{clusters_.scheduler, 1};
+  schemas::Parts translated_ = schemas::no_parts;
   std::vector<Slice> slices_;
   std::vector<HashedRecord> records_;
   std::vector<std::uint64_t> candidates_;

@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/merge/inspect/id_pairs.hpp"
 #include "proxy/merge/inspect/tally.hpp"
 #include "proxy/merge/model/commit.hpp"
 
@@ -19,8 +20,10 @@ struct PartitionVerdict {
   std::string failure = {};   // why the source could not be read to `to`, which makes the rest meaningless
   std::vector<std::string> remedies = {};
   std::optional<std::int64_t> reset_to = {};  // the position that a remedy sets
+  IdPairs id_pairs = {};
+  std::uint64_t wrong_schema = 0;  // keys and values whose stored id does not mean the source's schema
 
-  std::uint64_t differences() const { return counts.differences() + lost; }
+  std::uint64_t differences() const { return counts.differences() + lost + wrong_schema; }
 };
 
 }  // namespace proxy::inspect

@@ -1,5 +1,6 @@
 #pragma once
 #include "proxy/merge/model/authors.hpp"
+#include "proxy/merge/schemas/framing.hpp"
 
 namespace proxy::inspect {
 
@@ -24,6 +25,7 @@ struct StoredCopy {
   std::int64_t offset = -1;
   std::int64_t ordinal = 0;  // how many records its partition has before it
   std::int32_t partition = 0;
+  schemas::Ids schema_ids = schemas::no_ids;
   Proof proof = Proof::none;
   Author author = Author::source;
   bool is_stamped = false;     // its timestamp is the destination's
@@ -41,6 +43,7 @@ struct StoredCopy {
 struct Sighting {
   std::int64_t offset = 0;
   std::uint64_t key = 0;  // see HashedRecord
+  schemas::Ids schema_ids = schemas::no_ids;
   StoredCopy copy = {};
   std::int64_t again = -1;      // the offset of a further copy
   std::uint32_t surplus = 0;    // further copies

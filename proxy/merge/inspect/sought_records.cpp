@@ -58,8 +58,11 @@ void SoughtRecords::add(const TopicPartition& source, const codec::RecordBatchHe
   compacted_max_ = std::max(compacted_max_, wrapped(removed));
   for (std::int64_t before = 0; const auto& record : records) {
     const auto place = record.offset - base;
-    sightings_.push_back(
-        {.offset = record.offset, .key = record.key, .is_tombstone = record.is_tombstone, .is_mirrored = is_mirrored});
+    sightings_.push_back({.offset = record.offset,
+                          .key = record.key,
+                          .schema_ids = record.schema_ids,
+                          .is_tombstone = record.is_tombstone,
+                          .is_mirrored = is_mirrored});
     identities_.push_back({record.content,
                            static_cast<std::uint32_t>(record.timestamp),
                            {wrapped(firsts[0] + place), wrapped(firsts[1] + place), wrapped(firsts[2] + place)},

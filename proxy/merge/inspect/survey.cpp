@@ -4,7 +4,9 @@
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/model/verdict.hpp"
+#include "proxy/merge/position/schema_change.hpp"
 #include "proxy/merge/position/takeover.hpp"
+#include "proxy/merge/schemas/translator.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/renaming.hpp"
@@ -96,6 +98,7 @@ Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, Sele
   const auto settings = std::make_shared<MergeSettings>();
   settings->source_id = topic.id;
   settings->destination_id = target.id;
+  settings->translated = schemas::translated_parts(clusters.config, topic.name);
   std::optional<kafka::TopicConfig> target_config;
   if (target.partitions() > 0) target_config = co_await config_of(clusters.destination, name);
   read_configs(*settings, config.value_or(kafka::TopicConfig()), target_config);
@@ -106,7 +109,12 @@ Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, Sele
     pending.push_back(clusters.source.retry(
         [&clusters, partition](kafka::Freshness freshness) { return measure(clusters, partition, freshness); }));
   }
-  co_return co_await gather(std::move(pending));
+  auto partitions = co_await gather(std::move(pending));
+  // `groups move` finds translated records without the merge's registries.
+  if (!clusters.config.translates_schemas() &&
+      std::ranges::any_of(partitions, was_translated, &SurveyedPartition::choice))
+    settings->translated = schemas::all_parts;
+  co_return partitions;
 }
 
 }  // namespace
@@ -135,6 +143,13 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
     }
   }
   co_return all;
+}
+
+schemas::Parts translated_in_any(std::span<const SurveyedPartition> partitions) {
+  auto parts = schemas::no_parts;
+  for (const auto& partition : partitions)
+    for (const auto part : schemas::both_parts) parts[part] = parts[part] || partition.settings->translated[part];
+  return parts;
 }
 
 std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition) {

@@ -50,6 +50,9 @@ enum class NewTopics { as_they_are, awaited };
 Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Selection& selection, TopicList& list,
                                              NewTopics new_topics);
 
+// The parts whose schema ids a comparison leaves out. A stored record is hashed before its topic is known.
+schemas::Parts translated_in_any(std::span<const SurveyedPartition> partitions);
+
 // The problem, if merges have seen a transaction hold back the partition for too long.
 std::optional<Finding> find_long_transaction(MergeClusters& clusters, const SurveyedPartition& partition);
 

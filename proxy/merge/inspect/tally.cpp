@@ -26,6 +26,7 @@ const char* name_of(Difference::Kind kind) {
     case Difference::Kind::missing: return "missing";
     case Difference::Kind::doubled: return "doubled";
     case Difference::Kind::undecided: return "undecided";
+    case Difference::Kind::wrong_schema: return "wrong_schema";
     case Difference::Kind::out_of_order: break;
   }
   return "out_of_order";

@@ -9,7 +9,7 @@ namespace proxy::inspect {
 
 // Consecutive records with the same fault.
 struct Difference {
-  enum class Kind { missing, doubled, undecided, out_of_order };
+  enum class Kind { missing, doubled, undecided, out_of_order, wrong_schema };
 
   Kind kind;
   std::int64_t from, to;  // the offsets of the first and the last one at the source

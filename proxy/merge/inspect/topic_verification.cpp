@@ -14,7 +14,11 @@ using Scope = DestinationSearch::Scope;
 class TopicVerification {
  public:
   TopicVerification(Resources& resources, const Partitions& partitions, const Authors& authors)
-      : resources_(resources), clusters_(resources.clusters), authors_(authors), first_(partitions.front()) {
+      : resources_(resources),
+        clusters_(resources.clusters),
+        authors_(authors),
+        first_(partitions.front()),
+        translated_(translated_in_any(partitions)) {
     for (const auto& partition : partitions) {
       const auto index = static_cast<std::size_t>(partition.to.partition);
       groups_.resize(std::max(groups_.size(), index + 1));
@@ -57,7 +61,7 @@ class TopicVerification {
     for (TopicPartition partition{first_.to.topic}; searches_.size() < std::max(existing_, groups_.size());
          ++partition.partition)
       searches_.emplace_back(verification::Log{clusters_.destination, partition, "destination", is_table}, authors_,
-                             first_.settings->is_stamped);
+                             first_.settings->is_stamped, translated_);
   }
 
   Async<Comparison::Result> compare(const Partitions& group, Comparison::Elsewhere elsewhere) {
@@ -114,6 +118,7 @@ class TopicVerification {
   MergeClusters& clusters_;
   const Authors& authors_;
   const SurveyedPartition& first_;
+  const schemas::Parts translated_;
   std::vector<Partitions> groups_;  // by partition of the destination
   std::int64_t offsets_ = 0;
   std::size_t existing_ = 0;  // partitions of the destination

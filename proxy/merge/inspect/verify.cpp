@@ -2,8 +2,10 @@
 
 #include "proxy/base/log.hpp"
 #include "proxy/merge/inspect/remedies.hpp"
+#include "proxy/merge/inspect/schema_verification.hpp"
 #include "proxy/merge/inspect/topic_verification.hpp"
 #include "proxy/merge/model/partition_findings.hpp"
+#include "proxy/merge/model/schema_findings.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/source_claim.hpp"
 
@@ -32,6 +34,7 @@ Async<> await_merge(MergeClusters& clusters, SurveyedPartition& partition, Topic
 Async<> add_verdicts(Resources& resources, const Partitions& partitions, MergeVerification& result) {
   try {
     auto verdicts = co_await verify_topic(resources, partitions);
+    if (resources.clusters.translator) co_await verify_schemas(resources.clusters, partitions, verdicts);
     for (auto& verdict : verdicts) {
       if (verdict.failure.empty())
         result.partitions.push_back(std::move(verdict));
@@ -68,6 +71,13 @@ Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client
     const auto copy = co_await judge_mirror_copy(*clusters, topic);
     if (copy && copy->severity == Severity::problem) result.add_failure(topic.name, copy->message);
   }
+  std::erase_if(partitions, [&](const SurveyedPartition& one) {
+    const bool lacks_registries = one.settings->translated.any() && !clusters->translator;
+    if (lacks_registries)
+      result.add_failure(one.from.topic, "it is merged with translated schema ids, so this command needs " +
+                                             registry_settings(*clusters));
+    return lacks_registries;
+  });
   std::list<Async<>> waiting;
   for (auto& partition : partitions) waiting.push_back(await_merge(*clusters, partition, result));
   for (auto& one : waiting) co_await one;

@@ -1,5 +1,7 @@
 #include "proxy/merge/instance/checkpointer.hpp"
 
+#include <fmt/format.h>
+
 #include "proxy/copy/reading/checkpoint.hpp"
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/position/after_move.hpp"
@@ -38,6 +40,9 @@ Async<> Checkpointer::await_commits() {
     state_.require_permission_to_write();
     if (!state_.is_announced && state_.writer.may_send()) {
       co_await store_position();
+      if (const auto& refusal = state_.clusters.positions.refusal(); state_.details.is_translated && !refusal.empty())
+        throw BlockedError(fmt::format("a partition with translated schema ids must store its position in {}: {}",
+                                       positions_topic_name, refusal));
       // For a departure that was stored meanwhile: see stop_former_source().
       co_await state_.clusters.positions.refresh();
       state_.require_permission_to_write();

@@ -16,7 +16,7 @@ kafka::Target MergeJob::target() const {
 // The fetched batch, the rebuilt one, and either its Produce request or what is read back. All are reserved with the
 // fetch, so that a merge never waits for memory before it can release some.
 std::size_t MergeJob::copies_of_a_record() const {
-  return config_.origin_header.empty() && config_.batches == config::Batches::keep ? 2 : 3;
+  return config_.changes_records() || config_.batches == config::Batches::join ? 3 : 2;
 }
 
 Async<> MergeJob::prepare(kafka::Client& source, kafka::Client& destination) {

@@ -56,6 +56,7 @@ std::size_t count_joinable(std::span<const Write> run) {
 
 // Ends only by an exception.
 Async<> PartitionSender::run(LogPair logs, Tail tail) {
+  co_await schema_wait_.resume(state_.progress.status().position);
   SourceReader reader(logs, state_.progress.status().position, tail, changed_,
                       [this](const kafka::Fetched& response) { state_.progress.fetched(response); });
   BatchQueue queue(*state_.batches, state_.clusters);
@@ -99,16 +100,23 @@ void PartitionSender::take_slice(SourceReader& reader, BatchQueue& queue, LogVie
                         : codec::load<codec::RecordBatchHeader>(slice->last_batch).partition_leader_epoch.value());
 }
 
+Async<> PartitionSender::fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source) {
+  co_await queue.fill(limit);
+  if (!queue.is_short_of(limit) || !reader.has_slice()) co_return;
+  take_slice(reader, queue, source);
+  co_await queue.fill(limit);
+}
+
 Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs) {
   co_await checkpointer_.await_commits();
   auto limit = state_.writer.limit();
   if (lag.wants_responses(state_.scheduler.now())) limit.length = 1;
-  co_await queue.fill(limit);
-  if (queue.is_short_of(limit) && reader.has_slice()) {
-    take_slice(reader, queue, logs.source);
-    co_await queue.fill(limit);
-  }
+  co_await fill(reader, queue, limit, logs.source);
   const auto candidates = queue.next_run(limit);
+  if (const auto record = queue.untranslatable(); record && candidates.empty()) {
+    co_await schema_wait_.begin(*record, state_.progress.status().position);
+    co_return;
+  }
   if (candidates.empty()) {
     const auto end = queue.finish();
     state_.progress.advanced(end.position);
@@ -122,9 +130,18 @@ Async<> PartitionSender::copy_run(SourceReader& reader, BatchQueue& queue, LagCa
   // Before Kafka 4.1, a Produce request would reach a recreated topic.
   if (state_.writer.has_paused()) co_await state_.note_destination_end(logs.destination);
   const auto length = co_await state_.writer.prepare(candidates, logs.destination.leader);
-  co_await send(candidates.first(length), logs.destination);
+  const std::vector<Write> run(candidates.begin(), candidates.begin() + static_cast<std::ptrdiff_t>(length));
+  const auto candidate_count = candidates.size();
+  auto sending = send(run, logs.destination);
+  // Joining takes about as long as the replicas do, so the next batch is joined while this run is in flight.
+  if (state_.clusters.config.batches == config::Batches::join) {
+    co_await state_.scheduler.sleep(1ms);  // for the socket
+    if (!sending.is_done())
+      co_await fill(reader, queue, {limit.length + length, limit.size + size_of(run)}, logs.source);
+  }
+  co_await sending;
   const auto& status = state_.progress.status();
-  lag.note_run({candidates.size(), joinable, status.position - position, state_.scheduler.now() - began_at,
+  lag.note_run({candidate_count, joinable, status.position - position, state_.scheduler.now() - began_at,
                 state_.writer.was_throttled(), (length > 1 ? 2 : 1) * state_.writer.pace().round_trip()},
                status.source_stable - status.position, state_.scheduler.now());
   queue.remove(length);

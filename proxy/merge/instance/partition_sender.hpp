@@ -3,6 +3,7 @@
 #include "proxy/merge/instance/checkpointer.hpp"
 #include "proxy/merge/sending/batch_queue.hpp"
 #include "proxy/merge/sending/lag_cause.hpp"
+#include "proxy/merge/sending/schema_wait.hpp"
 
 namespace proxy {
 
@@ -15,12 +16,14 @@ class PartitionSender {
 
  private:
   void take_slice(SourceReader& reader, BatchQueue& queue, LogView source);
+  Async<> fill(SourceReader& reader, BatchQueue& queue, RunLimit limit, LogView source);
   Async<> copy_run(SourceReader& reader, BatchQueue& queue, LagCause& lag, LogPair logs);
   Async<> send(std::span<const Write> run, LogView destination);
   void note_stored(std::span<const Write> run, const RunWriter::Stored& stored);
 
   PartitionState& state_;
   Checkpointer& checkpointer_;
+  SchemaWait schema_wait_{state_.route};
   Signal changed_;
 };
 

@@ -13,10 +13,10 @@ constexpr const char* batches_differ = "the stored batches differ from the sourc
 constexpr const char* id_is_unknown =
     "the proxy does not name the producer's ID: it is of release 0.3, or the salt has expired";
 
-bool has_first_record(std::span<const std::byte> stored, std::span<const std::byte> sent) {
+bool has_first_record(std::span<const std::byte> stored, std::span<const std::byte> sent, schemas::Parts translated) {
   const auto header = codec::load<Header>(stored);
-  const auto here = hash_records(sent);
-  return !here.empty() && std::ranges::any_of(hash_records(stored), [&](const HashedRecord& there) {
+  const auto here = hash_records(sent, translated);
+  return !here.empty() && std::ranges::any_of(hash_records(stored, translated), [&](const HashedRecord& there) {
     return is_same_record(there, header, here.front());
   });
 }
@@ -78,7 +78,7 @@ Async<std::int32_t> DestinationScan::find_batch(std::span<const std::byte> sent,
       if (!has_more) break;
       continue;
     }
-    const auto likeness = compare_batches(stored, sent, stored_id);
+    const auto likeness = compare_batches(stored, sent, stored_id, translated_);
     if (likeness.records > 0) {
       note_found(offset_);
       co_return likeness.records;
@@ -109,7 +109,7 @@ Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std
   if (offsets.from >= std::min(place.rest.to, place.rest.from + following_max)) co_return false;
   const auto stored_id = co_await place.matcher.stored_id(joined_producer_id);
   if (!stored_id) {
-    if (covers && has_first_record(stored, sent)) doubt_ = id_is_unknown;
+    if (covers && has_first_record(stored, sent, translated_)) doubt_ = id_is_unknown;
     co_return false;
   }
   if (*stored_id != header_.producer_id) co_return false;
@@ -122,7 +122,7 @@ Async<bool> DestinationScan::holds_joined(std::span<const std::byte> stored, std
 std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const SourcePlace& place) {
   const auto span = *JoinedSpan::of(header_);
   const auto offsets = *place.matcher.joined_offsets(header_, place.rest.from);
-  const auto wanted = hash_records(sent);
+  const auto wanted = hash_records(sent, translated_);
   const auto is_next = [&](std::size_t index) {
     return !records_.empty() && index < wanted.size() && is_same_record(records_.front(), header_, wanted[index]);
   };
@@ -142,12 +142,12 @@ std::int32_t DestinationScan::take_joined(std::span<const std::byte> sent, const
 }
 
 void DestinationScan::open_records(std::span<const std::byte> stored, std::int64_t from) {
-  for (const auto& record : hash_records(stored))
+  for (const auto& record : hash_records(stored, translated_))
     if (record.offset >= from) records_.push_back(record);
 }
 
 Async<std::int32_t> DestinationScan::find_records(std::span<const std::byte> sent) {
-  const auto wanted = hash_records(sent);
+  const auto wanted = hash_records(sent, translated_);
   std::size_t count = 0;
   while (count < wanted.size() && !is_at_end()) {
     if (!records_.empty()) {

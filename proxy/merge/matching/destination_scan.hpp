@@ -27,9 +27,9 @@ class DestinationScan {
   static constexpr std::size_t size_max = 256 << 20;  // bytes that are read behind the last batch found
   static constexpr std::int32_t usual_fetch_size = 256 << 10;
 
-  DestinationScan(LogView destination, std::int64_t from, Evidence evidence = Evidence::ids,
+  DestinationScan(LogView destination, std::int64_t from, Evidence evidence, schemas::Parts translated,
                   std::int32_t fetch_size = usual_fetch_size)
-      : view_(destination), evidence_(evidence), fetch_size_(fetch_size), offset_(from) {}
+      : view_(destination), evidence_(evidence), translated_(translated), fetch_size_(fetch_size), offset_(from) {}
 
   // A comparison by content passes over the batches whose producer ID this refuses.
   void restrict_to(std::function<bool(std::int64_t)> is_candidate) { is_candidate_ = std::move(is_candidate); }
@@ -69,6 +69,7 @@ class DestinationScan {
 
   LogView view_;
   Evidence evidence_;
+  schemas::Parts translated_;  // whose schema ids do not count
   std::function<bool(std::int64_t)> is_candidate_;
   std::int32_t fetch_size_;
   std::int64_t offset_;

@@ -18,10 +18,10 @@ bool is_equal_but_for_id(std::span<const std::byte> a, std::span<const std::byte
 }
 
 // An earlier owner may have split the batch, so the stored one can be shorter.
-bool begins_with(std::span<const std::byte> sent, std::span<const std::byte> stored) {
+bool begins_with(std::span<const std::byte> sent, std::span<const std::byte> stored, schemas::Parts translated) {
   const auto header = codec::load<Header>(stored);
   if (header.record_count != header.last_offset_delta + 1) return false;
-  const auto there = hash_records(stored), here = hash_records(sent);
+  const auto there = hash_records(stored, translated), here = hash_records(sent, translated);
   return !there.empty() && there.size() <= here.size() &&
          std::equal(there.begin(), there.end(), here.begin(),
                     [&](const HashedRecord& a, const HashedRecord& b) { return is_same_record(a, header, b); });
@@ -34,14 +34,15 @@ bool is_same_record(const HashedRecord& stored, const Header& stored_header, con
 }
 
 Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
-                         std::optional<std::int64_t> stored_id) {
+                         std::optional<std::int64_t> stored_id, schemas::Parts translated) {
   const auto there = codec::load<Header>(stored), here = codec::load<Header>(sent);
   if (there.producer_epoch != here.producer_epoch) return {};
   if (!stored_id)
     return {.is_possible = there.producer_id < mapping::no_producer_id.value &&
-                           there.base_sequence == here.base_sequence && begins_with(sent, stored)};
+                           there.base_sequence == here.base_sequence && begins_with(sent, stored, translated)};
   if (there.producer_id != *stored_id) return {};
-  if (is_equal_but_for_id(stored, sent) || (there.base_sequence == here.base_sequence && begins_with(sent, stored)))
+  if (is_equal_but_for_id(stored, sent) ||
+      (there.base_sequence == here.base_sequence && begins_with(sent, stored, translated)))
     return {there.record_count};
   // All batches after a missing one are sent again too. So a stored batch of this producer is a possible duplicate if
   // it overlaps the sent one, or follows it within this many sequence numbers.

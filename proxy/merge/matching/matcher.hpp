@@ -15,9 +15,9 @@ struct Likeness {
 
 // Compares a batch in the destination's log with one that a merge sends. `stored_id` is what the proxy makes of the
 // latter's producer ID, if that is known. The destination may have recompressed the batch, or stamped it, and its
-// records may have an origin header.
+// records may have an origin header, and other schema ids in the `translated` parts.
 Likeness compare_batches(std::span<const std::byte> stored, std::span<const std::byte> sent,
-                         std::optional<std::int64_t> stored_id);
+                         std::optional<std::int64_t> stored_id, schemas::Parts translated);
 
 // Stands for a stored batch's ID, epoch and sequence.
 std::uint64_t batch_key(const codec::RecordBatchHeader& header, std::int64_t stored_id);

@@ -90,6 +90,7 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   details.withheld = static_cast<std::uint64_t>(std::max<std::int64_t>(number("withheld"), 0));
   if (value_of(text, "earlier") == "continue") details.earlier_copies = config::EarlierCopies::resume;
   if (value_of(text, "earlier") == "none") details.earlier_copies = config::EarlierCopies::none;
+  details.is_translated = number("translated") == 1;
   details.is_stalled = number("stalled") == 1;
   return details;
 }
@@ -160,6 +161,7 @@ std::string text_of(const CommitDetails& details) {
   if (details.withheld > 0) fmt::format_to(out, " withheld={}", details.withheld);
   if (details.earlier_copies == config::EarlierCopies::resume) text += " earlier=continue";
   if (details.earlier_copies == config::EarlierCopies::none) text += " earlier=none";
+  if (details.is_translated) text += " translated=1";
   if (details.is_stalled) text += " stalled=1";
   return text;
 }

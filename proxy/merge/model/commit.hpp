@@ -73,6 +73,7 @@ struct CommitDetails {
   Loss loss = {};
   std::uint64_t withheld = 0;  // records before the position; see Passage::withheld
   config::EarlierCopies earlier_copies = config::EarlierCopies::ask;  // with which the partition began
+  bool is_translated = false;  // its records get the schema ids of the destination's registry
 
   bool operator==(const CommitDetails&) const = default;
 };

@@ -6,6 +6,7 @@
 #include "proxy/base/shell.hpp"
 #include "proxy/copy/model/errors.hpp"
 #include "proxy/copy/model/job.hpp"
+#include "proxy/merge/schemas/translator.hpp"
 
 namespace proxy {
 namespace {
@@ -38,9 +39,15 @@ MergeClusters::MergeClusters(const config::Merge& merge, kafka::Client& source_c
       source_moves(source, merge.name),
       destination_moves(destination, merge.name, tables.topic_records),
       may_pipeline(merge.pipelining),
+      translator(merge.translates_schemas()
+                     ? std::make_unique<schemas::Translator>(merge, scheduler, *source.cluster().schema_registry(),
+                                                             *destination.cluster().schema_registry())
+                     : nullptr),
       searches_(searches),
       comparisons_(scheduler, merge.memory_max / 2),
       context_{scheduler, merge.name, {}, comparisons_, std::move(lease), nullptr, log::write} {}
+
+MergeClusters::~MergeClusters() = default;
 
 Async<std::array<Semaphore::Permit, 2>> MergeClusters::reserve_for_search(std::size_t bytes) {
   constexpr std::size_t batches_size = 2 << 20;  // a fetch from either cluster can return one of Kafka's default limit

@@ -9,8 +9,13 @@
 #include "proxy/merge/model/moves.hpp"
 #include "proxy/merge/model/origin.hpp"
 #include "proxy/merge/model/position_store.hpp"
+#include "proxy/merge/schemas/framing.hpp"
 
 namespace proxy {
+
+namespace schemas {
+class Translator;
+}
 
 // The default group of the merges with this `into`. Empty: of those whose topics keep their names.
 std::string merge_group(const std::string& destination_id, const std::string& into);
@@ -25,6 +30,7 @@ class MergeClusters {
   MergeClusters(const config::Merge& merge, kafka::Client& source_client, kafka::Client& destination_client,
                 std::unique_ptr<IdMapper> id_mapper, std::function<std::optional<std::uint64_t>()> lease,
                 const DestinationTables& tables = {}, RecordBudget::Account* searches = nullptr);
+  ~MergeClusters();
 
   std::string destination_of(const std::string& topic) const;
   TopicPartition destination_of(const TopicPartition& partition) const;
@@ -61,7 +67,8 @@ class MergeClusters {
   std::map<TopicPartition, std::pair<mapping::TopicId, Backlog>> backlogs;
   // Whether batches may be sent with acks=0. Cleared for good once such a request was lost or reordered.
   bool may_pipeline;
-  Semaphore rebuilding{scheduler, 1};  // see BatchQueue::fill()
+  Semaphore rebuilding{scheduler, 1};                     // see BatchQueue::fill()
+  const std::unique_ptr<schemas::Translator> translator;  // null without schema registries
 
   const ReplicationContext& context() const { return context_; }
   // Waits until the merge and its process have room for a search that fetches so many bytes at a time.
@@ -91,6 +98,7 @@ struct MergeSettings : TopicSettings {
   RetentionLimits source_retention = {}, destination_retention = {};
   RetentionLimits default_retention =
       {};  // those of the destination's that are its brokers' defaults, and below the source's
+  schemas::Parts translated = schemas::no_parts;
 };
 
 // A partition of the source, and the one that it is merged into.

@@ -20,6 +20,7 @@ inline constexpr FindingType topic_unreadable{"topic_unreadable"};
 inline constexpr FindingType repartition_topic{"repartition_topic"};
 inline constexpr FindingType topic_deleted{"topic_deleted"};
 inline constexpr FindingType searching{"searching"};
+inline constexpr FindingType shared_registry{"shared_registry"};
 
 // Of a partition.
 inline constexpr FindingType position_missing{"position_missing"};
@@ -44,13 +45,16 @@ inline constexpr FindingType throttled{"throttled"};
 inline constexpr FindingType not_searched{"not_searched"};
 inline constexpr FindingType open_transaction{"open_transaction"};
 inline constexpr FindingType records_left_out{"records_left_out"};
+inline constexpr FindingType schema_unknown{"schema_unknown"};
+inline constexpr FindingType schema_refused{"schema_refused"};
+inline constexpr FindingType schemas_changed{"schemas_changed"};
 // `status` reads these from the partition's stored position, and derives the others itself.
 inline constexpr std::array of_partitions{
     &position_missing,      &source_moved,         &blocked,           &position_inferred, &source_truncated,
     &destination_truncated, &run_damaged,          &runs_unchecked,    &position_reset,    &records_deleted,
     &small_batches,         &same_cluster_id,      &source_id_changed, &stalled,           &position_unconfirmed,
     &records_would_expire,  &records_would_return, &records_skipped,   &future_timestamp,  &throttled,
-    &not_searched};
+    &not_searched,          &schema_unknown,       &schema_refused};
 
 // Only of the commands.
 inline constexpr FindingType not_checked{"unchecked"};
@@ -65,7 +69,7 @@ namespace proxy {
 class FindingError : public BlockedError {
  public:
   FindingError(const FindingType& type, const std::string& message, const std::string& remedy)
-      : BlockedError(message + type.link + remedy), type_(&type) {}
+      : BlockedError(remedy.empty() ? message : message + type.link + remedy), type_(&type) {}
 
   const FindingType& type() const { return *type_; }
 

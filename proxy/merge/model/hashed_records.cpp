@@ -30,20 +30,37 @@ std::uint64_t hash_in_blocks(codec::RecordReader& reader, std::vector<std::byte>
   return hash_pair(hash, hash_bytes(block));
 }
 
-HashedRecord hash_record(codec::RecordReader& reader, const codec::RecordHead& head, std::vector<std::byte>& buffer) {
+// `holes` ascend. Each is empty, or lies within `bytes`.
+std::uint64_t hash_around(std::span<const std::byte> bytes, std::initializer_list<std::span<const std::byte>> holes) {
+  std::optional<std::uint64_t> before;
+  for (const auto hole : holes) {
+    if (hole.empty()) continue;
+    before = hash_pair(before.value_or(0), hash_bytes({bytes.data(), hole.data()}));
+    bytes = {hole.data() + hole.size(), bytes.data() + bytes.size()};
+  }
+  return before ? hash_pair(*before, hash_bytes(bytes)) : hash_bytes(bytes);
+}
+
+HashedRecord hash_record(codec::RecordReader& reader, const codec::RecordHead& head, schemas::Parts translated,
+                         std::vector<std::byte>& buffer) {
   constexpr std::size_t added_size_max = 1 << 10;
   if (head.content_size > headed_record_size_max + added_size_max)
     return {head.offset, head.timestamp, hash_in_blocks(reader, buffer), std::nullopt};
   const codec::WholeContent whole(reader, head.content_size);
   const auto content = whole.bytes();
   const auto parts = codec::RecordContent::parse(content).value_or(codec::RecordContent{content, {}});
-  const auto start = hash_bytes(parts.key_and_value);
+  schemas::ByPart<std::span<const std::byte>> ids{};
+  if (translated.key) ids.key = schemas::id_bytes(parts, schemas::Part::key);
+  if (translated.value) ids.value = schemas::id_bytes(parts, schemas::Part::value);
+  const auto start = hash_around(parts.key_and_value, {ids.key, ids.value});
   const auto with = [&](std::size_t size) {
     return size == 0 ? start : hash_pair(start, hash_bytes(parts.headers.first(size)));
   };
   HashedRecord record{head.offset, head.timestamp, with(parts.headers.size()), std::nullopt};
   if (parts.header_count > 0) record.bare = with(parts.headers.size() - parts.last_header_size);
-  if (!parts.has_null_key()) record.key = hash_bytes(parts.key);
+  if (!parts.has_null_key()) record.key = hash_around(parts.key, {ids.key});
+  if (!ids.key.empty()) record.schema_ids.key = schemas::decode_id(ids.key);
+  if (!ids.value.empty()) record.schema_ids.value = schemas::decode_id(ids.value);
   record.is_tombstone = parts.has_null_value();
   return record;
 }
@@ -55,18 +72,19 @@ std::uint64_t hash_pair(std::uint64_t first, std::uint64_t second) {
   return hash_bytes(std::as_bytes(std::span(parts)));
 }
 
-bool hash_records(std::span<const std::byte> batch, std::vector<HashedRecord>& records) {
+bool hash_records(std::span<const std::byte> batch, schemas::Parts translated, std::vector<HashedRecord>& records) {
   records.clear();
   codec::RecordReader reader(batch);
   std::vector<std::byte> buffer;
-  for (auto head = reader.next(); head; head = reader.next()) records.push_back(hash_record(reader, *head, buffer));
+  for (auto head = reader.next(); head; head = reader.next())
+    records.push_back(hash_record(reader, *head, translated, buffer));
   if (reader.failed()) records.clear();
   return !reader.failed();
 }
 
-std::vector<HashedRecord> hash_records(std::span<const std::byte> batch) {
+std::vector<HashedRecord> hash_records(std::span<const std::byte> batch, schemas::Parts translated) {
   std::vector<HashedRecord> records;
-  hash_records(batch, records);
+  hash_records(batch, translated, records);
   return records;
 }
 

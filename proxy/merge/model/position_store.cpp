@@ -15,6 +15,8 @@ namespace proxy {
 namespace {
 
 constexpr std::int64_t positions_version = 1;
+// Release 0.6 waits at a position with this version, instead of copying the records with the source's schema ids.
+constexpr std::int64_t translated_version = 2;
 constexpr std::string_view departure_suffix = ":moved";
 
 // No topic's name has a colon.
@@ -33,10 +35,12 @@ mapping::TopicId topic_id_at(const boost::json::value& json, const char* key) {
 }
 
 template <typename Read>
-auto parse_value(const std::string& key, const std::string& text, const Read& read) {
+auto parse_value(const std::string& key, const std::string& text, const Read& read,
+                 std::int64_t newest_version = positions_version) {
   try {
     const auto json = boost::json::parse(text);
-    if (json.at("version") != positions_version) throw std::invalid_argument("another version");
+    if (json.at("version") != positions_version && json.at("version") != newest_version)
+      throw std::invalid_argument("another version");
     return read(json);
   } catch (const std::exception&) {
     throw BlockedError(
@@ -77,7 +81,8 @@ mapping::TopicId StoredPosition::source_topic_id() const {
 }
 
 std::string serialize(const StoredPosition& position) {
-  boost::json::object json{{"version", positions_version},
+  const auto details = parse_commit(position.commit).details;
+  boost::json::object json{{"version", details && details->is_translated ? translated_version : positions_version},
                            {"position", position.commit.offset},
                            {"leader_epoch", position.commit.leader_epoch},
                            {"metadata", position.commit.metadata},
@@ -100,7 +105,7 @@ std::string serialize(const StoredPosition& position) {
 }
 
 StoredPosition parse_position(const std::string& key, const std::string& text) {
-  return parse_value(key, text, [](const boost::json::value& json) {
+  const auto read = [](const boost::json::value& json) {
     StoredPosition position{{json.at("position").as_int64(), string_at(json, "metadata"),
                              json.at("leader_epoch").to_number<std::int32_t>()},
                             topic_id_at(json, "destination_topic_id"),
@@ -124,7 +129,8 @@ StoredPosition parse_position(const std::string& key, const std::string& text) {
     if (const auto* time = json.as_object().if_contains("deleted_at")) position.deleted_at = time->as_int64();
     if (json.as_object().contains("merge")) position.merge = string_at(json, "merge");
     return position;
-  });
+  };
+  return parse_value(key, text, read, translated_version);
 }
 
 PositionStore::PositionStore(kafka::Client& client, std::string merge, std::shared_ptr<SharedTable> table)

@@ -12,7 +12,8 @@ struct BatchAt {
 };
 
 // Nothing: the record was deleted or compacted, or may not be read.
-Async<std::optional<BatchAt>> batch_at(kafka::Client& cluster, TopicPartition partition, std::int64_t offset) {
+Async<std::optional<BatchAt>> batch_at(kafka::Client& cluster, TopicPartition partition, std::int64_t offset,
+                                       schemas::Parts translated) {
   const kafka::FetchRequest request{offset, kafka::FetchMode::alone, 1 << 10};
   kafka::Fetched fetched;
   try {
@@ -24,7 +25,7 @@ Async<std::optional<BatchAt>> batch_at(kafka::Client& cluster, TopicPartition pa
   if (batch.empty() || codec::load<codec::RecordsEntryHead>(batch).magic != 2) co_return std::nullopt;
   const auto header = codec::load<codec::RecordBatchHeader>(batch);
   if (header.is_control() && header.base_offset == offset) co_return BatchAt{header, std::nullopt};
-  for (const auto& record : hash_records(batch))
+  for (const auto& record : hash_records(batch, translated))
     if (record.offset == offset) co_return BatchAt{header, record};
   co_return std::nullopt;
 }
@@ -39,9 +40,10 @@ Async<LastRecord> compare_at_mark(const MergeRoute& route, CommitDetails details
   if (details.marks.empty() || details.marks.back().epoch < 0 || details.serial > 0) co_return LastRecord::unknown;
   const auto mark = details.marks.back();
   const TopicPartition target{route.to.topic, details.partition};
-  const auto stored = co_await batch_at(route.clusters.destination, target, mark.offset - 1);
+  const auto translated = details.is_translated ? schemas::all_parts : schemas::no_parts;
+  const auto stored = co_await batch_at(route.clusters.destination, target, mark.offset - 1, translated);
   if (!stored || !stored->record || stored->header.partition_leader_epoch != mark.epoch) co_return LastRecord::unknown;
-  const auto original = co_await batch_at(route.clusters.source, route.from, mark.position - 1);
+  const auto original = co_await batch_at(route.clusters.source, route.from, mark.position - 1, translated);
   if (!original) co_return LastRecord::unknown;
   const bool is_same = original->record && is_same_record(*stored->record, stored->header, *original->record);
   co_return is_same ? LastRecord::present : LastRecord::absent;
@@ -64,7 +66,7 @@ Async<LastRecord> compare_last_record(const MergeRoute& route, MergeCommit copy)
   const auto memory = co_await route.clusters.reserve_for_search(256 << 10);
   const auto last = copy.details->last;
   std::optional<BatchAt> batch;
-  if (last.offset >= 0) batch = co_await batch_at(route.clusters.source, route.from, last.offset);
+  if (last.offset >= 0) batch = co_await batch_at(route.clusters.source, route.from, last.offset, schemas::no_parts);
   if (batch && !is_cleaned(batch->header))
     co_return batch->header.crc == last.crc ? LastRecord::present : LastRecord::absent;
   co_return co_await compare_at_mark(route, *copy.details);  // as for a position of release 0.5

@@ -4,6 +4,7 @@
 
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/position/after_move.hpp"
+#include "proxy/merge/position/schema_change.hpp"
 
 namespace proxy {
 namespace {
@@ -146,6 +147,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStar
   co_await require_no_other_merge(route);
   auto choice = co_await find_position(route);
   if (choice.departure) throw source_has_moved(route, *choice.departure);
+  require_same_schemas(route, choice);
   auto position = choice.position;
   if (position) co_await require_complete_move(route, *position);
   if (position && position->source) position = co_await await_departure(route, choice, *position, *position->source);
@@ -158,6 +160,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStar
   if (position) takeover = {position->commit.position, position->commit.leader_epoch, stored.value_or(CommitDetails())};
   if (!stored) details.first_partitions = co_await first_partition_count(route, first.first_listed);
   details.earlier_copies = previous ? stored_choice(choice) : route.clusters.config.earlier_copies;
+  details.is_translated = will_be_translated(route, choice);
   details.serial = choice.serial;
 
   const bool is_in_place = stored && stored->partition == route.to.partition;

@@ -28,7 +28,7 @@ class Recognition {
         evidence_(evidence),
         rest_(source),
         destination_end_(destination.to),
-        scan_(logs.destination, destination.from, evidence) {}
+        scan_(logs.destination, destination.from, evidence, route.settings.translated) {}
 
   // See DestinationScan.
   void restrict_to(std::function<bool(std::int64_t)> is_candidate) { scan_.restrict_to(std::move(is_candidate)); }

@@ -15,7 +15,7 @@ Async<> BatchQueue::fill(RunLimit limit) {
   Semaphore::Permit turn;
   try {
     for (auto pause_at = scheduler.now() + work_max; plan_ && has_room(limit);) {
-      if (!clusters_.config.origin_header.empty() && scheduler.now() > pause_at) {
+      if (clusters_.config.changes_records() && scheduler.now() > pause_at) {
         if (!turn) turn = co_await clusters_.rebuilding.acquire(1);
         co_await scheduler.sleep({});
         pause_at = scheduler.now() + work_max;
@@ -23,6 +23,8 @@ Async<> BatchQueue::fill(RunLimit limit) {
       auto write = co_await batches_.next(*plan_);
       if (write)
         size_ += waiting_.emplace_back(std::move(*write)).batch.size();
+      else if (plan_->untranslatable())
+        break;
       else
         plan_.reset();
     }

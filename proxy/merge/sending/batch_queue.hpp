@@ -24,8 +24,9 @@ class BatchQueue {
 
   // Prepares batches up to the limit. An error comes only when the batches before it are sent.
   Async<> fill(RunLimit limit);
-  // Empty after fill(): all is sent, and finish() makes the queue idle.
+  // Empty after fill(): the next record is untranslatable(), or else all is sent, and finish() makes the queue idle.
   std::span<const Write> next_run(RunLimit limit) const;
+  std::optional<Untranslatable> untranslatable() const { return plan_ ? plan_->untranslatable() : std::nullopt; }
   void remove(std::size_t count);
   End finish() { return *std::exchange(end_, std::nullopt); }
 

@@ -36,6 +36,18 @@ codec::Compression first_compression(std::span<std::byte> records) {
   return codec::Compression::none;
 }
 
+void append_with_ids(codec::BatchWriter& writer, std::span<const std::byte> content,
+                     const IdTranslation::Replacements& ids) {
+  for (const auto part : schemas::both_parts) {
+    const auto& [bytes, id] = ids[part];
+    if (bytes.empty()) continue;
+    writer.append_content({content.data(), bytes.data()});
+    writer.append_content(schemas::encode_id(id));
+    content = {bytes.data() + bytes.size(), content.data() + content.size()};
+  }
+  writer.append_content(content);
+}
+
 }  // namespace
 
 MergePlan::MergePlan(const LogSlice& slice, BatchForm form)
@@ -55,6 +67,7 @@ std::int64_t MergePlan::offset_of(const Write& write, std::int32_t index) const 
 
 std::optional<Write> MergePlan::next() {
   offsets_.clear();
+  untranslatable_.reset();
   auto write = make_write();
   if (write) write->source_crc = last_crc_;
   return write;
@@ -67,9 +80,10 @@ std::optional<Write> MergePlan::make_write() {
     if (!is_sendable())
       throw RetriableError(fmt::format("the source has a mirror's padding at offset {}, which that mirror will remove",
                                        header_.base_offset.value()));
-    if (!is_joinable() && !needs_rebuild()) return pass_batch();
-    reader_.emplace(batch_);
-    next_record();
+    if (is_joinable() || needs_rebuild())
+      open_batch();
+    else if (!translates() || has_right_ids())
+      return pass_batch();
   }
   return is_joinable() ? join_records() : rebuild_records();
 }
@@ -102,6 +116,30 @@ bool MergePlan::needs_rebuild() const {
          (batch_.size() > form_.size_max && header_.record_count > 1);
 }
 
+// Otherwise the batch is open for its rebuild. Its first record usually tells, and then nothing is decompressed twice.
+bool MergePlan::has_right_ids() {
+  open_batch();
+  if (!reader_) return false;
+  const auto is_right = [this](std::span<const std::byte> content) {
+    const auto parts = codec::RecordContent::parse(content);
+    return parts && form_.schema_ids.changes_nothing(*parts);
+  };
+  if (const auto first = reader_->peek_content(); !first.empty() && !is_right(first)) return false;
+  std::optional record = record_;
+  while (record && record->content_size <= headed_record_size_max &&
+         is_right(codec::WholeContent(*reader_, record->content_size).bytes()))
+    record = reader_->next();
+  if (reader_->failed()) throw corrupt_batch(header_.base_offset);
+  reader_.reset();
+  if (record) open_batch();
+  return !record;
+}
+
+void MergePlan::open_batch() {
+  reader_.emplace(batch_);
+  next_record();
+}
+
 void MergePlan::next_record() {
   auto record = reader_->next();
   while (record && record->offset < position_) record = reader_->next();
@@ -124,32 +162,52 @@ bool MergePlan::fits(const codec::BatchWriter& writer) const {
   return is_joinable() ? size + headers_size <= size_max / 32 * 31 : size <= size_max / 4 * 3;
 }
 
-void MergePlan::copy_record(codec::BatchWriter& writer) {
-  position_ = record_.offset + 1;
-  last_crc_ = header_.crc;
-  if (added_header_.empty()) {
+// False: the record is untranslatable.
+bool MergePlan::copy_record(codec::BatchWriter& writer) {
+  if (added_header_.empty() && !translates()) {
     writer.begin_record(record_.timestamp, record_.content_size);
     for (auto piece = reader_->read_content(); !piece.empty(); piece = reader_->read_content())
       writer.append_content(piece);
-    return;
+  } else if (!change_record(writer)) {
+    reader_.reset();  // it has passed the record, so the batch is opened again
+    return false;
   }
+  position_ = record_.offset + 1;
+  last_crc_ = header_.crc;
+  return true;
+}
+
+bool MergePlan::change_record(codec::BatchWriter& writer) {
   if (record_.content_size > headed_record_size_max)
-    throw BlockedError(
-        fmt::format("the record at offset {} has over {} MiB, and cannot get the origin header. Merge it "
-                    "without that setting",
-                    record_.offset, headed_record_size_max >> 20));
+    throw BlockedError(fmt::format(
+        "the record at offset {} has over {} MiB, and cannot get {}. Merge it without that setting", record_.offset,
+        headed_record_size_max >> 20, added_header_.empty() ? "translated schema ids" : "the origin header"));
   const codec::WholeContent content(*reader_, record_.content_size);
   const auto parts = codec::RecordContent::parse(content.bytes());
   if (!parts) throw corrupt_batch(header_.base_offset);
-  const auto added = std::span(added_header_).first(parts->has_header(form_.header_name) ? 0 : added_header_.size());
+  IdTranslation::Replacements ids{};
+  if (translates()) {
+    const auto result = form_.schema_ids.of(*parts);
+    if (const auto* obstacle = std::get_if<Untranslatable>(&result)) {
+      untranslatable_ = {obstacle->part, obstacle->id, record_.offset};
+      return false;
+    }
+    ids = std::get<IdTranslation::Replacements>(result);
+  }
+  if (added_header_.empty() || parts->has_header(form_.header_name)) {
+    writer.begin_record(record_.timestamp, content.bytes().size());
+    append_with_ids(writer, content.bytes(), ids);
+    return true;
+  }
   std::array<std::byte, codec::varint_size_max> count{};
-  const auto count_size = codec::write_varint(count.data(), parts->header_count + (added.empty() ? 0 : 1));
+  const auto count_size = codec::write_varint(count.data(), parts->header_count + 1);
   writer.begin_record(record_.timestamp,
-                      parts->key_and_value.size() + count_size + parts->headers.size() + added.size());
-  writer.append_content(parts->key_and_value);
+                      parts->key_and_value.size() + count_size + parts->headers.size() + added_header_.size());
+  append_with_ids(writer, parts->key_and_value, ids);
   writer.append_content(std::span(count).first(count_size));
   writer.append_content(parts->headers);
-  writer.append_content(added);
+  writer.append_content(added_header_);
+  return true;
 }
 
 Write MergePlan::pass_batch() {
@@ -166,33 +224,35 @@ Write MergePlan::pass_batch() {
   return {Write::Kind::records, header_.base_offset, position_, header_.partition_leader_epoch, batch, owner_};
 }
 
-Write MergePlan::rebuild_records() {
+std::optional<Write> MergePlan::rebuild_records() {
   const auto first = record_.offset;
   codec::BatchWriter writer(compression_of(header_), {}, codec::Effort::fast);
   do {
-    copy_record(writer);
+    if (!copy_record(writer)) break;
     offsets_.push_back(record_.offset);
     next_record();
   } while (reader_ && fits(writer));
+  if (writer.count() == 0) return std::nullopt;
   const auto batch = std::make_shared<std::vector<std::byte>>(
       writer.finish({header_.producer_id, header_.producer_epoch, sequence_at(header_, first)}));
-  return {Write::Kind::records, first, position_, header_.partition_leader_epoch, *batch, batch};
+  return Write{Write::Kind::records, first, position_, header_.partition_leader_epoch, *batch, batch};
 }
 
 // The batch gets its sequence with its label, as one without a producer does.
-Write MergePlan::join_records() {
+std::optional<Write> MergePlan::join_records() {
   const auto first = record_.offset;
   codec::BatchWriter writer(joined_compression_, {}, codec::Effort::fast);
   std::int32_t epoch = -1;
   do {
+    if (!copy_record(writer)) break;
     epoch = header_.partition_leader_epoch;
-    copy_record(writer);
     next_record();
   } while ((reader_ || (first >= form_.isolated_until && open_joinable_batch())) && fits(writer) &&
            record_.offset - first - writer.count() <= INT16_MAX);
+  if (writer.count() == 0) return std::nullopt;
   const auto gaps = static_cast<std::int16_t>(position_ - first - writer.count());
   const auto batch = std::make_shared<std::vector<std::byte>>(writer.finish({joined_producer_id, gaps}));
-  return {Write::Kind::records, first, position_, epoch, *batch, batch};
+  return Write{Write::Kind::records, first, position_, epoch, *batch, batch};
 }
 
 // A batch that cannot be sent is left for next(), so that the records before it still are.

@@ -5,6 +5,7 @@
 #include "proxy/copy/reading/committed_filter.hpp"
 #include "proxy/copy/reading/read.hpp"
 #include "proxy/copy/reading/write.hpp"
+#include "proxy/merge/sending/id_translation.hpp"
 
 namespace proxy {
 
@@ -17,6 +18,7 @@ struct BatchForm {
   std::string header_value = {};
   mapping::Region destination_region =
       {};  // what a mirror has copied from there keeps its ID, so that it can be left out
+  IdTranslation schema_ids = {};
 };
 
 // From 8 KiB on, a request for each batch costs a broker less than its bytes do. A batch with a mapped ID is never
@@ -28,8 +30,9 @@ inline bool can_be_joined(const codec::RecordBatchHeader& header) {
 // Turns a slice of the source into the batches that a merge sends, one at a time.
 //
 // A committed batch keeps its bytes and its producer's ID, epoch and sequence. It loses its transactional bit, because
-// its marker stays behind. It is rebuilt only if its records get a header, a broker would refuse it or some of its
-// records must not be sent: partly compacted, with LogAppendTime, too large, or beginning before the slice.
+// its marker stays behind. It is rebuilt only if its records get a header or other schema ids, a broker would refuse it
+// or some of its records must not be sent: partly compacted, with LogAppendTime, too large, or beginning before the
+// slice.
 //
 // Small batches can be joined instead; see JoinedSpan.
 class MergePlan {
@@ -38,8 +41,14 @@ class MergePlan {
   MergePlan(const LogSlice& slice, BatchForm form);
 
   // Throws FatalError at a corrupt batch, RetriableError at a mirror's padding, and BlockedError at a record that is
-  // too large to get a header.
+  // too large to be changed. Nothing: all is sent, or the next record is untranslatable().
   std::optional<Write> next();
+  // The record before which the last call of next() has stopped. The next call tries it again.
+  const std::optional<Untranslatable>& untranslatable() const { return untranslatable_; }
+  // The producer of that record's batch.
+  std::int64_t producer_id() const { return header_.producer_id; }
+  // Lets the rest of that batch keep its schema ids.
+  void skip_translation() { translated_from_ = header_.last_offset() + 1; }
   // The source's offset of a record of the last write, unless that was joined.
   std::int64_t offset_of(const Write& write, std::int32_t index) const;
 
@@ -51,10 +60,14 @@ class MergePlan {
   bool needs_rebuild() const;
   void next_record();
   bool fits(const codec::BatchWriter& writer) const;
-  void copy_record(codec::BatchWriter& writer);
+  bool translates() const { return form_.schema_ids.is_on() && header_.last_offset() >= translated_from_; }
+  bool has_right_ids();
+  void open_batch();
+  bool copy_record(codec::BatchWriter& writer);
+  bool change_record(codec::BatchWriter& writer);
   Write pass_batch();
-  Write rebuild_records();
-  Write join_records();
+  std::optional<Write> rebuild_records();
+  std::optional<Write> join_records();
   bool open_joinable_batch();
 
   std::shared_ptr<const void> owner_;
@@ -71,6 +84,8 @@ class MergePlan {
   std::optional<codec::RecordReader> reader_;  // set while the current batch is being rebuilt
   std::vector<std::int64_t> offsets_;          // of the last write's records, if it was rebuilt
   codec::RecordHead record_{};                 // the reader's current record
+  std::optional<Untranslatable> untranslatable_;
+  std::int64_t translated_from_ = 0;
 };
 
 // Whether compaction has removed records from the slice.

@@ -1,6 +1,7 @@
 #include "proxy/merge/sending/outgoing_batches.hpp"
 
 #include "codec/frame.hpp"
+#include "proxy/merge/schemas/translator.hpp"
 
 namespace proxy {
 
@@ -9,9 +10,15 @@ MergePlan OutgoingBatches::plan(const LogSlice& slice) {
   const auto& config = route_.clusters.config;
   // The command's merge has no name.
   const auto& origin = config.is_from_file() ? config.name : route_.clusters.source_id;
+  const auto find_id = [this](schemas::Use use) { return route_.clusters.translator->find(route_.from.topic, use); };
   return {slice,
-          {std::min(batch_size_max_, route_.settings.batch_size_max), config.batches, isolated_until_,
-           config.origin_header, origin, route_.clusters.destination_region}};
+          {std::min(batch_size_max_, route_.settings.batch_size_max),
+           config.batches,
+           isolated_until_,
+           config.origin_header,
+           origin,
+           route_.clusters.destination_region,
+           {route_.settings.translated, find_id}}};
 }
 
 MergePlan OutgoingBatches::plan_whole(const LogSlice& slice) {
@@ -33,7 +40,16 @@ std::uint64_t OutgoingBatches::take_withheld(std::int64_t position) {
 }
 
 Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
-  for (auto write = plan.next(); write; write = plan.next()) {
+  for (;;) {
+    const auto write = plan.next();
+    if (!write) {
+      if (!plan.untranslatable() || !filter_.concerns(plan.producer_id())) co_return std::nullopt;
+      // Records that are left out need no schema at the destination.
+      const auto passage = co_await filter_.passage_of(plan.producer_id());
+      if (passage == Passage::copied) co_return std::nullopt;
+      plan.skip_translation();
+      continue;
+    }
     const auto header = codec::load<codec::RecordBatchHeader>(write->batch);
     auto passage = Passage::copied;
     if (filter_.concerns(header.producer_id)) passage = co_await filter_.passage_of(header.producer_id);
@@ -49,7 +65,6 @@ Async<std::optional<Write>> OutgoingBatches::next(MergePlan& plan) {
     if (passage == Passage::withheld) withheld_[write->to] = static_cast<std::uint64_t>(header.record_count);
     counted_to_ = write->to;
   }
-  co_return std::nullopt;
 }
 
 }  // namespace proxy

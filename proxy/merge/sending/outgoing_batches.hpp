@@ -12,8 +12,8 @@ class OutgoingBatches {
   OutgoingBatches(const MergeRoute& route, bool is_shifted) : route_(route), is_shifted_(is_shifted), filter_(route) {}
 
   MergePlan plan(const LogSlice& slice);
-  // Like plan(), but without splitting, joining or the origin header. Searches of the destination use this, because the
-  // source's own batches can be matched with every form in which their records may have been sent.
+  // Like plan(), but without splitting, joining, translation or the origin header. Searches of the destination use
+  // this, because the source's own batches can be matched with every form in which their records may have been sent.
   MergePlan plan_whole(const LogSlice& slice);
   Async<std::optional<Write>> next(MergePlan& plan);
 

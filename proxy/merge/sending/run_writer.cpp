@@ -24,12 +24,6 @@ std::int64_t records_of(const Write& write) {
   return codec::load<codec::RecordBatchHeader>(write.batch).record_count;
 }
 
-std::size_t size_of(std::span<const Write> run) {
-  std::size_t size = 0;
-  for (const auto& write : run) size += write.batch.size();
-  return size;
-}
-
 // Produce carries no leader epoch, and removing a replica raises the epoch under the same leader. A mark with the old
 // one looks truncated. A search of the destination clears that up, so this round trip is only for merges without Read.
 Async<bool> is_in_epoch(LogView destination) {
@@ -42,6 +36,12 @@ Async<bool> is_in_epoch(LogView destination) {
 }
 
 }  // namespace
+
+std::size_t size_of(std::span<const Write> run) {
+  std::size_t size = 0;
+  for (const auto& write : run) size += write.batch.size();
+  return size;
+}
 
 RunLimit RunWriter::limit() const {
   auto limit = pace_.limit();
@@ -129,7 +129,7 @@ Async<RunWriter::Stored> RunWriter::check(std::span<const Write> run, LogView de
     const auto fetch_size = static_cast<std::int32_t>(std::max<std::size_t>(size_of(run), 16 << 10));
     const auto memory = co_await route_.clusters.context().comparisons.acquire(static_cast<std::size_t>(fetch_size));
     for (auto from = std::max(alone_from, span.from);; from = span.from) {
-      DestinationScan scan(destination, from, Evidence::ids, fetch_size);
+      DestinationScan scan(destination, from, Evidence::ids, schemas::no_parts, fetch_size);
       scan.extend_to(span.to);
       std::size_t length = 0;
       for (; length < run.size(); ++length) {

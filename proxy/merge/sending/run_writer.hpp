@@ -6,6 +6,8 @@
 
 namespace proxy {
 
+std::size_t size_of(std::span<const Write> run);  // in bytes
+
 // Sends one partition's batches in runs (see kafka::BatchRun). Brokers check no sequence of a mapped producer ID, so a
 // batch could overtake an earlier one that failed. A partition therefore has one run in flight. Partitions share their
 // requests.

@@ -5,6 +5,7 @@
 #include "proxy/copy/topics/topic_config.hpp"
 #include "proxy/merge/model/groups.hpp"
 #include "proxy/merge/model/verdict.hpp"
+#include "proxy/merge/schemas/translator.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/source_claim.hpp"
@@ -294,6 +295,7 @@ Async<> MergedTopics::admit(const SourceTopic& source, const DestinationTopic& d
   const auto& settings = topics_.at(source.name).settings =
       std::make_shared<MergeSettings>(MergeSettings{{source.id, destination.id}});
   settings->batch_size_max = SIZE_MAX;  // until the destination tells its limit
+  settings->translated = schemas::translated_parts(clusters_.config, source.name);
   settings->is_readable = !permissions.lacks(kafka::Permission::read);
 }
 

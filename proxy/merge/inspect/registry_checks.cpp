@@ -1,0 +1,105 @@
+#include "proxy/merge/inspect/registry_checks.hpp"
+
+#include <fmt/format.h>
+
+#include "proxy/copy/reading/log_scanner.hpp"
+#include "proxy/merge/model/findings.hpp"
+#include "proxy/merge/model/hashed_records.hpp"
+#include "proxy/merge/schemas/translator.hpp"
+
+namespace proxy::preflight {
+namespace {
+
+Async<> try_registries(MergeClusters& clusters, MergeReport& report) {
+  auto source = clusters.translator->check(schemas::Side::source);
+  auto destination = clusters.translator->check(schemas::Side::destination);
+  for (auto* pending : {&source, &destination}) {
+    const auto obstacle = co_await *pending;
+    if (obstacle) report.add(found::unreachable, Severity::failure, {}, obstacle->message, obstacle->remedy);
+  }
+}
+
+// Whether the values of the topic's first batch, apart from tombstones, all begin as a serializer's do.
+Async<bool> has_framed_values(kafka::Client& source, SelectedTopic topic, verification::ReadBudget& budget) {
+  try {
+    for (TopicPartition partition{topic.name}; partition.partition < topic.partitions; ++partition.partition) {
+      auto starting = source.offset(partition, kafka::OffsetSpec::log_start);
+      const auto end = co_await source.offset(partition, kafka::OffsetSpec::last_stable);
+      const auto start = co_await starting;
+      const verification::Log log{source, partition, "source", true};
+      verification::ReadShare share{budget};
+      verification::LogScanner scanner(log, share, start, end);
+      while (!scanner.is_at_end() && !scanner.advance()) co_await scanner.fetch();
+      if (scanner.batch().empty()) continue;
+      auto records = hash_records(scanner.batch(), schemas::all_parts);
+      std::erase_if(records, [](const HashedRecord& record) { return record.is_tombstone; });
+      if (records.empty()) continue;
+      co_return std::ranges::all_of(records, [](const HashedRecord& record) { return record.schema_ids.value > 0; });
+    }
+  } catch (const std::runtime_error&) {
+    co_return false;  // the other checks report a topic that cannot be read
+  }
+  co_return false;
+}
+
+// The id of another source whose records keep their schema ids in this topic. Empty: the positions show none.
+std::string other_untranslated_source(const MergeClusters& clusters, const std::string& topic, mapping::TopicId own) {
+  const auto& listed = clusters.destination.metadata().topics;
+  if (!listed.contains(topic)) return "";
+  for (const auto& [key, position] : clusters.positions.sources_of(topic, listed.at(topic).id)) {
+    const auto details = parse_commit(position.commit).details;
+    if (key.source_id != clusters.source_id && position.source_topic_id() != own &&
+        !(details && details->is_translated))
+      return key.source_id;
+  }
+  return "";
+}
+
+void note_shared_registry(const std::string& topic, const std::string& merged_topic, const std::string& other,
+                          MergeReport& report) {
+  report.add(merge_found::shared_registry, Severity::warning, {topic},
+             fmt::format("its values begin like schema ids, and the source {} is merged into {} too. Both sources must "
+                         "share one schema registry, or consumers decode records with wrong schemas",
+                         other, merged_topic),
+             "If each has its own, set `schema_registry` at each source and at the destination");
+}
+
+Async<> find_framed_topics(MergeClusters& clusters, MergeReport& report) {
+  co_await clusters.positions.refresh();
+  const auto& topics = report.selection.topics;
+  const auto other_source = [&](const SelectedTopic& topic) {
+    return other_untranslated_source(clusters, clusters.destination_of(topic.name), topic.id);
+  };
+  std::vector<SelectedTopic> shared;
+  std::ranges::copy_if(topics, std::back_inserter(shared), [&](const SelectedTopic& topic) {
+    return !clusters.config.other_merges.empty() || !other_source(topic).empty();
+  });
+  verification::ReadBudget budget(clusters.scheduler);
+  const verification::JobPool<bool> samples(clusters.scheduler, shared.size(), [&](std::size_t index) {
+    return has_framed_values(clusters.source, shared[index], budget);
+  });
+  for (std::size_t index = 0; index < shared.size(); ++index) {
+    const bool is_framed = co_await samples.result(index);
+    if (!is_framed) continue;
+    const auto& topic = shared[index];
+    const auto merged_topic = clusters.destination_of(topic.name);
+    report.reach.framed_topics[merged_topic] = topic.name;
+    if (const auto other = other_source(topic); !other.empty())
+      note_shared_registry(topic.name, merged_topic, other, report);
+  }
+}
+
+}  // namespace
+
+Async<> check_registries(MergeClusters& clusters, MergeReport& report) {
+  return clusters.translator ? try_registries(clusters, report) : find_framed_topics(clusters, report);
+}
+
+void check_shared_registry(const MergeReach& earlier, MergeReport& report) {
+  if (earlier.source_id == report.reach.source_id) return;
+  for (const auto& [merged_topic, topic] : report.reach.framed_topics)
+    if (earlier.framed_topics.contains(merged_topic))
+      note_shared_registry(topic, merged_topic, earlier.source_id, report);
+}
+
+}  // namespace proxy::preflight

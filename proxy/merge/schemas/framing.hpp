@@ -1,0 +1,73 @@
+#pragma once
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "codec/record_content.hpp"
+
+// Where a record has its schema ids. A serializer begins a key or value with a zero byte and an id of four bytes.
+namespace proxy::schemas {
+
+using Id = std::int32_t;
+
+enum class Part : std::uint8_t { key, value };
+inline constexpr std::array both_parts{Part::key, Part::value};
+
+inline const char* name_of(Part part) {
+  return part == Part::key ? "key" : "value";
+}
+
+template <typename T>
+struct ByPart {
+  T key, value;
+
+  T& operator[](Part part) { return part == Part::key ? key : value; }
+  const T& operator[](Part part) const { return part == Part::key ? key : value; }
+};
+
+// The parts of a topic's records whose ids are translated.
+struct Parts : ByPart<bool> {
+  bool any() const { return key || value; }
+};
+inline constexpr Parts no_parts{{false, false}}, all_parts{{true, true}};
+
+// The ids of one record. No registry gives out `no_id`.
+using Ids = ByPart<Id>;
+inline constexpr Id no_id = -1;
+inline constexpr Ids no_ids{no_id, no_id};
+
+// An id as one part of a topic's records has it.
+struct Use {
+  Part part;
+  Id id;
+
+  auto operator<=>(const Use&) const = default;
+};
+
+// The id's four bytes within the record's content. Empty if the part does not begin as a serializer's does.
+inline std::span<const std::byte> id_bytes(const codec::RecordContent& content, Part part) {
+  const auto bytes = part == Part::key ? content.key_bytes : content.value_bytes;
+  return bytes.size() > sizeof(Id) && bytes.front() == std::byte{} ? bytes.subspan(1, sizeof(Id)) : bytes.first(0);
+}
+
+inline Id decode_id(std::span<const std::byte> bytes) {
+  std::uint32_t id = 0;
+  for (const auto byte : bytes) id = id << 8U | std::to_integer<std::uint32_t>(byte);
+  return static_cast<Id>(id);
+}
+
+inline std::array<std::byte, sizeof(Id)> encode_id(Id id) {
+  const auto bits = static_cast<std::uint32_t>(id);
+  return {static_cast<std::byte>(bits >> 24U), static_cast<std::byte>(bits >> 16U), static_cast<std::byte>(bits >> 8U),
+          static_cast<std::byte>(bits)};
+}
+
+// Some serializers put the id into a header instead, where it is not translated.
+inline bool has_id_header(const codec::RecordContent& content, Part part) {
+  if (content.header_count == 0) return false;
+  return part == Part::key ? content.has_header("__key_schema_id") || content.has_header_like("apicurio.key.")
+                           : content.has_header("__value_schema_id") || content.has_header_like("apicurio.value.");
+}
+
+}  // namespace proxy::schemas

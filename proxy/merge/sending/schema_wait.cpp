@@ -1,0 +1,38 @@
+#include "proxy/merge/sending/schema_wait.hpp"
+
+#include "proxy/merge/model/schema_findings.hpp"
+#include "proxy/merge/schemas/translator.hpp"
+
+namespace proxy {
+
+Async<> SchemaWait::begin(Untranslatable record, std::int64_t position) {
+  record_ = record;
+  position_ = position;
+  return look_up(std::chrono::seconds(1));
+}
+
+Async<> SchemaWait::resume(std::int64_t position) {
+  if (position != position_) record_.reset();
+  if (record_) co_await look_up(std::chrono::seconds(5));
+}
+
+Async<> SchemaWait::look_up(Scheduler::Duration timeout) {
+  auto& clusters = route_.clusters;
+  const auto& topic = route_.from.topic;
+  const auto record = *record_;
+  if (!record.id) {
+    const auto finding = id_in_header(clusters, topic, record.offset, record.part);
+    throw FindingError(*finding.type, finding.message, finding.remedy);
+  }
+  const schemas::Use use{record.part, *record.id};
+  const auto obstacle = co_await clusters.translator->look_up(topic, route_.to.topic, use, timeout);
+  if (!obstacle) {
+    record_.reset();
+    co_return;
+  }
+  const auto finding = untranslated_record(clusters, topic, record.offset, use, *obstacle);
+  if (obstacle->kind == schemas::Obstacle::Kind::unavailable) throw RetriableError(finding.message);
+  throw FindingError(*finding.type, finding.message, finding.remedy);
+}
+
+}  // namespace proxy

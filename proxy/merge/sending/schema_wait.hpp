@@ -1,0 +1,26 @@
+#pragma once
+#include "proxy/merge/model/context.hpp"
+#include "proxy/merge/sending/id_translation.hpp"
+
+namespace proxy {
+
+// Lets a partition wait for the translation of a schema id. Both calls throw FindingError if an operator has to act,
+// and RetriableError if a registry is slow or unavailable.
+class SchemaWait {
+ public:
+  explicit SchemaWait(const MergeRoute& route) : route_(route) {}
+
+  // Waits only briefly, because the partition holds fetched records, whose memory other partitions need.
+  Async<> begin(Untranslatable record, std::int64_t position);
+  // Before the partition fetches again. A wait ends if the position has moved, as after the source's retention.
+  Async<> resume(std::int64_t position);
+
+ private:
+  Async<> look_up(Scheduler::Duration timeout);
+
+  const MergeRoute& route_;
+  std::optional<Untranslatable> record_;
+  std::int64_t position_ = 0;  // when the wait began
+};
+
+}  // namespace proxy
