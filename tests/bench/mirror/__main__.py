@@ -3,6 +3,7 @@
 import argparse
 import contextlib
 import os
+import re
 import sys
 import time
 from functools import partial
@@ -67,11 +68,25 @@ LOADS = {
 }
 
 
+def _pattern(text: str) -> re.Pattern[str]:
+    try:
+        return re.compile(text)
+    except re.error as error:
+        raise argparse.ArgumentTypeError(f"not a regular expression: {error}") from None
+
+
 def _parse_arguments() -> argparse.Namespace:
     epilog = "The merge loads also measure the program of 0.5 if MIRRORPID_RELEASED_0_5 names it."
     parser = argparse.ArgumentParser(prog="python3 -m tests.bench.mirror", description=__doc__, epilog=epilog)
     parser.add_argument("loads", nargs="*", metavar="LOAD", help=f"default: all of {', '.join(LOADS)}")
     parser.add_argument("--without-mirror-maker", action="store_true")
+    parser.add_argument(
+        "--programs",
+        type=_pattern,
+        default=".*",
+        metavar="PATTERN",
+        help="in `merge` and `merge-single*`, only the programs whose whole name matches, as the table has it",
+    )
     parser.add_argument("--scale", type=float, default=1, help="multiplies the size of each load (default: 1)")
     parser.add_argument("--timeout", type=float, default=90, help="seconds for each measurement (default: 90)")
     parser.add_argument("--rounds", type=int, default=3, help="of the loads that print medians (default: 3)")
@@ -101,7 +116,7 @@ def main() -> int:
     source, destination = DistantCluster(round_trip=0.060), DistantCluster(round_trip=0.002)
     kafka.start_all([source, destination])
     with contextlib.closing(source), contextlib.closing(destination):
-        bench = Harness(source, destination, arguments.scale, arguments.timeout, arguments.rounds)
+        bench = Harness(source, destination, arguments.scale, arguments.timeout, arguments.rounds, arguments.programs)
         if not arguments.without_mirror_maker:
             _add_mirror_maker(bench)
         record_loads.warm_up(bench)

@@ -3,7 +3,8 @@
 import contextlib
 import dataclasses
 import os
-from collections.abc import Iterable
+import pathlib
+from collections.abc import Callable, Iterable
 from unittest import mock
 
 from tests.bench.mirror.relay import Relay
@@ -69,6 +70,13 @@ class DistantCluster(kafka.Cluster):
         rows = [{"name": name, "num_partitions": count} for name, count in topics.items()]
         admin.call(self, "CreateTopics", 5, {"topics": rows})
         wait_until(lambda: min(self.end_offsets(topics)) == 0, 300, "the new topics")
+
+    def create_from_segments(self, topic: str, write: Callable[[pathlib.Path], object], count: int) -> None:
+        """`write` makes the directory of the topic's only partition, which the broker then adopts and indexes. That is
+        the quick way to millions of batches, because a Produce request carries only one for each partition."""
+        write(self._data_path(1) / f"{topic}-0")
+        admin.call(self, "CreateTopics", 5, {"topics": [{"name": topic, "num_partitions": 1}]})
+        wait_until(lambda: self.end_offsets({topic: 1}) == [count], 300, f"the {count:,} records of {topic}")
 
     def end_offsets(self, topics: Topics, prefix: str = "") -> list[int]:
         """In the order of `topics`, with -1 for a partition that does not exist yet."""

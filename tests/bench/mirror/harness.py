@@ -3,9 +3,11 @@
 import contextlib
 import dataclasses
 import json
+import re
 import time
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from typing import Protocol, TypeVar
 
 from tests.bench.mirror.cluster import DistantCluster, Route, Topics
 from tests.bench.mirror.mirrors import Mirror, Mirrorpid
@@ -15,6 +17,14 @@ HEADER = "| load | program | result | target | seconds | CPU seconds | peak disk
 
 def megabytes(count: float) -> str:
     return f"{count / 1e6:,.2f} MB"
+
+
+class Named(Protocol):
+    name: str
+    prefix: str
+
+
+Program = TypeVar("Program", bound=Named)
 
 
 @dataclasses.dataclass
@@ -33,7 +43,13 @@ class Copy:
 
 class Harness:
     def __init__(
-        self, source: DistantCluster, destination: DistantCluster, scale: float, timeout: float, rounds: int
+        self,
+        source: DistantCluster,
+        destination: DistantCluster,
+        scale: float,
+        timeout: float,
+        rounds: int,
+        programs: re.Pattern[str],
     ) -> None:
         self.source = source
         self.destination = destination
@@ -45,6 +61,14 @@ class Harness:
         self.rounds = rounds
         self._scale = scale
         self._timeout = timeout
+        self._programs = programs
+
+    def chosen(self, programs: Sequence[Program]) -> list[Program]:
+        """Those that --programs names."""
+        chosen = [program for program in programs if self._programs.fullmatch(program.name)]
+        if not chosen:
+            raise LookupError(f"--programs matches none of: {' | '.join(program.name for program in programs)}")
+        return chosen
 
     def scaled(self, count: int) -> int:
         return max(1, round(count * self._scale))

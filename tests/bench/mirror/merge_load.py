@@ -14,13 +14,21 @@ from tests.bench.mirror.cluster import Topics
 from tests.bench.mirror.harness import Copy, Harness, megabytes
 from tests.bench.mirror.mirrors import Mirror, MirrorMaker
 from tests.end_to_end import admin, topic_reader
+from tests.end_to_end.merge.mock_registry import MockRegistry, framed
 from tests.support import kafka_batch, kafka_wire, mirrorpid
 
 _PARTITIONS, _BATCH_RECORDS = 12, 200
+_SCHEMA_ID, _OTHER_SCHEMA_ID = 1, 501
+_TARGETS = {
+    "mirrorpid": "4 times MirrorMaker 2 with none, or 0.9 of the sender",
+    "mirrorpid, origin header": "twice MirrorMaker 2 with zstd",
+    "mirrorpid, translation": "twice MirrorMaker 2 with zstd, in 178 MB",  # by the manual's formula
+    "mirrorpid, right ids": "the source's size on disk, because nothing is compressed again",
+}
 
 
 def _batches(count: int) -> Iterator[bytes]:
-    """An idempotent producer's orders in JSON, which zstd shrinks to about a fifth."""
+    """An idempotent producer's orders in JSON behind a schema id, which zstd shrinks to about a fifth."""
     generator = random.Random(0)
 
     def order() -> bytes:
@@ -30,7 +38,7 @@ def _batches(count: int) -> Iterator[bytes]:
 
     for index in range(count):
         # Fresh records in every batch, or MirrorMaker 2's larger batches would compress unrealistically well.
-        records = [(None, order()) for _ in range(_BATCH_RECORDS)]
+        records = [(None, framed(_SCHEMA_ID, order())) for _ in range(_BATCH_RECORDS)]
         yield kafka_batch.build(records, producer_id=5, producer_epoch=0, base_sequence=index * _BATCH_RECORDS)
 
 
@@ -114,10 +122,25 @@ def _warm_up(bench: Harness, topics: Topics, program: _Program) -> rounds.Figure
     figures = _measure(bench, topics, program)
     if isinstance(program, mergers.Merger) and program.name.startswith("mirrorpid"):
         began = time.monotonic()
-        mergers.verify(bench.direct, min(topics), program.prefix)
+        mergers.verify(bench.direct, min(topics), program.prefix, *program.options)
         rate = sum(bench.source.end_offsets(topics)) / (time.monotonic() - began)
         bench.row(min(topics), f"{program.name}, verify", f"{rate:,.0f} records/s", "half the rate of the merge")
     return figures
+
+
+def _programs(bench: Harness, batches: list[bytes], source: str, other_ids: str, same_ids: str) -> list[_Program]:
+    """The last three are the URLs of registries."""
+    programs: list[_Program] = []
+    for name, program in mergers.releases().items():
+        programs.append(mergers.OneFile(f"{name}, origin header", "", program, origin_header="origin"))
+        programs.append(mergers.OneFile(name, "", program))
+    programs.insert(2, _BareSender(batches))
+    programs.append(mergers.CommandWithProxy("mirrorpid with proxy", "", mirrorpid.program(), bench.source.cluster_id))
+    programs.append(mergers.Translating("mirrorpid, right ids", mirrorpid.program(), (source, same_ids)))
+    programs.append(mergers.Translating("mirrorpid, translation", mirrorpid.program(), (source, other_ids)))
+    for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
+        programs += [_Connector(worker, codec, f"{worker.name}, {codec}") for codec in ("zstd", "none")]
+    return bench.chosen(programs)
 
 
 def merge(bench: Harness, load: str) -> None:
@@ -127,22 +150,17 @@ def merge(bench: Harness, load: str) -> None:
     bench.source.append(warm_up, batches[: len(batches) // 5 + 1])
     size, count = bench.source.disk_bytes(topics, ""), len(batches) * _PARTITIONS
     bench.row(load, "the source", f"{count * _BATCH_RECORDS:,} records, {megabytes(size)}, {size // count} B a batch")
-    programs: list[_Program] = []
-    for name, program in mergers.releases().items():
-        programs.append(mergers.OneFile(f"{name}, origin header", "", program, origin_header="origin"))
-        programs.append(mergers.OneFile(name, "", program))
-    programs.append(mergers.CommandWithProxy("mirrorpid with proxy", "", mirrorpid.program(), bench.source.cluster_id))
-    for worker in (mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)):
-        programs += [_Connector(worker, codec, f"{worker.name}, {codec}") for codec in ("zstd", "none")]
-    for one in programs:
-        rounds.once(bench, warm_up, one, partial(_warm_up, bench, warm_up))
-    programs.insert(2, _BareSender(batches))
-    rounds.once(bench, topics, programs[2], partial(_measure, bench, topics))
-    targets = {
-        "mirrorpid": "4 times MirrorMaker 2 with none, or 0.9 of the sender",
-        "mirrorpid, origin header": "1.5 times MirrorMaker 2 with zstd",
-    }
-    for name, median in rounds.medians(bench, topics, programs, partial(_measure, bench, topics)).items():
+    with MockRegistry(_SCHEMA_ID) as source, MockRegistry(_OTHER_SCHEMA_ID) as other, MockRegistry(_SCHEMA_ID) as same:
+        for topic in (*topics, *warm_up):
+            source.register(f"{topic}-value", json.dumps({"type": "object"}), schemaType="JSON")
+        programs = _programs(bench, batches, source.url, other.url, same.url)
+        for one in programs:
+            if isinstance(one, _BareSender):  # it has only the whole load's requests
+                rounds.once(bench, topics, one, partial(_measure, bench, topics))
+            else:
+                rounds.once(bench, warm_up, one, partial(_warm_up, bench, warm_up))
+        medians = rounds.medians(bench, topics, programs, partial(_measure, bench, topics))
+    for name, median in medians.items():
         memory = f", peak RSS {megabytes(median['memory'])}" if median["memory"] else ""
         cost = Copy(seconds=median["seconds"], cpu=median["cpu"], peak_disk=int(median["stored"]))
-        bench.row(load, name, f"{median['rate']:,.0f} records/s{memory}", targets.get(name, ""), cost)
+        bench.row(load, name, f"{median['rate']:,.0f} records/s{memory}", _TARGETS.get(name, ""), cost)

@@ -21,6 +21,7 @@ class Merger(Mirror):
         self.name = name
         self.prefix = prefix
         self.launcher: list[str] = []  # a command that runs its arguments
+        self.options: list[str] = []  # that `verify` needs for its copies
         self._program = program
         self._parts: list[Mirrorpid] = []  # a process each, in the order of their start
 
@@ -99,6 +100,22 @@ class OneFile(Merger):
         self._serve(route, merges=merges)
 
 
+class Translating(Merger):
+    """Like OneFile with one topic. `registries` are the URLs of the source's and the destination's."""
+
+    def __init__(self, name: str, program: pathlib.Path, registries: tuple[str, str]) -> None:
+        super().__init__(name, "", program)
+        self.options = ["--source-registry", registries[0], "--destination-registry", registries[1]]
+        self._registries = registries
+
+    def _launch(self, route: Route, topics: Topics) -> None:
+        (topic,) = topics
+        source = {"bootstrap_servers": [route.source], "schema_registry": self._registries[0]}
+        destination = {"bootstrap_servers": [route.destination], "schema_registry": self._registries[1]}
+        merge = {"name": "site0", "source": source, "topics": [topic], "into": self.prefix + topic}
+        self._serve(route, destination=destination, merges=[merge])
+
+
 class Command(Merger):
     def _launch(self, route: Route, topics: Topics) -> None:
         into = self.prefix + "{topic}"
@@ -111,9 +128,9 @@ def releases() -> dict[str, pathlib.Path]:
     return {Mirrorpid.name: mirrorpid.program(), **last}
 
 
-def verify(route: Route, topic: str, prefix: str) -> None:
+def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
     clusters = ["--from", route.source, "--to", route.destination]
-    command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic]
+    command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic, *options]
     subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=600)
 
 

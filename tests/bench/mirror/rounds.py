@@ -4,25 +4,16 @@ import itertools
 import statistics
 import sys
 from collections.abc import Callable, Sequence
-from typing import Protocol, TypeVar
 
 from tests.bench.mirror.cluster import Topics
-from tests.bench.mirror.harness import Harness
+from tests.bench.mirror.harness import Harness, Program
 
 Figures = dict[str, float]
 SECONDS_MIN = 5
 _serials = itertools.count()
 
 
-class Named(Protocol):
-    name: str
-    prefix: str
-
-
-_Program = TypeVar("_Program", bound=Named)
-
-
-def once(bench: Harness, topics: Topics, program: _Program, measure: Callable[[_Program], Figures]) -> Figures:
+def once(bench: Harness, topics: Topics, program: Program, measure: Callable[[Program], Figures]) -> Figures:
     """The program copies into new topics, which are deleted afterwards."""
     usual, program.prefix = program.prefix, f"round{next(_serials)}."
     try:
@@ -34,7 +25,7 @@ def once(bench: Harness, topics: Topics, program: _Program, measure: Callable[[_
             connection.call("DeleteTopics", 5, {"topic_names": copies})
 
 
-def _mean(bench: Harness, topics: Topics, program: _Program, measure: Callable[[_Program], Figures]) -> Figures:
+def _mean(bench: Harness, topics: Topics, program: Program, measure: Callable[[Program], Figures]) -> Figures:
     """A measurement with the figure `copying` is repeated until those seconds add up to five."""
     runs = [once(bench, topics, program, measure)]
     while sum(run.get("copying", SECONDS_MIN) for run in runs) < SECONDS_MIN:
@@ -43,7 +34,7 @@ def _mean(bench: Harness, topics: Topics, program: _Program, measure: Callable[[
 
 
 def medians(
-    bench: Harness, topics: Topics, programs: Sequence[_Program], measure: Callable[[_Program], Figures]
+    bench: Harness, topics: Topics, programs: Sequence[Program], measure: Callable[[Program], Figures]
 ) -> dict[str, Figures]:
     """By the program's name. Each round has the opposite order of the one before."""
     samples: dict[str, list[Figures]] = {program.name: [] for program in programs}

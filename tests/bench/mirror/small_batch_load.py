@@ -1,43 +1,78 @@
 """Producers that do not linger and take turns in one partition, merged to three replicas."""
 
 import contextlib
-import random
+import itertools
+import pathlib
+import statistics
+import sys
 import time
-from collections.abc import Iterator
+from typing import NamedTuple
 
 from tests.bench.mirror import mergers
-from tests.bench.mirror.cluster import DistantCluster, Route
+from tests.bench.mirror.cluster import VERSION, DistantCluster, Route
 from tests.bench.mirror.harness import Copy, Harness, megabytes
 from tests.bench.mirror.mirrors import Mirror, MirrorMaker
-from tests.end_to_end import kafka
-from tests.support import kafka_batch, mirrorpid
+from tests.end_to_end import jvm, kafka
+from tests.support import kafka_batch
 
-_PRODUCERS, _RECORD_BYTES = 20, 100
+_PRODUCERS = 20
+_BATCHES, _WARM_UP_BATCHES = 4_000_000, 500_000  # the fastest program needs about five seconds for the first
 _SECONDS_MAX = 20  # from the first record on: the slowest program would need minutes for all
+_serials = itertools.count()
 
 
-def _batches(count: int) -> Iterator[bytes]:
-    generator = random.Random(0)
-    for index in range(count):
-        sequence, producer = divmod(index, _PRODUCERS)
-        records = [(None, generator.randbytes(_RECORD_BYTES))]
-        yield kafka_batch.build(records, producer_id=producer, producer_epoch=0, base_sequence=sequence)
+def _fill(source: DistantCluster, topic: str, count: int) -> None:
+    program = pathlib.Path(__file__).with_name("SingleBatches.java")
+    source.create_from_segments(topic, lambda directory: jvm.run(VERSION, program, directory, count, _PRODUCERS), count)
 
 
 def _describe_memory(mirror: Mirror) -> str:
     return mirror.describe_memory() if isinstance(mirror, mergers.Merger) else megabytes(mirror.peak_rss_bytes())
 
 
+def _joins(program: Mirror) -> bool:
+    return isinstance(program, mergers.OneFile) and program.keys.get("batches") == "join"
+
+
+class _Run(NamedTuple):
+    copied: int
+    copy: Copy
+    memory: str
+
+    @property
+    def rate(self) -> float:
+        return self.copy.rate(self.copied)
+
+    def __str__(self) -> str:
+        amount = f"{self.copied:,} records in {self.copy.seconds - self.copy.startup:.1f} s"
+        return f"{self.rate:,.0f} records/s over {amount}, peak RSS {self.memory}"
+
+
 class _Load:
-    def __init__(self, bench: Harness, destination: DistantCluster, route: Route, count: int) -> None:
+    def __init__(self, bench: Harness, destination: DistantCluster, route: Route, topic: str) -> None:
         self._bench = bench
         self._destination = destination
         self._route = route
-        self._count = count
+        self._topic = topic
+        (self._count,) = bench.source.end_offsets({topic: 1})
 
-    def measure(self, mirror: Mirror, topic: str) -> tuple[int, Copy, str]:
-        """Returns how many records have arrived, at what cost, and in how much memory."""
-        self._destination.create_topic(mirror.prefix + topic, 1, {"min.insync.replicas": 2}, [1], 3)
+    def measure(self, mirror: Mirror, checks: bool = True) -> _Run:
+        """The program copies into a new topic, which is deleted afterwards."""
+        usual, mirror.prefix = mirror.prefix, f"single{next(_serials)}."
+        into = mirror.prefix + self._topic
+        try:
+            self._destination.create_topic(into, 1, {"min.insync.replicas": 2}, [1], 3)
+            run = self._copy(mirror)
+            if checks and _joins(mirror):
+                mergers.verify(Route(self._route.source, self._destination.bootstrap[0]), self._topic, mirror.prefix)
+            elif checks and isinstance(mirror, mergers.Merger):
+                self._check(into, run.copied)
+        finally:
+            mirror.prefix = usual
+        self._destination.delete_topic(into)
+        return run
+
+    def _copy(self, mirror: Mirror) -> _Run:
         copy, copied = Copy(), 0
 
         def is_done() -> bool:
@@ -45,71 +80,74 @@ class _Load:
             if mirror.has_exited():
                 raise RuntimeError(f"exited after {copied:,} records")
             polled = time.monotonic() - begin
-            (copied,) = self._destination.end_offsets({topic: 1}, mirror.prefix)
+            (copied,) = self._destination.end_offsets({self._topic: 1}, mirror.prefix)
             copy.seconds, copy.cpu = time.monotonic() - begin, mirror.cpu_seconds()
             if copied <= 0:
                 copy.startup = polled
             return copied >= self._count or copy.seconds - copy.startup >= _SECONDS_MAX
 
-        with mirror.copying(self._route, {topic: 1}):
+        with mirror.copying(self._route, {self._topic: 1}):
             begin = time.monotonic()
             self._bench.poll(is_done)
-            memory = _describe_memory(mirror)
-        if isinstance(mirror, mergers.OneFile) and mirror.keys:
-            mergers.verify(Route(self._route.source, self._destination.bootstrap[0]), topic, mirror.prefix)
-        elif isinstance(mirror, mergers.Merger):
-            self._check(mirror, topic, copied)
-        return copied, copy, memory
+            return _Run(copied, copy, _describe_memory(mirror))
 
-    def _check(self, merger: Mirror, topic: str, copied: int) -> None:
+    def _check(self, into: str, copied: int) -> None:
         """The copy is the beginning of the source, batch by batch, and has an ID for each producer."""
-        copies = self._destination.raw_batches(merger.prefix + topic, 0, 1)
-        pairs = list(zip(self._bench.source.raw_batches(topic, 0), copies, strict=False))
-        if not copied <= len(copies) <= self._count or any(one.records != copy.records for one, copy in pairs):
+        copies = self._destination.raw_batches(into, 0, 1)
+        segments = self._bench.source.segments(self._topic, 0)  # only those that were copied are read
+        originals = (batch for path in segments for batch in kafka_batch.split(path.read_bytes()))
+        pairs = list(zip(copies, originals, strict=False))
+        if not copied <= len(copies) <= self._count or any(one.records != copy.records for copy, one in pairs):
             raise RuntimeError("the copy differs from its source")
-        ids = {(one.producer_id, copy.producer_id) for one, copy in pairs}
+        ids = {(one.producer_id, copy.producer_id) for copy, one in pairs}
         if not len(ids) == len(dict(ids)) == len({mapped for _, mapped in ids}):
             raise RuntimeError("the producers have not kept an ID each")
 
 
 def _target(program: Mirror) -> str:
-    if not isinstance(program, mergers.OneFile) or not program.keys:
+    if not isinstance(program, mergers.OneFile) or not _joins(program):
         return "the rate of 0.5"
-    return "MirrorMaker 2's rate" + ("" if "origin_header" in program.keys else ", on 1/3 of its CPU, in 100 MB")
+    if "origin_header" in program.keys:
+        return "MirrorMaker 2's rate"
+    return "twice MirrorMaker 2, on 1/3 of its CPU, in 100 MB"
+
+
+def _compare(bench: Harness, name: str, load: _Load, programs: list[Mirror], rounds: int) -> None:
+    """Prints each program's run with the median rate. Those that keep their batches are slow, and run only once."""
+    runs: dict[str, list[_Run]] = {program.name: [] for program in programs}
+    for number in range(rounds):
+        for program in programs[:: (-1) ** number]:
+            if number == 0 or _joins(program) or isinstance(program, MirrorMaker):
+                with bench.attempt(name, program.name):
+                    runs[program.name].append(load.measure(program, checks=number == 0))
+                    print(f"{name}, round {number + 1}, {program.name}: {runs[program.name][-1]}", file=sys.stderr)
+    baseline = 0.0
+    for program in (one for one in programs if runs[one.name]):
+        rate = statistics.median_low(run.rate for run in runs[program.name])
+        run = next(run for run in runs[program.name] if run.rate == rate)
+        ratio = f", {rate / baseline:,.1f} times 0.5" if baseline else ""
+        bench.row(name, program.name, f"{run}{ratio}", _target(program), run.copy)
+        if program.name.startswith("0.5"):
+            baseline = rate
 
 
 def interleaved(bench: Harness, load: str, round_trip: float) -> None:
     """`round_trip` is that to the destination and among its brokers; with 0 there is no relay."""
-    count, warm_up = bench.scaled(200_000), f"{load}-warm-up"
-    topics = {warm_up: 1, load: 1}
-    bench.source.create_topics(topics)
-    bench.source.append(topics, _batches(count))
-    released = mergers.released_programs(bench.source.cluster_id)
-    programs: list[Mirror] = [*released, *mergers.current(bench.source.cluster_id), *mergers.joining()]
-    programs += [mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)]
+    source_id, warm_up = bench.source.cluster_id, f"{load}-warm-up"
+    programs: list[Mirror] = [*mergers.released_programs(source_id), *mergers.current(source_id), *mergers.joining()]
+    programs = bench.chosen(programs + [mirror for mirror in bench.mirrors if isinstance(mirror, MirrorMaker)])
+    _fill(bench.source, warm_up, bench.scaled(_WARM_UP_BATCHES))
+    _fill(bench.source, load, bench.scaled(_BATCHES))
     destination = DistantCluster(round_trip, nodes=3)
     kafka.start_all([destination])
     route = Route(bench.direct.source, destination.relay_address if round_trip else destination.bootstrap[0])
-    runs = _Load(bench, destination, route, count)
     with contextlib.closing(destination):
         # All warm-ups come first, so that no program is measured on colder brokers than another.
-        for name, topic in ((f"{load}, warm-up", warm_up), (load, load)):
-            baseline = 0.0
-            for program in programs:
-                with bench.attempt(name, program.name):
-                    copied, copy, memory = runs.measure(program, topic)
-                    rate = copy.rate(copied)
-                    result = f"{rate:,.0f} records/s over {copied:,} records, peak RSS {memory}"
-                    result += f", {rate / baseline:,.1f} times 0.5" if baseline else ""
-                    bench.row(name, program.name, result, _target(program), copy)
-                    if program in released:
-                        baseline = rate
-        if not round_trip:
-            return
-        far = mergers.OneFile("mirrorpid serve with merges", "far.", mirrorpid.program())
-        name = f"{load}, the destination 300 ms away"
-        far_runs = _Load(bench, destination, Route(route.source, destination.far_address), count)
-        with bench.attempt(name, far.name):
-            copied, copy, memory = far_runs.measure(far, load)
-            result = f"{copy.rate(copied):,.0f} records/s over {copied:,} records, peak RSS {memory}"
-            bench.row(name, far.name, result, "half of the rate at 1 ms", copy)
+        _compare(bench, f"{load}, warm-up", _Load(bench, destination, route, warm_up), programs, 1)
+        _compare(bench, load, _Load(bench, destination, route, load), programs, bench.rounds)
+        far = next((program for program in programs if program.name == "mirrorpid serve with merges"), None)
+        if round_trip and far:
+            name = f"{load}, the destination 300 ms away"
+            with bench.attempt(name, far.name):
+                run = _Load(bench, destination, Route(route.source, destination.far_address), load).measure(far)
+                bench.row(name, far.name, str(run), "half of the rate at 1 ms", run.copy)
