@@ -131,7 +131,9 @@ def releases() -> dict[str, pathlib.Path]:
 def verify(route: Route, topic: str, prefix: str, *options: str) -> None:
     clusters = ["--from", route.source, "--to", route.destination]
     command = [str(mirrorpid.program()), "verify", *clusters, topic, "--into", prefix + topic, *options]
-    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=600)
+    done = subprocess.run(command, check=False, stdout=subprocess.PIPE, text=True, timeout=600)
+    if done.returncode != 0:
+        raise RuntimeError(f"verify exits with {done.returncode}: {done.stdout[-2000:]}")
 
 
 def released_programs(source_cluster_id: str) -> list[Merger]:

@@ -84,7 +84,8 @@ class _Load:
             copy.seconds, copy.cpu = time.monotonic() - begin, mirror.cpu_seconds()
             if copied <= 0:
                 copy.startup = polled
-            return copied >= self._count or copy.seconds - copy.startup >= _SECONDS_MAX
+            # A joined copy must be complete, because `verify` checks it.
+            return copied >= self._count or (not _joins(mirror) and copy.seconds - copy.startup >= _SECONDS_MAX)
 
         with mirror.copying(self._route, {self._topic: 1}):
             begin = time.monotonic()
