@@ -60,6 +60,7 @@ Result<HttpResponse> send_http(const HttpRequest& request) {
 
   HttpResponse response;
   curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
+  curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);  // newer versions would resolve an escaped ".." too
   if (request.method != "GET") {
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method.c_str());
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.form.c_str());

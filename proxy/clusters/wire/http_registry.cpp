@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <boost/algorithm/string/predicate.hpp>
 
 #include "proxy/clusters/auth/background.hpp"
 #include "proxy/clusters/auth/registry_settings.hpp"
@@ -24,6 +25,13 @@ std::string escape_segment(const std::string& segment) {
   if (segment == ".") return "%2E";
   if (segment == "..") return "%2E%2E";
   return auth::url_encode(segment);
+}
+
+// An error's text can be printed, and a gateway may repeat the request's Authorization header in it.
+bool may_quote_credentials(const auth::HttpResponse& response, const std::string& password) {
+  return response.status / 100 != 2 && !password.empty() &&
+         (boost::contains(response.body, password) || boost::icontains(response.body, "basic ") ||
+          boost::icontains(response.body, "authorization"));
 }
 
 class HttpRegistry final : public SchemaRegistry {
@@ -49,7 +57,8 @@ class HttpRegistry final : public SchemaRegistry {
       co_await scheduler_.sleep(pause);
     const auto& result = response.get();
     if (!result) co_return result.error();
-    co_return RegistryResponse{result->status, result->body};
+    co_return RegistryResponse{result->status,
+                               may_quote_credentials(*result, settings_.base.password) ? "" : result->body};
   }
 
  private:

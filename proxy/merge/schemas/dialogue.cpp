@@ -52,7 +52,7 @@ std::string schema_body(const Schema& schema) {
   return boost::json::serialize(body);
 }
 
-// Only the text of a refused schema is repeated, because a gateway's error can quote the request's credentials.
+// A registry says why it refuses a schema. The texts of its other errors add nothing to their status.
 std::string refusal_text(const Response& response) {
   const auto* object = response.body.if_object();
   const auto* message = object != nullptr ? object->if_contains("message") : nullptr;
