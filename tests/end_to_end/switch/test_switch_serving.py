@@ -76,6 +76,28 @@ class Serving(SwitchCase):
         with deployment.connect(node) as connection:
             self.assertEqual(len(brokers_at(connection)), 3)
 
+    @long_only
+    def test_each_cluster_id_names_its_own_cluster_whichever_is_active(self):
+        a, b = self.start_clusters(DefaultCluster("4.4.0"), DefaultCluster("4.4.0"))
+
+        def pinned(cluster, cluster_id):
+            return types.SimpleNamespace(settings=lambda: cluster.settings() | {"cluster_id": cluster_id})
+
+        a.create_topic("orders")
+        deployment = self.deploy(pinned(a, a.cluster_id), pinned(b, b.cluster_id), instances=1)
+        writer = self.client(deployment, client.librdkafka("writer"), deployment.bootstrap, "orders")
+        writer.wait_for("acknowledged")
+        deployment.switch(b, "--settle", "0s")
+        deployment.restart()
+        writer.wait_for_more("acknowledged", 20)
+        ids = deployment.run("check", "--connect")["cluster_ids"]
+        self.assertEqual(ids, {"destination": a.cluster_id, "switch.peer": b.cluster_id})
+
+        deployment.destination = pinned(a, b.cluster_id)
+        deployment.write_files(deployment.directory / "active.yaml")
+        problems = deployment.run("check", "--connect", file="active.yaml", exit_codes=(1,))["problems"]
+        self.assertEqual([one["code"] for one in problems], ["wrong_cluster"])
+
     def test_clients_go_on_wherever_the_name_of_the_former_cluster_leads(self):
         a, b, other = self.start_clusters(*(DefaultCluster("4.4.0") for _ in range(3)))
         name = self.enterContext(contextlib.closing(Relay(a.address())))  # stands for a DNS name
