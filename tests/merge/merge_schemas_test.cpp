@@ -1,5 +1,6 @@
 // Merges between clusters with their own schema registries.
 #include "proxy/copy/records/internal_topic.hpp"
+#include "proxy/merge/inspect/registry_checks.hpp"
 #include "proxy/merge/model/position_store.hpp"
 #include "tests/merge/group_mover.hpp"
 #include "tests/merge/memory_registry.hpp"
@@ -373,18 +374,133 @@ TEST_CASE("verify gives no verdict on a translated topic without its registries"
   CHECK_THAT(answer.output, mentions("Not checked"));
 }
 
-TEST_CASE("verify compares an ignored part whole, although another topic's is translated") {
+TEST_CASE("an ignored part keeps its ids beside another topic's translated ones") {
   Registries pair;
   pair.a.create_topic("clicks", 1, 1);
   pair.options().into = "all";
   pair.write(pair.site->add("orders-value", "order"));
-  pair.write(pair.site->add("clicks-value", "click"), 1, {"clicks", 0});
-  const bool was_ignored = GENERATE(true, false);
-  if (was_ignored) pair.options().ignore_schemas = {"clicks-value"};
-  pair.hub->add("other-value", "a second one");
-  REQUIRE(pair.merge_once() == 0);
+  pair.write(77, 1, {"clicks", 0});
   pair.options().ignore_schemas = {"clicks-value"};
-  CHECK(pair.verify(pair.forth) == (was_ignored ? 0 : 3));
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.verifies());
+}
+
+TEST_CASE("a partition waits if a part with ids becomes ignored, or an ignored part translated") {
+  Registries pair;
+  const bool was_ignored = GENERATE(true, false);
+  const auto ignore = [&](bool is_ignored) {
+    pair.options().ignore_schemas = is_ignored ? Texts{".*-value"} : Texts();
+  };
+  ignore(was_ignored);
+  pair.write(pair.site->add("orders-value", "order"));
+  REQUIRE(pair.merge_once() == 0);
+  ignore(!was_ignored);
+  pair.write(1);
+  pair.expect_wait("schemas_changed", was_ignored ? "with orders-value ignored" : "translated ids in orders-value");
+  CHECK(pair.b.log_end(orders) == 1);
+  CHECK(pair.verify(pair.forth) == (was_ignored ? 3 : 1));
+  ignore(was_ignored);
+  CHECK(pair.merge_once() == 0);
+  CHECK(pair.verifies());
+}
+
+TEST_CASE("registries cannot be added unasked when only the source's topic is recreated") {
+  Registries pair;
+  pair.disconnect();
+  pair.write(pair.site->add("orders-value", "order"));
+  REQUIRE(pair.merge_once() == 0);
+  pair.connect(pair.forth, pair.site);
+  SECTION("the source's") {
+    pair.a.delete_topic("orders");
+    pair.a.create_topic("orders", 1, 1);
+    pair.write(1);
+    pair.expect_wait("schemas_changed", "--to-earliest");
+    pair.a.commit(pair.group(), orders, 0);
+    CHECK(pair.merge_once() == 0);
+    CHECK(pair.b.log_end(orders) == 2);
+  }
+  SECTION("the destination's") {
+    pair.b.delete_topic("orders");
+    pair.expect_merged();
+  }
+}
+
+TEST_CASE("a schema is translated although the hub's lookup does not find what it has registered") {
+  Registries pair;
+  pair.hub->fault = [](const MemoryRegistry::Request& request) {
+    return request.path.size() == 2 && !request.body.empty() ? http_status(404) : std::nullopt;
+  };
+  pair.hub->add("money.proto", "an earlier one");
+  pair.site->add("money.proto", "money");
+  pair.write(pair.site->add("orders-value", importing("order", "money.proto", 1)));
+  REQUIRE(pair.merge_once() == 0);
+  CHECK(pair.decodes());
+  CHECK(pair.hub->schemas.back() == importing("order", "money.proto", 2));
+}
+
+TEST_CASE("an id of another context is not taken for the subject's") {
+  Registries pair;
+  pair.hub->fault = [](const MemoryRegistry::Request& request) {
+    const MemoryRegistry::Response other{200, R"({"subject": ":.eu:orders-value", "id": 1, "version": 1})"};
+    return request.path.size() == 2 && !request.body.empty() ? RegistryFault(other) : std::nullopt;
+  };
+  pair.write(pair.site->add("orders-value", "order"));
+  pair.expect_merged();
+}
+
+TEST_CASE("a running merge asks again after its topic and the subject were deleted") {
+  Registries pair;
+  pair.write(pair.site->add("orders-value", "order"));
+  pair.start_merge();
+  REQUIRE(pair.run_until([&] { return pair.decodes(); }, 1min));
+  pair.b.delete_topic("orders");
+  pair.hub->subjects.erase("orders-value");
+  pair.hub->schemas.back() = {{"schema", "deleted"}};
+  CHECK(pair.run_until([&] { return pair.decodes(); }, 5min));
+}
+
+TEST_CASE("status needs no registries for a running merge") {
+  Registries pair;
+  pair.write(pair.site->add("orders-value", "order"));
+  pair.start_merge();
+  pair.run_for(20s);
+  pair.disconnect();
+  CHECK(pair.status_codes().empty());
+}
+
+TEST_CASE("continue waits after another tool's copies, unless their ids are right") {
+  Registries pair;
+  const bool is_right = GENERATE(true, false);
+  pair.write(pair.site->add("orders-value", is_right ? "other" : "order"), 3);
+  pair.b.create_topic("orders", 1, 1);
+  pair.copy_as_client(orders, orders);
+  pair.write(1);
+  pair.options().earlier_copies = config::EarlierCopies::resume;
+  if (!is_right) {
+    pair.expect_wait("schemas_changed", "--to-offset 3");
+    CHECK(pair.b.log_end(orders) == 3);
+    pair.a.commit(pair.group(), orders, 3);
+  }
+  CHECK(pair.merge_once() == 0);
+  CHECK(pair.b.log_end(orders) == 4);
+}
+
+TEST_CASE("a registration is repeated if another merge creates the subject at the same time") {
+  Registries pair;
+  bool has_collided = false;
+  pair.hub->fault = [&](const MemoryRegistry::Request& request) {
+    return request.path.back() == "versions" && !std::exchange(has_collided, true) ? http_status(409) : std::nullopt;
+  };
+  pair.write(pair.site->add("orders-value", "order"));
+  pair.expect_merged();
+  CHECK(has_collided);
+}
+
+TEST_CASE("a partition waits at a schema with data rules") {
+  Registries pair;
+  const auto rules = boost::json::parse(R"({"domainRules": [{"type": "ENCRYPT"}]})");
+  pair.write(pair.site->add("orders-value", {{"schema", "order"}, {"ruleSet", rules}}));
+  pair.expect_wait("schema_refused", "has data rules");
 }
 
 TEST_CASE("a partition waits if registries are added or removed, until its position is confirmed") {
@@ -475,6 +591,15 @@ TEST_CASE("check notes that two sources without registries must share one") {
   CHECK(pair.check_merge().empty());
   REQUIRE(pair.copy_once(merge_route(pair, us, pair.b)) == 0);
   CHECK(pair.check_merge() == (is_framed ? Codes{"shared_registry"} : Codes()));
+}
+
+TEST_CASE("check notes two merges of a file unless both translate") {
+  const bool first = GENERATE(true, false), second = GENERATE(true, false);
+  const proxy::preflight::MergeReach earlier{"eu", "eu", {}, false, first, {{"all", "orders"}}};
+  proxy::preflight::MergeReport report;
+  report.reach = {"us", "us", {}, false, second, {{"all", "orders"}, {"other", "other"}}};
+  proxy::preflight::check_shared_registry(earlier, report);
+  CHECK(report.findings.all().size() == (first && second ? 0U : 1U));
 }
 
 }  // namespace standby

@@ -50,7 +50,10 @@ class HttpRegistry final : public SchemaRegistry {
     if (!request.body.empty()) http.method = "POST";
     http.form = std::move(request.body);
     auto thread = take_registry_thread();
-    if (!thread) co_return Failure{"too many requests to schema registries are in flight"};
+    for (const auto deadline = scheduler_.now() + 20s; !thread; thread = take_registry_thread()) {
+      if (scheduler_.now() > deadline) co_return Failure{"too many requests to schema registries are in flight"};
+      co_await scheduler_.sleep(50ms);
+    }
     const auto response = auth::in_background<auth::HttpResponse>(
         [http = std::move(http), thread = std::move(thread)] { return auth::send_http(http); });
     for (auto pause = 1ms; !auth::is_ready(response); pause = std::min(pause + 1ms, 50ms))

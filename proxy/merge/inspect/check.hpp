@@ -10,8 +10,9 @@ struct MergeReach {
   std::string source_id = {};
   std::set<std::string> brokers = {};  // of the source, as they advertise themselves
   bool has_begun = false;
-  // The source's topics whose values keep what looks like a schema id, by the topics that they are merged into.
-  std::map<std::string, std::string> framed_topics = {};
+  bool translates_schemas = false;
+  // The source's topics whose values are translated or begin like ids, by the topics that they are merged into.
+  std::map<std::string, std::string> schema_topics = {};
 };
 
 struct MergeReport : CopyReport {

@@ -142,7 +142,7 @@ Async<> Comparison::search() {
   sought_->find_twins();
   has_twins_ = has_twins_ || std::ranges::any_of(sightings, &Sighting::has_twin);
   has_unsure_surplus_ = has_unsure_surplus_ || sought_->has_unsure_surplus();
-  const bool collects_ids = resources_.purpose == Resources::Purpose::verify && search_of(home_).translated().any();
+  const bool collects_ids = resources_.purpose != Resources::Purpose::group_move && search_of(home_).translated().any();
   for (std::size_t partition = 0, begin = 0; partition < tallies_.size(); ++partition) {
     const auto end = partition < ends_.size() ? std::exchange(ends_[partition], 0) : sightings.size();
     const auto own = sightings.subspan(begin, end - begin);

@@ -5,7 +5,9 @@
 #include "codec/frame.hpp"
 #include "proxy/base/finally.hpp"
 #include "proxy/copy/topics/topic_config.hpp"
+#include "proxy/merge/inspect/schema_verification.hpp"
 #include "proxy/merge/inspect/start_rules.hpp"
+#include "proxy/merge/model/schema_findings.hpp"
 #include "proxy/merge/topics/destination_topic.hpp"
 
 namespace proxy::inspect {
@@ -157,6 +159,7 @@ Async<> CopySearch::run(Coalesced<std::optional<Finding>>& unreadable) {
   auto all = co_await survey_sources();
   Verdicts verdicts;
   if (looks && topic_.has_records() && topic_.is_readable) verdicts = co_await compare(all);
+  if (choice == EarlierCopies::resume && clusters_.translator) co_await verify_schemas(clusters_, all, verdicts);
   std::optional<Authors> authors;
   if (!verdicts.empty()) authors = co_await authors_of(clusters_, all);
   for (const auto& partition : all) {
@@ -221,6 +224,8 @@ Async<> CopySearch::decide(const SurveyedPartition& partition, const PartitionVe
       last = co_await header_at(clusters_.destination, place, verdict->last_copy->offset);
     beginning = after_equal_records(route, partition, *verdict,
                                     last ? authors->other_source_of(place.partition, last->producer_id) : "");
+    if (beginning.position && verdict->wrong_schema > 0)
+      beginning = {{}, untranslated_copies(route, *beginning.position)};
     if (!beginning.position || verdict->counts.expired == 0) co_return;
     // The margin allows for the clocks and the lag of the topic's other writers.
     const auto newer = co_await first_newer_offset(clusters_, partition, std::chrono::hours(1));

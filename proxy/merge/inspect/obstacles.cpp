@@ -10,7 +10,10 @@ Async<std::optional<Finding>> Obstacles::find(const SurveyedPartition& partition
   const auto route = partition.route(clusters_);
   try {
     if (const auto& departure = partition.choice.departure) throw source_has_moved(route, *departure);
-    require_same_schemas(route, partition.choice);
+    // `status` needs no registries, so a command line without them says nothing about those of a running merge.
+    if (const auto& config = clusters_.config;
+        !partition.is_being_merged || config.is_from_file() || config.translates_schemas())
+      require_same_schemas(route, partition.choice);
     if (partition.position() > partition.end && !partition.choice.position->source)
       throw BlockedError(beyond_log_end(clusters_.group, *partition.position(), partition.end).what());
     if (partition.choice.position) co_await require_complete_move(route, *partition.choice.position);

@@ -11,6 +11,10 @@ namespace proxy::preflight {
 namespace {
 
 Async<> try_registries(MergeClusters& clusters, MergeReport& report) {
+  report.reach.translates_schemas = true;
+  for (const auto& topic : report.selection.topics)
+    if (schemas::translated_parts(clusters.config, topic.name).value)
+      report.reach.schema_topics[clusters.destination_of(topic.name)] = topic.name;
   auto source = clusters.translator->check(schemas::Side::source);
   auto destination = clusters.translator->check(schemas::Side::destination);
   for (auto* pending : {&source, &destination}) {
@@ -42,33 +46,32 @@ Async<bool> has_framed_values(kafka::Client& source, SelectedTopic topic, verifi
   co_return false;
 }
 
-// The id of another source whose records keep their schema ids in this topic. Empty: the positions show none.
-std::string other_untranslated_source(const MergeClusters& clusters, const std::string& topic, mapping::TopicId own) {
+// The id of another source that has a position in this topic. Empty: there is none.
+std::string other_merged_source(const MergeClusters& clusters, const std::string& topic, mapping::TopicId own) {
   const auto& listed = clusters.destination.metadata().topics;
   if (!listed.contains(topic)) return "";
-  for (const auto& [key, position] : clusters.positions.sources_of(topic, listed.at(topic).id)) {
-    const auto details = parse_commit(position.commit).details;
-    if (key.source_id != clusters.source_id && position.source_topic_id() != own &&
-        !(details && details->is_translated))
-      return key.source_id;
-  }
+  for (const auto& [key, position] : clusters.positions.sources_of(topic, listed.at(topic).id))
+    if (key.source_id != clusters.source_id && position.source_topic_id() != own) return key.source_id;
   return "";
 }
 
-void note_shared_registry(const std::string& topic, const std::string& merged_topic, const std::string& other,
-                          MergeReport& report) {
-  report.add(merge_found::shared_registry, Severity::warning, {topic},
-             fmt::format("its values begin like schema ids, and the source {} is merged into {} too. Both sources must "
-                         "share one schema registry, or consumers decode records with wrong schemas",
-                         other, merged_topic),
-             "If each has its own, set `schema_registry` at each source and at the destination");
+// The values of the source `keeper` keep what looks like a schema id.
+void note_shared_registry(const std::string& keeper, const std::string& other, const std::string& merged_topic,
+                          const std::string& topic, MergeReport& report) {
+  report.add(
+      merge_found::shared_registry, Severity::warning, {topic},
+      fmt::format("the values of the source {0} begin like schema ids, which are not translated, and the source {1} is "
+                  "merged into {2} too. All ids there must be those of one schema registry, or consumers decode "
+                  "records with wrong schemas",
+                  keeper, other, merged_topic),
+      "Unless the sources share a registry, set `schema_registry` at each source and at the destination");
 }
 
 Async<> find_framed_topics(MergeClusters& clusters, MergeReport& report) {
   co_await clusters.positions.refresh();
   const auto& topics = report.selection.topics;
   const auto other_source = [&](const SelectedTopic& topic) {
-    return other_untranslated_source(clusters, clusters.destination_of(topic.name), topic.id);
+    return other_merged_source(clusters, clusters.destination_of(topic.name), topic.id);
   };
   std::vector<SelectedTopic> shared;
   std::ranges::copy_if(topics, std::back_inserter(shared), [&](const SelectedTopic& topic) {
@@ -83,9 +86,9 @@ Async<> find_framed_topics(MergeClusters& clusters, MergeReport& report) {
     if (!is_framed) continue;
     const auto& topic = shared[index];
     const auto merged_topic = clusters.destination_of(topic.name);
-    report.reach.framed_topics[merged_topic] = topic.name;
+    report.reach.schema_topics[merged_topic] = topic.name;
     if (const auto other = other_source(topic); !other.empty())
-      note_shared_registry(topic.name, merged_topic, other, report);
+      note_shared_registry(clusters.source_id, other, merged_topic, topic.name, report);
   }
 }
 
@@ -96,10 +99,13 @@ Async<> check_registries(MergeClusters& clusters, MergeReport& report) {
 }
 
 void check_shared_registry(const MergeReach& earlier, MergeReport& report) {
-  if (earlier.source_id == report.reach.source_id) return;
-  for (const auto& [merged_topic, topic] : report.reach.framed_topics)
-    if (earlier.framed_topics.contains(merged_topic))
-      note_shared_registry(topic, merged_topic, earlier.source_id, report);
+  const auto& own = report.reach;
+  if (earlier.source_id == own.source_id || (earlier.translates_schemas && own.translates_schemas)) return;
+  const auto& keeper = own.translates_schemas ? earlier : own;
+  const auto& other = own.translates_schemas ? own : earlier;
+  for (const auto& [merged_topic, topic] : own.schema_topics)
+    if (earlier.schema_topics.contains(merged_topic))
+      note_shared_registry(keeper.source_id, other.source_id, merged_topic, topic, report);
 }
 
 }  // namespace proxy::preflight

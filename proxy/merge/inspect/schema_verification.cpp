@@ -18,9 +18,9 @@ void note_wrong_schema(const MergeClusters& clusters, const IdPair& pair, const 
     verdict.remedies.push_back(fmt::format(
         "The {} at offset {} has the schema id {}, and its copy has {}, which does not mean that schema at the "
         "destination. Consumers cannot decode such records, or decode them wrongly. Merge into a new topic with {}, "
-        "and with {}",
+        "and with the right schema registries",
         name_of(pair.use.part), records.first, static_cast<std::uint32_t>(pair.use.id),
-        static_cast<std::uint32_t>(pair.stored), clusters.setting("into"), registry_settings(clusters)));
+        static_cast<std::uint32_t>(pair.stored), clusters.setting("into")));
   verdict.wrong_schema += records.count;
 }
 

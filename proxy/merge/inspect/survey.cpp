@@ -110,10 +110,10 @@ Async<std::vector<SurveyedPartition>> survey_topic(MergeClusters& clusters, Sele
         [&clusters, partition](kafka::Freshness freshness) { return measure(clusters, partition, freshness); }));
   }
   auto partitions = co_await gather(std::move(pending));
-  // `groups move` finds translated records without the merge's registries.
-  if (!clusters.config.translates_schemas() &&
-      std::ranges::any_of(partitions, was_translated, &SurveyedPartition::choice))
-    settings->translated = schemas::all_parts;
+  // `groups move` finds translated records without the merge's settings.
+  for (const auto& partition : partitions)
+    if (const auto history = last_translation(partition.route(clusters), partition.choice))
+      settings->translated = settings->translated | (clusters.translator ? history->with_ids : schemas::all_parts);
   co_return partitions;
 }
 
@@ -147,8 +147,7 @@ Async<std::vector<SurveyedPartition>> survey(MergeClusters& clusters, const Sele
 
 schemas::Parts translated_in_any(std::span<const SurveyedPartition> partitions) {
   auto parts = schemas::no_parts;
-  for (const auto& partition : partitions)
-    for (const auto part : schemas::both_parts) parts[part] = parts[part] || partition.settings->translated[part];
+  for (const auto& partition : partitions) parts = parts | partition.settings->translated;
   return parts;
 }
 

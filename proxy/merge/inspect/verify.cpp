@@ -6,6 +6,7 @@
 #include "proxy/merge/inspect/topic_verification.hpp"
 #include "proxy/merge/model/partition_findings.hpp"
 #include "proxy/merge/model/schema_findings.hpp"
+#include "proxy/merge/schemas/translator.hpp"
 #include "proxy/merge/topics/mirror_copies.hpp"
 #include "proxy/merge/topics/source_claim.hpp"
 
@@ -72,11 +73,11 @@ Async<MergeVerification> verify_merge(const config::Merge& config, kafka::Client
     if (copy && copy->severity == Severity::problem) result.add_failure(topic.name, copy->message);
   }
   std::erase_if(partitions, [&](const SurveyedPartition& one) {
-    const bool lacks_registries = one.settings->translated.any() && !clusters->translator;
-    if (lacks_registries)
-      result.add_failure(one.from.topic, "it is merged with translated schema ids, so this command needs " +
-                                             registry_settings(*clusters));
-    return lacks_registries;
+    if (one.settings->translated == schemas::translated_parts(config, one.from.topic)) return false;
+    result.add_failure(one.from.topic, "it was merged with translated schema ids, so this command needs " +
+                                           (clusters->translator ? "the merge's " + clusters->setting("ignore_schemas")
+                                                                 : registry_settings(*clusters)));
+    return true;
   });
   std::list<Async<>> waiting;
   for (auto& partition : partitions) waiting.push_back(await_merge(*clusters, partition, result));

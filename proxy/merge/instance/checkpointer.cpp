@@ -40,7 +40,7 @@ Async<> Checkpointer::await_commits() {
     state_.require_permission_to_write();
     if (!state_.is_announced && state_.writer.may_send()) {
       co_await store_position();
-      if (const auto& refusal = state_.clusters.positions.refusal(); state_.details.is_translated && !refusal.empty())
+      if (const auto& refusal = state_.clusters.positions.refusal(); state_.details.translation && !refusal.empty())
         throw BlockedError(fmt::format("a partition with translated schema ids must store its position in {}: {}",
                                        positions_topic_name, refusal));
       // For a departure that was stored meanwhile: see stop_former_source().

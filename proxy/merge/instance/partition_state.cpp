@@ -38,6 +38,8 @@ CommitDetails PartitionState::current_details() const {
   // The last owner's form counts until its batches are found.
   current.is_joining =
       clusters.config.batches == config::Batches::join || (current.is_joining && writer.is_uncertain());
+  if (auto& history = current.translation; history && batches)
+    history->with_ids = history->with_ids | batches->parts_with_ids();
   for (const auto& late : late_batches) current.watches.push_back(late->watch());
   if (current.last.offset >= progress.status().position) current.last = {};
   if (current.loss.until <= scheduler.timestamp()) current.loss = {};

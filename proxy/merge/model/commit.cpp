@@ -56,6 +56,15 @@ std::vector<Watch> parse_watches(std::string_view text) {
   return watches;
 }
 
+schemas::Parts parse_parts(std::string_view text) {
+  return {{text.starts_with("key"), text.ends_with("value")}};
+}
+
+std::string parts_text(const char* key, schemas::Parts parts) {
+  if (!parts.any()) return "";
+  return fmt::format(" {}={}", key, parts == schemas::all_parts ? "key,value" : parts.key ? "key" : "value");
+}
+
 // Unknown keys are left for later releases.
 std::optional<CommitDetails> parse_details(std::string_view text) {
   const auto number = [&](std::string_view key) {
@@ -90,7 +99,8 @@ std::optional<CommitDetails> parse_details(std::string_view text) {
   details.withheld = static_cast<std::uint64_t>(std::max<std::int64_t>(number("withheld"), 0));
   if (value_of(text, "earlier") == "continue") details.earlier_copies = config::EarlierCopies::resume;
   if (value_of(text, "earlier") == "none") details.earlier_copies = config::EarlierCopies::none;
-  details.is_translated = number("translated") == 1;
+  if (number("translated") == 1)
+    details.translation = {parse_parts(value_of(text, "ignored")), parse_parts(value_of(text, "with_ids"))};
   details.is_stalled = number("stalled") == 1;
   return details;
 }
@@ -161,7 +171,8 @@ std::string text_of(const CommitDetails& details) {
   if (details.withheld > 0) fmt::format_to(out, " withheld={}", details.withheld);
   if (details.earlier_copies == config::EarlierCopies::resume) text += " earlier=continue";
   if (details.earlier_copies == config::EarlierCopies::none) text += " earlier=none";
-  if (details.is_translated) text += " translated=1";
+  if (const auto& history = details.translation)
+    text += " translated=1" + parts_text("ignored", history->ignored) + parts_text("with_ids", history->with_ids);
   if (details.is_stalled) text += " stalled=1";
   return text;
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "config/types/merge.hpp"
 #include "proxy/copy/reading/context.hpp"
+#include "proxy/merge/schemas/history.hpp"
 
 // The commits of a merge's group; docs/internals/formats.md describes their metadata.
 namespace proxy {
@@ -73,7 +74,7 @@ struct CommitDetails {
   Loss loss = {};
   std::uint64_t withheld = 0;  // records before the position; see Passage::withheld
   config::EarlierCopies earlier_copies = config::EarlierCopies::ask;  // with which the partition began
-  bool is_translated = false;  // its records get the schema ids of the destination's registry
+  std::optional<schemas::History> translation = {};                   // nothing: its records keep their schema ids
 
   bool operator==(const CommitDetails&) const = default;
 };

@@ -82,7 +82,7 @@ mapping::TopicId StoredPosition::source_topic_id() const {
 
 std::string serialize(const StoredPosition& position) {
   const auto details = parse_commit(position.commit).details;
-  boost::json::object json{{"version", details && details->is_translated ? translated_version : positions_version},
+  boost::json::object json{{"version", details && details->translation ? translated_version : positions_version},
                            {"position", position.commit.offset},
                            {"leader_epoch", position.commit.leader_epoch},
                            {"metadata", position.commit.metadata},

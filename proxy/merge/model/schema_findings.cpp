@@ -34,6 +34,17 @@ Finding id_in_header(const MergeClusters& clusters, const std::string& topic, st
                       clusters.setting("ignore_schemas"))};
 }
 
+Finding untranslated_copies(const MergeRoute& route, std::int64_t position) {
+  return {&merge_found::schemas_changed,
+          Severity::problem,
+          {},
+          fmt::format("the earlier copies of its records have the schema ids of another registry, so continuing would "
+                      "mix the ids of two registries in {}",
+                      route.to.topic),
+          fmt::format("Merge into a new topic with {}. To go on in this topic, stop the merge and set the position: {}",
+                      route.clusters.setting("into"), route.reset_command(fmt::format("--to-offset {}", position)))};
+}
+
 std::string registry_settings(const MergeClusters& clusters) {
   return clusters.config.is_from_file() ? "`schema_registry` at the source and the destination"
                                         : "--source-registry and --destination-registry";

@@ -40,7 +40,7 @@ Async<LastRecord> compare_at_mark(const MergeRoute& route, CommitDetails details
   if (details.marks.empty() || details.marks.back().epoch < 0 || details.serial > 0) co_return LastRecord::unknown;
   const auto mark = details.marks.back();
   const TopicPartition target{route.to.topic, details.partition};
-  const auto translated = details.is_translated ? schemas::all_parts : schemas::no_parts;
+  const auto translated = details.translation ? schemas::all_parts : schemas::no_parts;
   const auto stored = co_await batch_at(route.clusters.destination, target, mark.offset - 1, translated);
   if (!stored || !stored->record || stored->header.partition_leader_epoch != mark.epoch) co_return LastRecord::unknown;
   const auto original = co_await batch_at(route.clusters.source, route.from, mark.position - 1, translated);

@@ -3,34 +3,70 @@
 #include <fmt/format.h>
 
 #include "proxy/merge/model/schema_findings.hpp"
+#include "proxy/merge/schemas/translator.hpp"
 
 namespace proxy {
+namespace {
 
-bool was_translated(const PositionChoice& choice) {
-  const auto& known = choice.replaced ? choice.replaced : choice.position;
-  return known && known->commit.details && known->commit.details->is_translated;
+// The last commit of a merge whose records went to the present destination topic. Null: there is none.
+const MergeCommit* earlier_commit(const MergeRoute& route, const PositionChoice& choice) {
+  if (const auto& known = choice.replaced ? choice.replaced : choice.position) return &known->commit;
+  const auto stored = choice.outdated ? route.clusters.positions.find(route.key()) : std::nullopt;
+  return stored && stored->destination_id == route.settings.destination_id ? &*choice.outdated : nullptr;
 }
 
-bool will_be_translated(const MergeRoute& route, const PositionChoice& choice) {
-  return route.clusters.config.translates_schemas() && (route.settings.translated.any() || was_translated(choice));
+struct SchemaChange {
+  std::string past;  // how the partition was merged
+  std::string undo;
+};
+
+std::optional<SchemaChange> find_change(const MergeRoute& route, const PositionChoice& choice) {
+  const auto before = last_translation(route, choice), next = next_translation(route, choice);
+  const auto& topic = route.from.topic;
+  const auto list = route.clusters.setting("ignore_schemas");
+  if (!before && !next) return std::nullopt;
+  if (!before)
+    return SchemaChange{"without schema registries",
+                        fmt::format("If the topic has no schemas, add {0}-key and {0}-value to {1}", topic, list)};
+  if (!next)
+    return SchemaChange{"with schema registries",
+                        fmt::format("Give the merge and its commands {}", registry_settings(route.clusters))};
+  const auto part = changed_part(*before, *next);
+  if (!part) return std::nullopt;
+  const auto name = fmt::format("{}-{}", topic, name_of(*part));
+  if (before->ignored[*part])
+    return SchemaChange{fmt::format("with {} ignored", name),
+                        fmt::format("Add it to {} for the merge and its commands", list)};
+  return SchemaChange{fmt::format("with translated ids in {}", name),
+                      fmt::format("Make sure that {} does not match it", list)};
+}
+
+}  // namespace
+
+std::optional<schemas::History> last_translation(const MergeRoute& route, const PositionChoice& choice) {
+  const auto* commit = earlier_commit(route, choice);
+  return commit != nullptr && commit->details ? commit->details->translation : std::nullopt;
+}
+
+std::optional<schemas::History> next_translation(const MergeRoute& route, const PositionChoice& choice) {
+  const auto& config = route.clusters.config;
+  if (!config.translates_schemas()) return std::nullopt;
+  return continued(last_translation(route, choice), schemas::translated_parts(config, route.from.topic));
 }
 
 void require_same_schemas(const MergeRoute& route, const PositionChoice& choice) {
   const auto& position = choice.position;
-  if (!position || !position->commit.pair || was_translated(choice) == will_be_translated(route, choice)) return;
-  const auto& clusters = route.clusters;
-  const auto keep = was_translated(choice)
-                        ? "Set " + registry_settings(clusters) + " as before"
-                        : fmt::format("If the topic has no schemas, add {0}-key and {0}-value to {1}", route.from.topic,
-                                      clusters.setting("ignore_schemas"));
-  throw FindingError(
-      merge_found::schemas_changed,
-      fmt::format("it was merged {} schema registries so far, so going on would mix the ids of two registries in {}",
-                  was_translated(choice) ? "with" : "without", route.to.topic),
-      fmt::format("{}, or merge into a new topic with {}. To go on in this topic, stop the merge and confirm its "
-                  "position: {}",
-                  keep, clusters.setting("into"),
-                  route.reset_command(fmt::format("--to-offset {}", surviving_position(*position)))));
+  if ((position && !position->commit.pair) || earlier_commit(route, choice) == nullptr) return;
+  const auto change = find_change(route, choice);
+  if (!change) return;
+  const auto place = position ? fmt::format("--to-offset {}", surviving_position(*position)) : "--to-earliest";
+  throw FindingError(merge_found::schemas_changed,
+                     fmt::format("it was merged {} so far, so these settings would mix the ids of two registries in {}",
+                                 change->past, route.to.topic),
+                     fmt::format("{}, or merge into a new topic with {}. To go on in this topic with these settings, "
+                                 "stop the merge and confirm its "
+                                 "position: {}",
+                                 change->undo, route.clusters.setting("into"), route.reset_command(place)));
 }
 
 }  // namespace proxy

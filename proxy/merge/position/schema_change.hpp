@@ -1,16 +1,18 @@
 #pragma once
+#include <optional>
+
 #include "proxy/merge/position/position.hpp"
 
 namespace proxy {
 
-// Whether the partition's last owner has translated schema ids. That outlasts an operator's commit.
-bool was_translated(const PositionChoice& choice);
+// How the partition's earlier records in the merged topic were translated. That outlasts an operator's commit, and a
+// source topic that is recreated.
+std::optional<schemas::History> last_translation(const MergeRoute& route, const PositionChoice& choice);
 
-// Whether its next owner does. Ignoring both parts of a topic changes nothing while the registries are set.
-bool will_be_translated(const MergeRoute& route, const PositionChoice& choice);
+// How the merge's settings continue that.
+std::optional<schemas::History> next_translation(const MergeRoute& route, const PositionChoice& choice);
 
-// Throws FindingError if those two differ, and no operator has confirmed the position since. The topic would have the
-// ids of two registries.
+// Throws FindingError if going on would mix the ids of two registries, unless an operator has confirmed the position.
 void require_same_schemas(const MergeRoute& route, const PositionChoice& choice);
 
 }  // namespace proxy

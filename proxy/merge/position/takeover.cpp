@@ -160,7 +160,7 @@ Async<Takeover> take_over(const MergeRoute& route, LogPair logs, const FirstStar
   if (position) takeover = {position->commit.position, position->commit.leader_epoch, stored.value_or(CommitDetails())};
   if (!stored) details.first_partitions = co_await first_partition_count(route, first.first_listed);
   details.earlier_copies = previous ? stored_choice(choice) : route.clusters.config.earlier_copies;
-  details.is_translated = will_be_translated(route, choice);
+  details.translation = next_translation(route, choice);
   details.serial = choice.serial;
 
   const bool is_in_place = stored && stored->partition == route.to.partition;

@@ -30,6 +30,9 @@ Schema read_schema(const boost::json::value& json) {
   if (const auto* list = json.as_object().if_contains("references"); list != nullptr && !list->is_null())
     for (const auto& one : list->as_array())
       schema.references.push_back({std::string(one.at("name").as_string()), read_subject_version(one)});
+  if (const auto* rules = json.as_object().if_contains("ruleSet"); rules != nullptr && !rules->is_null())
+    for (const auto& kind : rules->as_object())
+      schema.has_rules = schema.has_rules || (kind.value().is_array() && !kind.value().get_array().empty());
   return schema;
 }
 
@@ -67,7 +70,7 @@ const char* remedy_for_status(long status) {
     return "The schema is not compatible with the subject's versions there. Change that subject's compatibility "
            "level, or merge this source into another topic";
   if (status == 422) return "Register the schema there yourself, or correct the cause";
-  return "Check the registry's URL. Redirects are not followed, and Apicurio's URL ends in /apis/ccompat/v6 or v7";
+  return "Check the registry's URL. Redirects are not followed, and the URL of Apicurio 2 ends in /apis/ccompat/v6";
 }
 
 }  // namespace
@@ -140,8 +143,8 @@ std::vector<std::int32_t> Dialogue::versions(const std::string& subject) {
       .value_or(std::vector<std::int32_t>());
 }
 
-std::vector<SubjectVersion> Dialogue::subjects(Id id) {
-  const Call call{Side::source, {"schemas", "ids", std::to_string(id), "versions"}, true};
+std::vector<SubjectVersion> Dialogue::subjects(Side side, Id id) {
+  const Call call{side, {"schemas", "ids", std::to_string(id), "versions"}, true};
   return find(call, read_sorted<read_subject_version>).value_or(std::vector<SubjectVersion>());
 }
 
@@ -155,15 +158,20 @@ Schema Dialogue::schema(const SubjectVersion& version) {
 }
 
 std::optional<Registration> Dialogue::look_up(const std::string& subject, const Schema& schema, bool includes_deleted) {
-  return find({Side::destination, {"subjects", subject}, includes_deleted, &schema},
-              [](const boost::json::value& json) {
-                return Registration{read_natural(json.at("id")), read_natural(json.at("version"))};
-              });
+  const auto read = [&](const boost::json::value& json) {
+    const Registration found{read_natural(json.at("id")), read_natural(json.at("version"))};
+    // Confluent's registry also searches other contexts, whose ids mean other schemas.
+    const auto* found_subject = json.as_object().if_contains("subject");
+    return found_subject == nullptr || found_subject->as_string() == subject ? std::optional(found) : std::nullopt;
+  };
+  return find({Side::destination, {"subjects", subject}, includes_deleted, &schema}, read).value_or(std::nullopt);
 }
 
-void Dialogue::add(const std::string& subject, const Schema& schema) {
+Id Dialogue::add(const std::string& subject, const Schema& schema) {
   const Call call{Side::destination, {"subjects", subject, "versions"}, false, &schema};
-  if (!find(call, [](const boost::json::value& json) { return read_natural(json.at("id")); })) fail(call, {404, {}});
+  const auto id = find(call, [](const boost::json::value& json) { return read_natural(json.at("id")); });
+  if (!id) fail(call, {404, {}});
+  return *id;
 }
 
 }  // namespace proxy::schemas

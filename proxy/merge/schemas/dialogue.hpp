@@ -70,11 +70,12 @@ struct Reference {
 struct Schema {
   std::string_view type, text;
   std::vector<Reference> references;
+  bool has_rules = false;  // such as the encryption of fields
 };
 
 struct Registration {
   Id id;
-  std::int32_t version;
+  std::optional<std::int32_t> version;  // the response to a registration has none
 };
 
 // A registry's text as a message may have it: short, and in printable ASCII.
@@ -91,16 +92,17 @@ class Dialogue {
   void try_credentials(Side side);
   // Nothing: the registry lacks the id.
   std::optional<Schema> schema(Side side, Id id);
+  // Ascending, with those that are soft-deleted.
+  std::vector<SubjectVersion> subjects(Side side, Id id);
 
   // At the source. Ascending, and empty if it lacks the subject.
   std::vector<std::int32_t> versions(const std::string& subject);
-  // At the source. Both include what is soft-deleted.
-  std::vector<SubjectVersion> subjects(Id id);
+  // At the source, also if it is soft-deleted.
   Schema schema(const SubjectVersion& version);
 
   // At the destination.
   std::optional<Registration> look_up(const std::string& subject, const Schema& schema, bool includes_deleted);
-  void add(const std::string& subject, const Schema& schema);
+  Id add(const std::string& subject, const Schema& schema);
 
  private:
   struct Call {

@@ -24,11 +24,14 @@ struct ByPart {
 
   T& operator[](Part part) { return part == Part::key ? key : value; }
   const T& operator[](Part part) const { return part == Part::key ? key : value; }
+  bool operator==(const ByPart&) const = default;
 };
 
 // The parts of a topic's records whose ids are translated.
 struct Parts : ByPart<bool> {
   bool any() const { return key || value; }
+  Parts operator|(Parts other) const { return {{key || other.key, value || other.value}}; }
+  bool operator==(const Parts&) const = default;
 };
 inline constexpr Parts no_parts{{false, false}}, all_parts{{true, true}};
 

@@ -30,7 +30,7 @@ Original find_original(Dialogue& dialogue, const Question& question) {
   const auto shown_id = static_cast<std::uint32_t>(id);
   const auto schema = dialogue.schema(Side::source, id);
   if (!schema) give_up(Obstacle::Kind::unknown, fmt::format("{} has no id {}", registry_name(Side::source), shown_id));
-  const auto places = dialogue.subjects(id);
+  const auto places = dialogue.subjects(Side::source, id);
   const auto prefix = question.topic + "-", merged_prefix = question.merged_topic + "-";
   for (const auto& place : places)
     if (place.subject == prefix + name_of(part)) return {*schema, merged_prefix + name_of(part), place};
@@ -62,6 +62,9 @@ class Counterparts {
 
   // The schema with the destination's versions in its references. Nothing: the destination lacks one of them.
   std::optional<Schema> with_references(Schema schema, int depth) {
+    if (schema.has_rules && mode_ != Mode::verifying)
+      give_up(Obstacle::Kind::refused, "the schema has data rules, which are not translated",
+              "Let the topic's consumers use the source's registry, and ignore that part");
     if (!schema.references.empty() && depth >= reference_depth_max)
       give_up(Obstacle::Kind::refused, fmt::format("the schema's references are nested over {} deep", depth),
               "Check them for a cycle in " + registry_name(Side::source));
@@ -70,7 +73,7 @@ class Counterparts {
       if (!versions_.contains(target)) {
         const auto found = find({dialogue_.schema(target), target.subject, target}, depth + 1);
         if (!found) return std::nullopt;
-        versions_[target] = found->version;
+        versions_[target] = found->version ? *found->version : version_of(found->id, target.subject);
       }
       target.version = versions_.at(target);
     }
@@ -82,37 +85,43 @@ class Counterparts {
     const auto& subject = original.merged_subject;
     const auto schema = with_references(original.schema, depth);
     if (!schema) return std::nullopt;
-    auto found = dialogue_.look_up(subject, *schema, mode_ == Mode::verifying);
-    if (!found && mode_ == Mode::verifying) return std::nullopt;
-    if (!found) found = add(original, *schema, depth);
-    // Apicurio returns the id of an equal text, although that has other references.
-    const auto stored = dialogue_.schema(Side::destination, found->id);
-    if (stored && stored->type == schema->type && has_same_references(*stored, *schema)) return found;
+    // A lookup can return the id of an equal text that has other references.
+    const auto found = dialogue_.look_up(subject, *schema, mode_ == Mode::verifying);
+    if (found && has_references_of(found->id, *schema)) return found;
     if (mode_ == Mode::verifying) return std::nullopt;
-    give_up(Obstacle::Kind::refused,
-            fmt::format("{} returns the id {} for a schema of the subject {}, but that id {}",
-                        registry_name(Side::destination), found->id, excerpt(subject),
-                        stored ? "has other references or another type" : "cannot be read"),
-            stored ? "Apicurio does that if only the references differ. Use another registry at the destination"
-                   : "Give the user of basic.auth.user.info access to it");
-  }
-
- private:
-  Registration add(const Original& original, const Schema& schema, int depth) {
-    const auto& subject = original.merged_subject;
-    if (mode_ != Mode::registering)
+    if (mode_ == Mode::looking_up)
       give_up(Obstacle::Kind::refused,
               fmt::format("{} lacks the schema under the subject {}, and auto.register.schemas is false",
                           registry_name(Side::destination), excerpt(subject)),
               "Register it there with the text that the source's registry returns, or remove that setting");
     if (original.place) add_earlier_versions(*original.place, subject, depth);
-    dialogue_.add(subject, schema);
-    const auto found = dialogue_.look_up(subject, schema, false);
-    if (!found)
-      give_up(Obstacle::Kind::unavailable,
-              fmt::format("{} does not find the schema that it has just registered under the subject {}",
-                          registry_name(Side::destination), excerpt(subject)));
-    return *found;
+    // No second lookup follows, because a registry that adds its own metadata to a schema would not find it.
+    const auto id = dialogue_.add(subject, *schema);
+    if (has_references_of(id, *schema)) return Registration{id, std::nullopt};
+    give_up(Obstacle::Kind::refused,
+            fmt::format(
+                "{} returns the id {} for a schema of the subject {}, but that id has other references or another type",
+                registry_name(Side::destination), id, excerpt(subject)),
+            "Apicurio does that if only the references differ. Use another registry at the destination");
+  }
+
+ private:
+  [[noreturn]] static void lacks_own_id(Id id) {
+    give_up(Obstacle::Kind::unavailable, fmt::format("{} does not show the id {}, which it has just returned",
+                                                     registry_name(Side::destination), id));
+  }
+
+  bool has_references_of(Id id, const Schema& schema) {
+    const auto stored = dialogue_.schema(Side::destination, id);
+    if (!stored && mode_ != Mode::verifying) lacks_own_id(id);
+    return stored && stored->type == schema.type && has_same_references(*stored, schema);
+  }
+
+  std::int32_t version_of(Id id, const std::string& subject) {
+    auto places = dialogue_.subjects(Side::destination, id);
+    std::erase_if(places, [&](const SubjectVersion& place) { return place.subject != subject; });
+    if (places.empty()) lacks_own_id(id);
+    return places.back().version;
   }
 
   // Another partition can meet an earlier version later, which would then be refused or become the latest. The versions

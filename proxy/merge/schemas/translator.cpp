@@ -25,17 +25,22 @@ std::optional<Id> Translator::find(const std::string& topic, Use use) const {
   return id == ids->second.end() ? std::nullopt : std::optional(id->second);
 }
 
+void Translator::forget(const std::string& topic) {
+  if (const auto ids = cache_.extract(topic)) cached_ -= ids.mapped().size();
+}
+
 Question Translator::question_of(std::string topic, std::string merged_topic, Use use) const {
   const bool is_declared = matches(merge_.translate_schemas, topic + "-" + name_of(use.part));
   return {std::move(topic), std::move(merged_topic), use, is_declared};
 }
 
-// Repeats a request after 429 and 5xx, so that a long decision need not start over.
+// Repeats a request after 429 and 5xx, so that a long decision need not start over. Apicurio also responds with 409 if
+// two merges create one subject together.
 Async<Result<kafka::RegistryResponse>> Translator::send(Request request) {
   auto& registry = request.side == Side::source ? source_ : destination_;
   for (auto backoff = 250ms;; backoff *= 2) {
     auto response = co_await registry.send(request.http);
-    if (!response || !is_temporary(response->status) || backoff > 1s) co_return response;
+    if (!response || (!is_temporary(response->status) && response->status != 409) || backoff > 1s) co_return response;
     co_await scheduler_.sleep(backoff);
   }
 }
@@ -114,11 +119,14 @@ Async<std::variant<Obstacle, bool>> Translator::verify(std::string topic, std::s
                                                        Id stored) {
   const auto question = question_of(std::move(topic), std::move(merged_topic), use);
   const Decision<bool> decision = [&](std::span<const Response> responses) {
-    return outage_ ? Step<bool>(*outage_) : has_same_schema(question, stored, responses);
+    return scheduler_.now() < outage_until_ ? Step<bool>(*outage_) : has_same_schema(question, stored, responses);
   };
   auto outcome = co_await decide(decision);
-  if (const auto* obstacle = std::get_if<Obstacle>(&outcome); obstacle && obstacle->kind == Obstacle::Kind::unavailable)
+  const auto* obstacle = std::get_if<Obstacle>(&outcome);
+  if (obstacle != nullptr && obstacle->kind == Obstacle::Kind::unavailable && scheduler_.now() >= outage_until_) {
     outage_ = *obstacle;
+    outage_until_ = scheduler_.now() + 30s;
+  }
   co_return outcome;
 }
 

@@ -16,7 +16,7 @@ Parts translated_parts(const config::Merge& merge, const std::string& topic);
 // Sends the rule's requests to the two registries of a merge, and caches its results.
 class Translator {
  public:
-  static constexpr std::size_t cached_max = 100'000, requests_max = 2000, response_bytes_max = 16 << 20;
+  static constexpr std::size_t cached_max = 100'000, requests_max = 2000, response_bytes_max = 8 << 20;
 
   Translator(const config::Merge& merge, Scheduler& scheduler, kafka::SchemaRegistry& source,
              kafka::SchemaRegistry& destination)
@@ -24,6 +24,8 @@ class Translator {
 
   // The destination's id, if it is cached.
   std::optional<Id> find(const std::string& topic, Use use) const;
+  // For a topic that may have been recreated on either side, together with its subjects.
+  void forget(const std::string& topic);
   // Waits until find() has the id, but at most for `timeout`. The lookup goes on after that, and callers share it.
   Async<std::optional<Obstacle>> look_up(std::string topic, std::string merged_topic, Use use,
                                          Scheduler::Duration timeout);
@@ -53,12 +55,14 @@ class Translator {
   const config::Merge& merge_;
   Scheduler& scheduler_;
   kafka::SchemaRegistry &source_, &destination_;
-  Semaphore turns_{scheduler_, 8};
+  Semaphore turns_{scheduler_, 32};
   std::map<std::string, std::map<Use, Id>> cache_;  // by topic
   std::size_t cached_ = 0;
   std::map<std::pair<std::string, Use>, std::shared_ptr<Lookup>> lookups_;
   Scheduler::Time next_sweep_ = Scheduler::Time::min();
-  std::optional<Obstacle> outage_;  // ends all later verifications, so that a command waits for one timeout only
+  // It also ends the verifications that wait for their turn, so that a command waits for one timeout only.
+  std::optional<Obstacle> outage_;
+  Scheduler::Time outage_until_ = Scheduler::Time::min();
 };
 
 }  // namespace proxy::schemas

@@ -10,7 +10,11 @@ MergePlan OutgoingBatches::plan(const LogSlice& slice) {
   const auto& config = route_.clusters.config;
   // The command's merge has no name.
   const auto& origin = config.is_from_file() ? config.name : route_.clusters.source_id;
-  const auto find_id = [this](schemas::Use use) { return route_.clusters.translator->find(route_.from.topic, use); };
+  const auto find_id = [this](schemas::Use use) {
+    const auto id = route_.clusters.translator->find(route_.from.topic, use);
+    if (id) parts_with_ids_[use.part] = true;
+    return id;
+  };
   return {slice,
           {std::min(batch_size_max_, route_.settings.batch_size_max),
            config.batches,

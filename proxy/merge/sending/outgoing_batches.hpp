@@ -29,6 +29,8 @@ class OutgoingBatches {
   std::uint64_t returning() const { return returning_; }
   // How many records before the position were withheld since the last call.
   std::uint64_t take_withheld(std::int64_t position);
+  // The parts in which a record has got a schema id of the destination.
+  schemas::Parts parts_with_ids() const { return parts_with_ids_; }
   Scheduler::Time ways_read_at() const { return filter_.read_at(); }
 
  private:
@@ -37,6 +39,7 @@ class OutgoingBatches {
   std::size_t batch_size_max_ = SIZE_MAX;
   std::int64_t isolated_until_ = 0;
   ReturnFilter filter_;
+  schemas::Parts parts_with_ids_ = schemas::no_parts;
   std::uint64_t returning_ = 0;
   std::map<std::int64_t, std::uint64_t> withheld_;  // by the ends of their batches
   std::int64_t counted_to_ = 0;                     // a retry meets the same batches again

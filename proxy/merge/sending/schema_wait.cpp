@@ -8,11 +8,12 @@ namespace proxy {
 Async<> SchemaWait::begin(Untranslatable record, std::int64_t position) {
   record_ = record;
   position_ = position;
+  began_at_ = route_.clusters.scheduler.now();
   return look_up(std::chrono::seconds(1));
 }
 
 Async<> SchemaWait::resume(std::int64_t position) {
-  if (position != position_) record_.reset();
+  if (position != position_ || route_.clusters.scheduler.now() > began_at_ + std::chrono::minutes(1)) record_.reset();
   if (record_) co_await look_up(std::chrono::seconds(5));
 }
 

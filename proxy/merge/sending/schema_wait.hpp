@@ -12,7 +12,8 @@ class SchemaWait {
 
   // Waits only briefly, because the partition holds fetched records, whose memory other partitions need.
   Async<> begin(Untranslatable record, std::int64_t position);
-  // Before the partition fetches again. A wait ends if the position has moved, as after the source's retention.
+  // Before the partition fetches again. The source can delete or compact the record, so a wait also ends when the
+  // position has moved, and after a minute.
   Async<> resume(std::int64_t position);
 
  private:
@@ -21,6 +22,7 @@ class SchemaWait {
   const MergeRoute& route_;
   std::optional<Untranslatable> record_;
   std::int64_t position_ = 0;  // when the wait began
+  Scheduler::Time began_at_;
 };
 
 }  // namespace proxy

@@ -295,6 +295,7 @@ Async<> MergedTopics::admit(const SourceTopic& source, const DestinationTopic& d
   const auto& settings = topics_.at(source.name).settings =
       std::make_shared<MergeSettings>(MergeSettings{{source.id, destination.id}});
   settings->batch_size_max = SIZE_MAX;  // until the destination tells its limit
+  if (clusters_.translator) clusters_.translator->forget(source.name);
   settings->translated = schemas::translated_parts(clusters_.config, source.name);
   settings->is_readable = !permissions.lacks(kafka::Permission::read);
 }
