@@ -21,6 +21,13 @@ def proxy(source, destination, **state):
     return Mirrorpid([Source("source", source.cluster_id)], destination.bootstrap, extra=extra)
 
 
+def _produce(connection, topic, partition, batch):
+    data = [{"index": partition, "records": batch}]
+    response = connection.call("Produce", 9, {"topic_data": [{"name": topic, "partition_data": data}]})
+    if response["responses"][0]["partition_responses"][0]["error_code"]:
+        raise AssertionError(f"Produce failed: {response}")
+
+
 def write(cluster, topic, texts, partition=0, producer_id=None, first_sequence=0, timestamps=None):
     """Appends a batch for each text, which is its record's key and value."""
     with cluster.connect(cluster.leaders(topic)[partition]) as connection:
@@ -28,21 +35,32 @@ def write(cluster, topic, texts, partition=0, producer_id=None, first_sequence=0
             fields = {"timestamp": timestamps[index]} if timestamps else {}
             if producer_id is not None:
                 fields |= {"producer_id": producer_id, "producer_epoch": 0, "base_sequence": first_sequence + index}
-            data = [{"index": partition, "records": kafka_batch.build([(text.encode(), text.encode())], **fields)}]
-            response = connection.call("Produce", 9, {"topic_data": [{"name": topic, "partition_data": data}]})
-            if response["responses"][0]["partition_responses"][0]["error_code"]:
-                raise AssertionError(f"Produce failed: {response}")
+            _produce(connection, topic, partition, kafka_batch.build([(text.encode(), text.encode())], **fields))
+
+
+def write_values(cluster, topic, payloads, partition=0):
+    """Appends one batch, whose records have these bytes as values, and no keys."""
+    with cluster.connect(cluster.leaders(topic)[partition]) as connection:
+        _produce(connection, topic, partition, kafka_batch.build([(None, payload) for payload in payloads]))
 
 
 def numbered(label, count):
     return [f"{label} {index}" for index in range(count)]
 
 
+def raw_values(cluster, topic):
+    """{partition: [bytes, ...]}"""
+    return {
+        partition: [record.value for batch in batches for record in batch.read_records()]
+        for partition, batches in read_batches(cluster, topic).items()
+    }
+
+
 def values(cluster, topic):
     """{partition: [text, ...]}. A value of `kafka_client load` repeats its text after a semicolon."""
     return {
-        partition: [record.value.decode().partition(";")[0] for batch in batches for record in batch.read_records()]
-        for partition, batches in read_batches(cluster, topic).items()
+        partition: [value.decode().partition(";")[0] for value in found]
+        for partition, found in raw_values(cluster, topic).items()
     }
 
 
