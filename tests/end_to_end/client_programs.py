@@ -73,6 +73,14 @@ def _once(name, steps):
     return directory
 
 
+def required(name, steps):
+    """Like _once, for what a run must not pass without."""
+    try:
+        return _once(name, steps)
+    except unittest.SkipTest as skip:
+        raise RuntimeError(f"{name} cannot be installed: {skip}") from None
+
+
 def _require(command, at_least):
     """Skips where a language is missing or older than what its programs need."""
     if not shutil.which(command[0]):
