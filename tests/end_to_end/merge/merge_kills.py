@@ -10,8 +10,9 @@ import time
 
 from tests.end_to_end import admin, kafka, programs, source_topics
 from tests.end_to_end.collisions import SEED
-from tests.end_to_end.merge import merge_service, merging
+from tests.end_to_end.merge import merge_service, merging, serializers
 from tests.end_to_end.merge.merging import TIMEOUT
+from tests.end_to_end.merge.mock_registry import MockRegistry
 from tests.end_to_end.mirror_runs import end_offsets
 from tests.end_to_end.topic_reader import StateTopic
 from tests.support import kafka_batch, ports
@@ -147,11 +148,14 @@ class _KilledMerge(abc.ABC):
             time.sleep(generator.random() / 2)  # not always right after a commit
             if name == _BROKER:
                 self._kill_broker(next(self.brokers))
-                continue
-            self._before_end(name)
-            self.processes[name].kill()
-            self.ended.append((name, self.processes[name]))
-            self._launch(name)
+            else:
+                self._restart(name)
+
+    def _restart(self, name):
+        self._before_end(name)
+        self.processes[name].kill()
+        self.ended.append((name, self.processes[name]))
+        self._launch(name)
 
     def _further_victims(self):
         """For kills beyond the planned ones."""
@@ -323,3 +327,65 @@ class KilledJoiningService(KilledService):
     def _check(self):
         super()._check()
         self.test.assertGreaterEqual(self.joined_codecs, set(kafka_batch.CODECS) - {"none"})
+
+
+class KilledTranslatingService(KilledService):
+    """The sites use the same ids for different schemas. After half of the kills, the hub's registry is down."""
+
+    _OUTAGE = 60  # seconds
+    _SOURCE_IDS = range(ord("A"), ord("I"))  # letters, for merging.Record
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        first = self._SOURCE_IDS[0]
+        self.hub = self.test.enterContext(MockRegistry(first + 4))  # a wrong id can also be a valid one
+        self.registries = {name: self.test.enterContext(MockRegistry(first)) for name in self.sources}
+        for (name, registry), number in itertools.product(self.registries.items(), self._SOURCE_IDS):
+            registry.register(f"{self.live}-value", json.dumps({"type": "string", "doc": f"{name} {number}"}))
+        self.translations = set()
+
+    def _configuration(self):
+        configuration = super()._configuration()
+        for merge in configuration["merges"]:
+            merge["source"]["schema_registry"] = self.registries[merge["name"]].url
+        destination = {"bootstrap_servers": self.destination.bootstrap, "schema_registry": self.hub.url}
+        return configuration | {"destination": destination}
+
+    def _start_load(self, source, codec, options):
+        seed = next(self.seeds)
+        words = [source.bootstrap[0], self.live, codec, PARTITIONS, seed, *self._SOURCE_IDS]
+        words += [f"--{name}={value}" for name, value in options.items()]
+        return Process(serializers.command("framed_load", *words), self.directory / f"load-{seed}.log")
+
+    def _kill(self, kills):
+        super()._kill(kills // 2)
+        self._interrupt_registry()
+        super()._kill(kills - kills // 2)
+
+    def _interrupt_registry(self):
+        """The service is killed meanwhile, so it has to recover without that registry, and then knows no id."""
+        stored = self._stored()
+        self._await(lambda: self._stored() > stored, "a write before the outage")
+        self.hub.stop()
+        end = time.monotonic() + self._OUTAGE
+        self._restart("serve")
+        cause = "the destination's schema registry fails: cannot reach"
+        self._await(lambda: cause in self.processes["serve"].log(), "the outage in the log")
+        self._await(lambda: time.monotonic() >= end, "the end of the outage")
+        committed = {name: self._committed(name) for name in self.sources}
+        ends = {name: merging.end_sum(source, self.live, self.compacted) for name, source in self.sources.items()}
+        self.test.assertTrue(all(committed[name] < ends[name] for name in self.sources))
+        self.hub.start()
+        self._await(lambda: all(self._committed(name) >= ends[name] for name in ends), "the merges to catch up")
+
+    def _compare(self, source, copy, original):
+        if original.schema_id is not None:
+            self.test.assertEqual(self.hub.schema(copy.schema_id), self.registries[source].schema(original.schema_id))
+            self.translations.add((source, original.schema_id))
+            copy = copy._replace(schema_id=original.schema_id)
+        return super()._compare(source, copy, original)
+
+    def _check(self):
+        super()._check()
+        self.test.assertEqual(self.translations, set(itertools.product(self.sources, self._SOURCE_IDS)))
+        self.test.assertEqual(list(self.hub.subjects), [f"{self.merged}-value"])

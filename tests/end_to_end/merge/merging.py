@@ -9,11 +9,14 @@ from tests.support.process import Process, temporary_directory
 
 TIMEOUT = 300  # seconds
 
-# `name` is the beginning of a value of `kafka_client load`, which differs by seed and index.
-Record = collections.namedtuple("Record", "name timestamp key producer_id producer_epoch codec headers")
+# `name` is the beginning of a value of `kafka_client load`, which differs by seed and index. `schema_id` is None
+# unless an id comes before that. The tool prints values as text, so an id's bytes must be ASCII without line breaks.
+Record = collections.namedtuple("Record", "name timestamp key producer_id producer_epoch codec headers schema_id")
 
 _BATCH = re.compile(r"baseOffset: .* producerId: (\S+) producerEpoch: (\S+) .* isTransactional: (\w+) .*codec: (\w+)")
-_RECORD = re.compile(r"\| offset: \d+ \w+Time: (\S+) .* headerKeys: \[(.*)\] key: (\S+) payload: (seed-\d+-record-\d+)")
+_RECORD = re.compile(
+    r"\| offset: \d+ \w+Time: (\S+) .* headerKeys: \[(.*)\] key: (\S+) payload: (\x00.{4})?(seed-\d+-record-\d+)"
+)
 
 
 def start(*arguments, program=None):
@@ -56,7 +59,9 @@ def _decode(lines):
             ended = open_transactions.pop(producer_id, [])
             aborted.update(ended if "endTxnMarker: ABORT" in line else ())
         elif record := _RECORD.match(line):
-            records.append(Record(record[4], int(record[1]), record[3], producer_id, epoch, codec, record[2]))
+            schema_id = record[4] and int.from_bytes(record[4].encode(), "big")
+            fields = record[5], int(record[1]), record[3], producer_id, epoch, codec, record[2], schema_id
+            records.append(Record(*fields))
             if is_transactional:
                 open_transactions[producer_id].append(records[-1])
     if open_transactions:

@@ -28,6 +28,10 @@ class Kills(unittest.TestCase):
         merge_kills.KilledJoiningService(self, SOURCES, DESTINATION, merging.start).run(20)
 
     @long_only
+    def test_translation_loses_and_duplicates_nothing_under_kills_and_with_a_registry_that_is_down_for_a_minute(self):
+        merge_kills.KilledTranslatingService(self, SOURCES, DESTINATION, merging.start).run(20)
+
+    @long_only
     def test_the_commands_lose_and_duplicate_nothing_when_they_the_proxy_or_a_broker_are_killed(self):
         merge_kills.KilledCommands(self, SOURCES, DESTINATION, merging.start).run(20)
 

@@ -1,13 +1,16 @@
 """Merges that 0.3 began, groups with an instance of 0.3 to 0.6, and the command with a proxy of 0.3."""
 
 import os
+import re
 import unittest
 from unittest import mock
 
 from tests.end_to_end import admin, copying, released
 from tests.end_to_end.merge import merge_case, merging
-from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, values, write
+from tests.end_to_end.merge.commands import Merge
+from tests.end_to_end.merge.merge_case import DESTINATION, SOURCE, STATE_TOPIC, numbered, raw_values, values, write
 from tests.end_to_end.merge.merge_service import Service, entry
+from tests.end_to_end.merge.mock_registry import MockRegistry, framed
 from tests.end_to_end.versions import long_only
 from tests.support.process import wait_until
 
@@ -132,6 +135,53 @@ class Upgrade(merge_case.MergeCase):
         self.write_bit_62("old-proxy-bit-62")
         merging.once(SOURCE, self.old_listener, "old-proxy-bit-62")
         self.assert_bit_62_is_mapped("old-proxy-bit-62")
+
+
+@long_only
+class Translation(merge_case.MergeCase):
+    topic, plain = "translated-0-6", "ignored-0-6"
+
+    def write_round(self, text):
+        for partition in range(PARTITIONS):
+            merge_case.write_values(SOURCE, self.topic, [framed(1, text.encode())], partition)
+        write(SOURCE, self.plain, [text])
+
+    def wait_for_refusals(self, old, count):
+        def refused():
+            return set(re.findall(rf"waiting {self.topic}-(\d+): .*is not understood", old.log()))
+
+        wait_until(lambda: len(refused()) >= count, merging.TIMEOUT, f"0.6 to wait at {count} partitions")
+
+    def test_an_instance_of_0_6_in_the_same_group_copies_nothing_of_a_translated_partition(self):
+        source, hub = self.enterContext(MockRegistry(1)), self.enterContext(MockRegistry(501))
+        source.register(f"{self.topic}-value", '"string"')
+        SOURCE.create_topic(self.topic, PARTITIONS)
+        SOURCE.create_topic(self.plain)
+        words = self.topic, self.plain, "--group", self.topic
+        registries = "--source-registry", source.url, "--destination-registry", hub.url
+        merge = Merge(SOURCE, DESTINATION, *words, *registries, "--ignore-schemas", f"{self.plain}-.*")
+        self.write_round("before")
+        merge.once()
+
+        with merge.running() as new:
+            wait_until(lambda: "partitions taken over" in new.log(), merging.TIMEOUT, "an assignment")
+            arguments = copying.command("merge", SOURCE, DESTINATION, *words)[1:]
+            old = merging.start(*arguments, program=released.program(released.V0_6))
+            self.addCleanup(old.kill)
+            self.wait_for_refusals(old, 1)
+            self.write_round("together")
+        copied = raw_values(DESTINATION, self.topic)
+        self.write_round("alone")
+        self.wait_for_refusals(old, PARTITIONS)
+        wait_until(lambda: "alone" in values(DESTINATION, self.plain)[0], merging.TIMEOUT, "the other topic")
+        self.assertEqual(old.terminate(), 0, old.log_tail())
+        self.assertEqual(raw_values(DESTINATION, self.topic), copied)
+
+        merge.once()
+        expected = [framed(501, text) for text in (b"before", b"together", b"alone")]
+        self.assertEqual(raw_values(DESTINATION, self.topic), dict.fromkeys(range(PARTITIONS), expected))
+        self.assertEqual(values(DESTINATION, self.plain), values(SOURCE, self.plain))
+        merge.verify()
 
 
 if __name__ == "__main__":
