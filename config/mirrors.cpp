@@ -77,8 +77,11 @@ void read_patterns(Reader& reader, const Entry* entry, std::vector<std::string>&
 
 Cluster read_cluster(Reader& reader, const Entry& entry, std::string client_key, RegistryKey registry) {
   Cluster cluster{.client_key = std::move(client_key)};
-  const Section section(reader, *entry.value, entry.key->place,
-                        {"bootstrap_servers", "client", "client_file", "schema_registry"});
+  const auto& place = entry.key->place;
+  const auto section =
+      registry == RegistryKey::allowed
+          ? Section(reader, *entry.value, place, {"bootstrap_servers", "client", "client_file", "schema_registry"})
+          : Section(reader, *entry.value, place, {"bootstrap_servers", "client", "client_file"});
   read_schema_registry(reader, section, registry, cluster);
   read_servers(reader, section, cluster);
   read_client(reader, section, cluster);
