@@ -15,7 +15,7 @@ from tests.support.authority import Authority
 SOURCE_IDS = {"eu": "4L6g3nShT-eMCtK--X86sw", "us": "5L6g3nShT-eMCtK--X86sw"}
 NODE_PORTS = 10
 # The guide's is ./demo.sh, which mirror/test_cutover_demo.py runs.
-CHECKED_ELSEWHERE = {"docs/merge-guide.md"}
+CHECKED_ELSEWHERE = {"docs/merge-guide.md", "docs/schemas.md"}
 CHECKED_HERE = set()
 
 

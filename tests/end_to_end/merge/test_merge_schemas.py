@@ -233,6 +233,14 @@ class Schemas(unittest.TestCase):
             self.assertGreater(service.metrics().get("mirrorpid_api_requests_total", source="door", api="Produce"), 0)
         self.assert_decodes("listened", written)
 
+    def test_the_commands_that_open_the_page_print_what_it_says(self):
+        self.write(["eu"], "payments", partitions=1)
+        addresses = {f"{name}:9092": cluster.bootstrap[0] for name, cluster in CLUSTERS.items()}
+        addresses |= {f"https://{name}:8081": registry.url for name, registry in REGISTRIES.items()}
+        shell = self.enterContext(contextlib.closing(pages.Shell(temporary_directory("schemas-"))))
+        for command, sample in pages.opening_commands(apicurio.PAGE, addresses):
+            shell.expect(command, sample)
+
     def test_check_tries_each_registry(self):
         self.write(SITES, "checked")
         self.assertNotIn("shared_registry", Example("checked").run("check", "--connect", "--format", "json"))
