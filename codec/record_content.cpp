@@ -14,13 +14,12 @@ class ContentFields {
  public:
   explicit ContentFields(std::span<const std::byte> content) : rest_(content) {}
 
+  // Most lengths take one byte, and that case is small enough to be inlined.
   std::int32_t number() {
-    const auto value = decode_varint<std::int32_t>([this] {
-      const auto byte = take(1);
-      return byte.empty() ? std::byte{} : byte.front();
-    });
-    is_good_ = is_good_ && value;
-    return value.value_or(0);
+    if (rest_.empty() || rest_.front() >= std::byte{0x80}) return long_number();
+    const auto bits = std::to_integer<std::int32_t>(rest_.front());
+    rest_ = rest_.subspan(1);
+    return (bits >> 1) ^ -(bits & 1);
   }
   // A null is empty.
   std::span<const std::byte> sized() { return take(static_cast<std::size_t>(std::max(number(), 0))); }
@@ -29,6 +28,14 @@ class ContentFields {
   bool is_good() const { return is_good_; }
 
  private:
+  [[gnu::noinline]] std::int32_t long_number() {
+    const auto value = decode_varint<std::int32_t>([this] {
+      const auto byte = take(1);
+      return byte.empty() ? std::byte{} : byte.front();
+    });
+    is_good_ = is_good_ && value;
+    return value.value_or(0);
+  }
   std::span<const std::byte> take(std::size_t size) {
     is_good_ = is_good_ && size <= rest_.size();
     return take_front(rest_, size);
@@ -42,20 +49,20 @@ class ContentFields {
 
 std::optional<RecordContent> RecordContent::parse(std::span<const std::byte> content) {
   ContentFields fields(content);
-  RecordContent parts;
-  parts.key_bytes = fields.sized();
-  parts.key = content.first(content.size() - fields.rest().size());
-  parts.value_bytes = fields.sized();
-  parts.key_and_value = content.first(content.size() - fields.rest().size());
-  parts.header_count = fields.number();
-  parts.headers = fields.rest();
-  for (auto left = parts.header_count; left > 0 && fields.is_good(); --left) {
-    parts.last_header_size = fields.rest().size();
+  const auto key_bytes = fields.sized();
+  const auto key = content.first(content.size() - fields.rest().size());
+  const auto value_bytes = fields.sized();
+  const auto key_and_value = content.first(content.size() - fields.rest().size());
+  const auto header_count = fields.number();
+  const auto headers = fields.rest();
+  std::size_t last_header_size = 0;
+  for (auto left = header_count; left > 0 && fields.is_good(); --left) {
+    last_header_size = fields.rest().size();
     fields.sized();
     fields.sized();
   }
-  if (!fields.is_good() || parts.header_count < 0 || !fields.rest().empty()) return std::nullopt;
-  return parts;
+  if (!fields.is_good() || header_count < 0 || !fields.rest().empty()) return std::nullopt;
+  return RecordContent{key_and_value, headers, header_count, last_header_size, key, key_bytes, value_bytes};
 }
 
 bool RecordContent::has_header(std::string_view name) const {

@@ -41,28 +41,43 @@ std::uint64_t hash_around(std::span<const std::byte> bytes, std::initializer_lis
   return before ? hash_pair(*before, hash_bytes(bytes)) : hash_bytes(bytes);
 }
 
-HashedRecord hash_record(codec::RecordReader& reader, const codec::RecordHead& head, schemas::Parts translated,
-                         std::vector<std::byte>& buffer) {
-  constexpr std::size_t added_size_max = 1 << 10;
-  if (head.content_size > headed_record_size_max + added_size_max)
-    return {head.offset, head.timestamp, hash_in_blocks(reader, buffer), std::nullopt};
-  const codec::WholeContent whole(reader, head.content_size);
-  const auto content = whole.bytes();
-  const auto parts = codec::RecordContent::parse(content).value_or(codec::RecordContent{content, {}});
-  schemas::ByPart<std::span<const std::byte>> ids{};
-  if (translated.key) ids.key = schemas::id_bytes(parts, schemas::Part::key);
-  if (translated.value) ids.value = schemas::id_bytes(parts, schemas::Part::value);
-  const auto start = hash_around(parts.key_and_value, {ids.key, ids.value});
+void hash_parts(const codec::RecordContent& parts, schemas::Parts translated, HashedRecord& record) {
+  std::uint64_t start = 0;
+  if (translated.any()) {
+    schemas::ByPart<std::span<const std::byte>> ids{};
+    for (const auto part : schemas::both_parts) {
+      if (translated[part]) ids[part] = schemas::id_bytes(parts, part);
+      if (!ids[part].empty()) record.schema_ids[part] = schemas::decode_id(ids[part]);
+    }
+    start = hash_around(parts.key_and_value, {ids.key, ids.value});
+    if (!parts.has_null_key()) record.key = hash_around(parts.key, {ids.key});
+  } else {
+    start = hash_bytes(parts.key_and_value);
+    if (!parts.has_null_key()) record.key = hash_bytes(parts.key);
+  }
   const auto with = [&](std::size_t size) {
     return size == 0 ? start : hash_pair(start, hash_bytes(parts.headers.first(size)));
   };
-  HashedRecord record{head.offset, head.timestamp, with(parts.headers.size()), std::nullopt};
+  record.content = with(parts.headers.size());
   if (parts.header_count > 0) record.bare = with(parts.headers.size() - parts.last_header_size);
-  if (!parts.has_null_key()) record.key = hash_around(parts.key, {ids.key});
-  if (!ids.key.empty()) record.schema_ids.key = schemas::decode_id(ids.key);
-  if (!ids.value.empty()) record.schema_ids.value = schemas::decode_id(ids.value);
   record.is_tombstone = parts.has_null_value();
-  return record;
+}
+
+// Fills the record in place, because copying it and its parts would take longer than the hashing.
+void hash_record(codec::RecordReader& reader, const codec::RecordHead& head, schemas::Parts translated,
+                 std::vector<std::byte>& buffer, HashedRecord& record) {
+  constexpr std::size_t added_size_max = 1 << 10;
+  record.offset = head.offset;
+  record.timestamp = head.timestamp;
+  if (head.content_size > headed_record_size_max + added_size_max) {
+    record.content = hash_in_blocks(reader, buffer);
+    return;
+  }
+  const codec::WholeContent whole(reader, head.content_size);
+  if (const auto parts = codec::RecordContent::parse(whole.bytes()))
+    hash_parts(*parts, translated, record);
+  else
+    record.content = hash_bytes(whole.bytes());
 }
 
 }  // namespace
@@ -76,8 +91,7 @@ bool hash_records(std::span<const std::byte> batch, schemas::Parts translated, s
   records.clear();
   codec::RecordReader reader(batch);
   std::vector<std::byte> buffer;
-  for (auto head = reader.next(); head; head = reader.next())
-    records.push_back(hash_record(reader, *head, translated, buffer));
+  while (const auto head = reader.next()) hash_record(reader, *head, translated, buffer, records.emplace_back());
   if (reader.failed()) records.clear();
   return !reader.failed();
 }
