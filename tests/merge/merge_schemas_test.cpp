@@ -577,6 +577,8 @@ TEST_CASE("check tries both registries") {
     return request.path.back() == "types" ? std::nullopt : http_status(401);
   };
   CHECK(pair.check_merge() == Codes{"unreachable"});
+  faulty.fault = [](const auto&) { return http_status(403); };
+  CHECK(pair.check_merge() == Codes{"unreachable"});
 }
 
 TEST_CASE("check notes that two sources without registries must share one") {

@@ -118,16 +118,20 @@ auto Dialogue::find(const Call& call, Parse parse) -> std::optional<decltype(par
   }
 }
 
-void Dialogue::probe(Side side) {
+bool Dialogue::probe(Side side) {
   const Call call{side, {"schemas", "types"}};
   const auto& response = response_to(call);
-  // A user can be allowed to read schemas without this list.
   if (response.status != 403 && (response.status != 200 || !response.body.is_array())) fail(call, response);
+  return response.status == 200;
 }
 
+// A registry can list its types without authentication, and a user need not be allowed to read the id 1.
 void Dialogue::try_credentials(Side side) {
+  const bool is_registry = probe(side);
   const Call call{side, {"schemas", "ids", "1"}};
-  if (const auto& response = response_to(call); response.status == 401) fail(call, response);
+  const auto& response = response_to(call);
+  if (response.status == 401 || (!is_registry && response.status != 200 && response.status != 404))
+    fail(call, response);
 }
 
 std::optional<Schema> Dialogue::schema(Side side, Id id) {

@@ -86,9 +86,7 @@ class Dialogue {
  public:
   explicit Dialogue(std::span<const Response> responses) : rest_(responses) {}
 
-  // Shows that the URL is that of a registry.
-  void probe(Side side);
-  // A registry can respond to probe() without authentication.
+  // Shows that the URL is that of a registry, and that it does not refuse the user.
   void try_credentials(Side side);
   // Nothing: the registry lacks the id.
   std::optional<Schema> schema(Side side, Id id);
@@ -112,6 +110,8 @@ class Dialogue {
     const Schema* schema = nullptr;  // to POST
   };
 
+  // False: the user may not read the list of schema types, so the URL may still be that of a registry.
+  bool probe(Side side);
   const Response& response_to(const Call& call);
   // Nothing: the status is 404.
   template <typename Parse>

@@ -190,7 +190,6 @@ Step<bool> has_same_schema(const Question& question, Id stored, std::span<const 
 
 Step<std::monostate> try_registry(Side side, std::span<const Response> responses) {
   return step_of<std::monostate>(responses, [&](Dialogue& dialogue) {
-    dialogue.probe(side);
     dialogue.try_credentials(side);
     return std::monostate();
   });
