@@ -1,6 +1,6 @@
 # What keeps a build short.
 option(UNITY "Compile the files of a target together, which makes a whole build faster" ON)
-option(OPTIMISE_FULLY "Compile all of the program at -O2, not only the code that records pass through" OFF)
+option(OPTIMISE_FULLY "Compile the program and librdkafka at -O2, not only the code that records pass through" OFF)
 
 # NO_CACHE: a build folder must keep working after ccache has been removed.
 find_program(ccache_program ccache NO_CACHE)

@@ -17,8 +17,13 @@ set(librdkafka_url https://deb.debian.org/debian/pool/main/libr/librdkafka/librd
 set(librdkafka_other_urls
   https://snapshot.debian.org/file/c17925a33649621fbef639c995a3d98ec53ccfff
   https://api.github.com/repos/confluentinc/librdkafka/tarball/v${librdkafka_version})
-# Without curl, because mirrorpid fetches OAuth tokens itself. No copied record passes through it, so -O1 is enough.
-string(JOIN " " librdkafka_flags -O1 -g1 -std=gnu17 ${hardening_flags} ${fortify_flags})
+# No copied record passes through librdkafka, so -O1 is enough.
+set(librdkafka_level -O1)
+if(OPTIMISE_FULLY)
+  set(librdkafka_level -O2)
+endif()
+string(JOIN " " librdkafka_flags ${librdkafka_level} -g1 -std=gnu17 ${hardening_flags} ${fortify_flags})
+# Without curl, because mirrorpid fetches OAuth tokens itself.
 set(librdkafka_options
   -DCMAKE_BUILD_TYPE=None "-DCMAKE_C_FLAGS=${librdkafka_flags}"
   -DRDKAFKA_BUILD_STATIC=ON -DRDKAFKA_BUILD_EXAMPLES=OFF -DRDKAFKA_BUILD_TESTS=OFF
