@@ -27,8 +27,8 @@ set_target_properties(rdkafka PROPERTIES IMPORTED_LOCATION ${librdkafka_prefix}/
 target_include_directories(rdkafka INTERFACE ${librdkafka_prefix}/include)
 target_link_libraries(rdkafka INTERFACE
   OpenSSL::SSL PkgConfig::sasl PkgConfig::zstd PkgConfig::lz4 PkgConfig::zlib Threads::Threads ${CMAKE_DL_LIBS})
-# Configures again if the cache was cleared.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${librdkafka_prefix}/librdkafka.a)
+# Configures again if the cache was cleared or a patch has changed.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${librdkafka_prefix}/librdkafka.a ${librdkafka_patches})
 
 # Debian 12 calls the target yaml-cpp, Debian 13 yaml-cpp::yaml-cpp.
 if(NOT TARGET yaml-cpp::yaml-cpp)
