@@ -30,24 +30,26 @@ install_packages() {  # GROUP
 }
 
 # Without apt, install.sh cannot tell what is missing. CMake names a missing library before it compiles anything.
-require_build_tools() {
-  local tool missing=() tools=(cmake ninja patch pkg-config)
-  [ -n "${CXX:-}" ] || tools+=(c++)
-  for tool in "${tools[@]}"; do command -v "$tool" >/dev/null || missing+=("$tool"); done
-  [ ${#missing[@]} = 0 ] || fail_with_container_commands "cannot build without these programs: ${missing[*]}"
+require_programs() {  # PURPOSE PROGRAM...
+  local program missing=()
+  for program in "${@:2}"; do command -v "$program" >/dev/null || missing+=("$program"); done
+  [ ${#missing[@]} = 0 ] || fail_with_container_commands "cannot $1 without these programs: ${missing[*]}"
 }
 
 demo=(build/release/mirrorpid demo "$@")
 if [ "${1:-}" = --kafka ]; then
   [ $# = 1 ] || { echo "demo.sh: --kafka takes no other arguments" >&2; exit 2; }
   install_packages demo
+  require_programs "run Kafka" "${JAVA_HOME:+$JAVA_HOME/bin/}java" mvn python3
   echo "The demo on real brokers takes about 2 minutes." >&2
   demo=(python3 -B -m scripts.demo_kafka)
   [ -z "${MIRRORPID:-}" ] || exec "${demo[@]}"
 fi
 
 install_packages build
-require_build_tools
+build_programs=(cmake ninja patch pkg-config)
+[ -n "${CXX:-}" ] || build_programs+=(c++)
+require_programs build "${build_programs[@]}"
 
 log=build/demo-build.log
 mkdir -p build

@@ -87,6 +87,11 @@ class Demo(unittest.TestCase):
         self.assert_stops_at_once(self.demo(), "without these programs: ninja c++\n")
         self.assert_stops_at_once(self.demo(CXX="clang++"), "without these programs: ninja\n")
 
+    def test_the_missing_programs_of_real_brokers_are_named_without_apt(self):
+        self.use_linux()
+        self.stub("bin/mvn")
+        self.assert_stops_at_once(self.demo("--kafka"), "run Kafka without these programs: java python3\n")
+
     def test_a_missing_library_is_named_without_apt(self):
         self.use_linux()
         self.stub("bin/cmake", "echo 'Could NOT find OpenSSL' >&2; exit 1")
