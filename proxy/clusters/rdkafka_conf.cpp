@@ -64,10 +64,12 @@ int accept_trusted_intermediate(rd_kafka_t*, const char*, std::int32_t, int* err
 Result<> try_property(const config::Cluster& cluster, rd_kafka_conf_t* conf, const std::string& name,
                       const std::string& value) {
   if (rd_kafka_conf_set(conf, name.c_str(), value.c_str(), nullptr, 0) == RD_KAFKA_CONF_OK) return {};
+  if (name == "schema.registry.url")
+    return failure("{}: {} is not used: set schema_registry beside bootstrap_servers instead", cluster.client_key,
+                   name);
   const bool is_unknown = rd_kafka_conf_set(conf, name.c_str(), "", nullptr, 0) == RD_KAFKA_CONF_UNKNOWN;
-  return failure("{}: {} {} {}", cluster.client_key, name,
-                 is_unknown ? "is not a librdkafka property" : "has a value that librdkafka rejects; version",
-                 rd_kafka_version_str());
+  return failure("{}: {} {} librdkafka {}: correct or remove it", cluster.client_key, name,
+                 is_unknown ? "is not a property of" : "has a value that is rejected by", rd_kafka_version_str());
 }
 
 long number_in(const KafkaConf& conf, const char* name) {

@@ -329,6 +329,15 @@ class Check(CommandCase):
         self.assertNotIn("abc", err)
         self.assertNotIn("FOO", err)
 
+    def test_a_refused_property_of_a_merge_names_its_key_once_and_the_remedy(self):
+        path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")
+        for name, remedy in (("no.such", "correct or remove it"), ("schema.registry.url", "set schema_registry")):
+            source = {"bootstrap_servers": ["127.0.0.1:8"], "client": {name: "http://127.0.0.1:7"}}
+            merges = [{"name": "eu", "source": source, "topics": ["orders"]}]
+            destination = {"bootstrap_servers": ["127.0.0.1:9"]}
+            path.write_text(json.dumps({"version": 1, "destination": destination, "merges": merges}))
+            self.assertEqual(self.assert_refused(path, name, remedy).count("source.client"), 1)
+
     def test_a_destination_that_is_one_of_our_own_listeners_is_refused(self):
         for port in (21000, 21001):
             path = self.config(f"name: eu\n    cluster_id: {CLUSTER_ID}")

@@ -263,8 +263,9 @@ Result<> Runner::check(const config::Copy& config, const config::Cluster& destin
     if (const auto access = Access::make(*cluster); !access) return access.error();
     // librdkafka would connect at once, and a proxy would log that as a loop.
     auto conf = make_conf(*cluster);
-    if (conf) set(*conf, "bootstrap.servers", "");
-    if (const auto client = conf ? make_client(RD_KAFKA_CONSUMER, std::move(*conf)) : conf.error(); !client)
+    if (!conf) return conf.error();
+    set(*conf, "bootstrap.servers", "");
+    if (const auto client = make_client(RD_KAFKA_CONSUMER, std::move(*conf)); !client)
       return failure("{}: {}", cluster->client_key, client.error().reason);
   }
   return {};
