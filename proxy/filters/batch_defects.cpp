@@ -18,7 +18,7 @@ BatchAdvice advice_for(BatchDefect defect) {
     case BatchDefect::append_time:
       return {"the source's topic has LogAppendTime",
               "give the destination's topic message.timestamp.type=CreateTime. To keep the source's append times, copy "
-              "it with `mirrorpid merge`"};
+              "it with `mirrorpid merge` into a new topic. In this topic, a merge would duplicate the records"};
   }
   return {};
 }

@@ -180,8 +180,9 @@ bool MergePlan::copy_record(codec::BatchWriter& writer) {
 bool MergePlan::change_record(codec::BatchWriter& writer) {
   if (record_.content_size > headed_record_size_max)
     throw BlockedError(fmt::format(
-        "the record at offset {} has over {} MiB, and cannot get {}. Merge it without that setting", record_.offset,
-        headed_record_size_max >> 20, added_header_.empty() ? "translated schema ids" : "the origin header"));
+        "the record at offset {} has over {} MiB, and cannot get {}", record_.offset, headed_record_size_max >> 20,
+        added_header_.empty() ? "translated schema ids. Add its topic's key and value to ignore_schemas"
+                              : "the origin header. Merge it without origin_header"));
   const codec::WholeContent content(*reader_, record_.content_size);
   const auto parts = codec::RecordContent::parse(content.bytes());
   if (!parts) throw corrupt_batch(header_.base_offset);

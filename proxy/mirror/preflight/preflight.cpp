@@ -189,7 +189,7 @@ class MirrorCheck {
         if (error.code() == kafka::Code::no_response) throw;
         report_.add(found::own_topic_refused, problem, {},
                     fmt::format("the destination refuses the mirror's topic {}: {}", topic.name(), error.what()),
-                    "Allow it in the cluster's policy, or create it as the manual's page on formats describes");
+                    "Allow it in the cluster's policy, or create it as the manual's page on permissions describes");
       }
     }
   }
