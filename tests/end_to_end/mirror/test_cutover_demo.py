@@ -36,7 +36,7 @@ class KafkaDemo(unittest.TestCase):
     def test_a_missing_java_is_named(self):
         empty = str(temporary_directory("mirrorpid-demo-"))
         output = self.demo(1, JAVA_HOME=empty, MIRRORPID_KAFKA_CACHE=empty)
-        self.assertRegex(output, "demo.sh: .*java is not installed")
+        self.assertIn(f"demo.sh: cannot run Kafka without these programs: {empty}/bin/java\n", output)
 
     def test_other_arguments_are_refused(self):
         self.assertIn("no other arguments", self.demo(2, "--format", "json"))
