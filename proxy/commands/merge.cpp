@@ -5,6 +5,7 @@
 
 #include "config/topic_template.hpp"
 #include "proxy/commands/copy_run.hpp"
+#include "proxy/commands/finding_text.hpp"
 #include "proxy/commands/output.hpp"
 #include "proxy/commands/presentation.hpp"
 #include "proxy/merge/instance/merge_job.hpp"
@@ -36,18 +37,27 @@ std::string topic_lines(const MirrorStatus& status, const std::string& into) {
   return text;
 }
 
+// Without the last newline. A warning does not keep a merge from its end, so only a problem's code is named.
+std::string cause_text(const MirrorStatus& status) {
+  const auto cause = status.topic_problems.empty() ? status.problem : status.topic_summary();
+  auto text = !cause.empty()        ? "Cause: " + log::printable(cause)
+              : status.has_failed() ? "The log says why."
+                                    : "Repeat the command to continue.";
+  ExplainHint hint;
+  for (const auto& finding : status.findings)
+    if (finding.severity != Severity::warning) hint.note(finding.type->code, finding.severity);
+  text += "\n" + hint.line();
+  text.pop_back();
+  return text;
+}
+
 std::string summary(const CopyResult& result, const std::string& into, double seconds,
                     const std::string& verify_command) {
   const auto& status = result.status;
   const auto copied = fmt::format("This run copied {} in {}.\n{}", amount(status.total.records, "record"),
                                   duration_text(seconds), topic_lines(status, into));
-  if (result.exit_code != exit_done) {
-    const auto cause = status.topic_problems.empty() ? status.problem : status.topic_summary();
-    return fmt::format("\nThe merge is not complete. {}{}", copied,
-                       !cause.empty()        ? "Cause: " + log::printable(cause)
-                       : status.has_failed() ? "The log says why."
-                                             : "Repeat the command to continue.");
-  }
+  if (result.exit_code != exit_done)
+    return fmt::format("\nThe merge is not complete. {}{}", copied, cause_text(status));
   const auto is_skip = [](const Finding& finding) { return finding.is(merge_found::records_skipped); };
   const bool has_left_out = std::ranges::any_of(status.findings, is_skip) ||
                             status.outcome == MirrorOutcome::copied_committed || status.total.returning > 0;

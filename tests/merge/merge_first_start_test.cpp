@@ -33,7 +33,7 @@ TEST_CASE("a merge waits in a topic that another tool has filled, and verify nam
   const auto verdict = pair.verify_merge().at(1);
   CHECK(verdict.counts.records == 25);
   CHECK(verdict.counts.by_content == 20);
-  CHECK(verdict.remedies.empty());
+  CHECK(verdict.all_remedies().empty());
 }
 
 TEST_CASE("verify fails for what both another tool and the merge have copied") {

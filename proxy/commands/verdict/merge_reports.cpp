@@ -115,12 +115,15 @@ std::string verdict_text(const inspect::PartitionVerdict& verdict) {
   auto text = line + "\n";
   for (const auto& one : counts.examples) text += wrap_text("  ", difference_text(one));
   for (const auto& part : not_judged(std::span(&verdict, 1))) text += wrap_text("  not judged: ", part);
+  for (const auto& finding : verdict.findings)
+    text += wrap_text("  ", with_code(finding.type->code, finding.explanation()));
   for (const auto& remedy : verdict.remedies) text += wrap_text("  ", remedy);
   return text;
 }
 
 boost::json::object verdict_json(const inspect::PartitionVerdict& verdict) {
   const auto& counts = verdict.counts;
+  const auto remedies = verdict.all_remedies();
   boost::json::array examples;
   for (const auto& one : counts.examples)
     examples.push_back(
@@ -152,7 +155,7 @@ boost::json::object verdict_json(const inspect::PartitionVerdict& verdict) {
           {"wrong_schema", verdict.wrong_schema},
           {"reset_to", or_null(verdict.reset_to)},
           {"examples", std::move(examples)},
-          {"remedies", boost::json::array(verdict.remedies.begin(), verdict.remedies.end())}};
+          {"remedies", boost::json::array(remedies.begin(), remedies.end())}};
 }
 
 std::string verification_text(const inspect::MergeVerification& result) {

@@ -82,7 +82,10 @@ std::string explain_line(const Report& report) {
   for (const auto& job : report.jobs) {
     if (const auto* findings = std::get_if<Findings>(&job.facts)) hint.note(findings->all());
     if (const auto* status = std::get_if<inspect::MergeStatus>(&job.facts)) hint.note(status->findings.all());
-    if (const auto* result = std::get_if<inspect::MergeVerification>(&job.facts)) hint.note(result->findings.all());
+    if (const auto* result = std::get_if<inspect::MergeVerification>(&job.facts)) {
+      for (const auto& partition : result->partitions) hint.note(partition.findings);
+      hint.note(result->findings.all());
+    }
   }
   return hint.line();
 }

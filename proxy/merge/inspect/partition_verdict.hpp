@@ -1,4 +1,5 @@
 #pragma once
+#include "proxy/copy/model/finding.hpp"
 #include "proxy/merge/inspect/id_pairs.hpp"
 #include "proxy/merge/inspect/tally.hpp"
 #include "proxy/merge/model/commit.hpp"
@@ -18,15 +19,24 @@ struct PartitionVerdict {
   std::uint64_t lost = 0;           // offsets that the source has deleted before they were merged
   // The destination's partition has equal records of unknown writers, so a copy by content can be somebody else's.
   bool is_ambiguous = false;
-  bool is_compacted = false;  // the destination has removed records from the middle of its log
-  std::string failure = {};   // why the source could not be read to `to`, which makes the rest meaningless
-  std::vector<std::string> remedies = {};
+  bool is_compacted = false;               // the destination has removed records from the middle of its log
+  std::string failure = {};                // why the source could not be read to `to`, which makes the rest meaningless
+  std::vector<Finding> findings = {};      // about records that are lost or withheld
+  std::vector<std::string> remedies = {};  // for the other differences
   std::optional<std::int64_t> reset_to = {};  // the position that a remedy sets
   IdPairs id_pairs = {};
   std::uint64_t wrong_schema = 0;  // keys and values whose stored id does not mean the source's schema
 
   std::int64_t left_to_copier() const { return std::max<std::int64_t>(imported - from, 0); }
   std::uint64_t differences() const { return counts.differences() + lost + wrong_schema; }
+  // The findings' explanations, and then the other remedies.
+  std::vector<std::string> all_remedies() const {
+    std::vector<std::string> texts;
+    texts.reserve(findings.size() + remedies.size());
+    for (const auto& finding : findings) texts.push_back(finding.explanation());
+    texts.insert(texts.end(), remedies.begin(), remedies.end());
+    return texts;
+  }
 };
 
 }  // namespace proxy::inspect

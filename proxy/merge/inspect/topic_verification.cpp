@@ -119,10 +119,9 @@ class TopicVerification {
     const auto route = partition.route(clusters_);
     const auto loss = loss_of(clusters_, partition);
     verdict.lost = static_cast<std::uint64_t>(loss.offsets);
-    if (const auto lost = loss_finding(clusters_, partition)) verdict.remedies.push_back(lost->explanation());
+    if (const auto lost = loss_finding(clusters_, partition)) verdict.findings.push_back(*lost);
     verdict.left_out += verdict.counts.withheld;
-    if (const auto withheld = withheld_records(route, verdict.counts.withheld))
-      verdict.remedies.push_back(withheld->explanation());
+    if (const auto withheld = withheld_records(route, verdict.counts.withheld)) verdict.findings.push_back(*withheld);
     add_remedies(route, partition, stored, evidence, verdict);
   }
 

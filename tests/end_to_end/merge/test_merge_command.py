@@ -40,7 +40,9 @@ class Command(merge_case.MergeCase):
         self.addCleanup(verify.kill)
         self.assertEqual(verify.wait(merging.TIMEOUT), 0, verify.log_tail())
         self.assertIn("3 records once and in order", verify.log())
-        self.assertIn("The merge is not complete", self.merge_on_terminal("no-such-topic"))
+        screen = self.merge_on_terminal("no-such-topic")
+        self.assertIn("The merge is not complete", screen)
+        self.assertEqual(screen.splitlines()[-1], "For causes and remedies: mirrorpid explain unmatched")
 
     def test_a_producer_id_with_bit_62_is_mapped_like_any_other(self):
         self.write_bit_62("bit-62")

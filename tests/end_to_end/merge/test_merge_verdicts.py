@@ -37,6 +37,11 @@ class Problems(sites.SitesCase):
         self.assertNotIn("all is copied", log)
         self.assertEqual(merge.codes(PROBLEM), {"records_deleted"})
         self.assertEqual(merge.verdicts("records", "lost", "reset_to", exit_code=PROBLEM), [(10, 80, None)])
+        ((remedies,),) = merge.verdicts("remedies", exit_code=PROBLEM)
+        self.assertRegex(remedies[0], r"^the source deleted the offsets 10 to 89 ")
+        report = merge.verify(PROBLEM)
+        self.assertIn("\n  [records_deleted] ", report)
+        self.assertEqual(report.splitlines()[-1], "For causes and remedies: mirrorpid explain records_deleted")
         with self.serve("expired") as service:
             wait_for_finding(service, "records_deleted")
             service.wait_for_status("eu", lag_known=True, lag_offsets=0)

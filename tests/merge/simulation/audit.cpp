@@ -97,15 +97,16 @@ bool MergeAudit::consult() {
             "a merge fails without a reason");
     require(verdicts.size() == hub_.partitions_of(site_).size(), "verify leaves out partitions");
     for (const auto& verdict : verdicts) judge(verdict, is_ok(verdicts));
-    require(is_ok(verdicts) || std::ranges::any_of(verdicts, [](const auto& one) { return !one.remedies.empty(); }),
-            "verify fails without a remedy");
+    require(
+        is_ok(verdicts) || std::ranges::any_of(verdicts, [](const auto& one) { return !one.all_remedies().empty(); }),
+        "verify fails without a remedy");
     ++world_.counts[is_ok(verdicts) ? "verify passes" : "verify fails"];
     ++world_.counts[status.is_ok() ? "status passes" : "status fails"];
 
     bool must_run = false;
     for (const auto& finding : status.findings.all()) must_run |= follow(finding);
     for (const auto& verdict : verdicts)
-      for (const auto& remedy : verdict.remedies) must_run |= follow(remedy, verdict.source);
+      for (const auto& remedy : verdict.all_remedies()) must_run |= follow(remedy, verdict.source);
     for (const auto& partition : std::exchange(without_position_, {}))
       hub_.reset(site_, partition, site_.cluster().log_start(partition));  // --to-earliest
     if (!must_run)

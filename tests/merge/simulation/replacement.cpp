@@ -127,7 +127,7 @@ class Replacement {
 
   void follow_verify() {
     for (const auto& verdict : ask_verify(world_, route_))
-      for (const auto& remedy : verdict.remedies)
+      for (const auto& remedy : verdict.all_remedies())
         if (has_words(remedy, "--reset-offsets"))
           follow_reset(logs_.at(static_cast<std::size_t>(verdict.source.partition)), remedy);
   }
