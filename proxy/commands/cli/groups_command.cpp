@@ -26,15 +26,16 @@ std::vector<Option> group_move_options() {
 }  // namespace
 
 Command groups_command() {
-  const Command move{.name = "move",
-                     .summary = "Commit the highest offsets that skip no unread record",
-                     .usages = {"--groups PATTERN --config FILE [OPTIONS] [TOPIC...]",
-                                "--groups PATTERN --from ... --to ... [OPTIONS] TOPIC..."},
-                     .options = group_move_options(),
-                     .operands = Operands::topics,
-                     .examples = {"groups move --config mirrorpid.yaml --groups billing --dry-run",
-                                  "groups move --from eu:9092 --to hub:9092 orders --groups billing"},
-                     .run = run_group_move};
+  const Command move{
+      .name = "move",
+      .summary = "Commit the highest offsets that skip no unread record",
+      .usages = {"--groups PATTERN --config FILE [OPTIONS] [TOPIC...]",
+                 "--groups PATTERN --from ... --to ... [OPTIONS] TOPIC..."},
+      .options = group_move_options(),
+      .operands = Operands::topics,
+      .examples = {"groups move --config mirrorpid.yaml --groups billing --dry-run",
+                   "groups move --from eu:9092 --source-id eu --to hub:9092 orders \\\n      --groups billing"},
+      .run = run_group_move};
   return {.name = "groups",
           .summary = "Move consumer groups to merged topics, and back",
           .task = Task::merge,
