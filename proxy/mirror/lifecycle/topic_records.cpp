@@ -113,9 +113,9 @@ kafka::SendGuard TopicRecords::guard(std::set<std::string> topics) const {
   };
 }
 
-const std::optional<TopicRecord>& readable_record(const StoredRecords& records, const std::string& copy) {
+const std::optional<TopicRecord>& readable_record(const StoredRecords& records, std::string_view copy) {
   static const std::optional<TopicRecord> none;
-  const auto found = records.find(copy);
+  const auto found = records.find(std::string(copy));
   return found == records.end() ? none : found->second;
 }
 

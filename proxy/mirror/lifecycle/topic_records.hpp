@@ -60,6 +60,7 @@ class TopicRecords {
 };
 
 // Empty also for a record that is not understood, so that a damaged one does not hide the other topics.
-const std::optional<TopicRecord>& readable_record(const StoredRecords& records, const std::string& copy);
+// With a reference for `copy`, g++ 14 would take the result for a reference into a temporary name.
+const std::optional<TopicRecord>& readable_record(const StoredRecords& records, std::string_view copy);
 
 }  // namespace proxy
