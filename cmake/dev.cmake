@@ -1,5 +1,5 @@
 # What every target of ours links: warnings, hardening and, when SANITIZE names some, sanitizers.
-option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12, g++ 14 or clang 19" OFF)
+option(WARNINGS_ARE_ERRORS "Stop at the first warning of g++ 12 or clang 19" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers as -fsanitize takes them, e.g. address,undefined")
 option(FUZZ "Build the fuzz targets; needs clang and its compiler-rt" OFF)
 
@@ -20,13 +20,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Not ours: std::stable_sort of libstdc++ 12, and the macros of librdkafka's rd_kafka_producev.
   target_compile_options(dev INTERFACE -Wno-deprecated-declarations -Wno-gnu-statement-expression-from-macro-expansion)
 endif()
-# A new warning of an untested compiler must not stop a user's build.
-if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|GNU 14|Clang 19)")
+# Only for the compilers that CI runs: a warning that CI cannot see must not stop a user's build.
+if(WARNINGS_ARE_ERRORS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)")
   target_compile_options(dev INTERFACE -Werror)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-    # With the library's assertions, it reports plain insertions and assignments of std::vector.
-    target_compile_options(dev INTERFACE -Wno-error=array-bounds -Wno-error=stringop-overflow)
-  endif()
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/hardening.cmake)

@@ -24,6 +24,8 @@ from pathlib import Path
 REPOSITORY = Path(__file__).resolve().parents[1]
 SUITE = "trixie"
 GCC_VERSION = 14
+# With the library's assertions, g++ 14 reports plain insertions and assignments of std::vector.
+FALSE_WARNINGS = ["-Wno-array-bounds", "-Wno-stringop-overflow"]
 KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 BUILD_SETTINGS = re.compile(r"CMakeLists\.txt|CMakePresets\.json|cmake/(dev|dependencies)\.cmake")
@@ -64,7 +66,7 @@ def arguments_for(root: Path, command: str) -> list[str]:
     del words[output : output + 2]
     words = [re.sub(r"^(-I)?(?=/usr/include\b)", lambda match: f"{match[0]}{root}", word) for word in words]
     # The build's precompiled headers are another compiler's, so g++ reads their text instead.
-    return [*words, f"--sysroot={root}", "-Wno-invalid-pch", "-S", "-o", os.devnull]
+    return [*words, f"--sysroot={root}", *FALSE_WARNINGS, "-Wno-invalid-pch", "-S", "-o", os.devnull]
 
 
 def output_of(*command: str | Path) -> str:

@@ -47,7 +47,7 @@ class Arguments(unittest.TestCase):
     def test_system_headers_come_from_the_root_and_the_build_s_object_is_left_alone(self):
         command = "/usr/bin/c++ -I/src -I/usr/include/x -isystem /usr/include/y -O2 -Werror -o a.o -c /src/a.cpp"
         expected = "-I/src -I/r/usr/include/x -isystem /r/usr/include/y -O2 -Werror -c /src/a.cpp --sysroot=/r"
-        expected += f" -Wno-invalid-pch -S -o {os.devnull}"
+        expected += f" -Wno-array-bounds -Wno-stringop-overflow -Wno-invalid-pch -S -o {os.devnull}"
         self.assertEqual(script.arguments_for(pathlib.Path("/r"), command), expected.split())
 
 
