@@ -20,7 +20,8 @@ class Help(unittest.TestCase):
         manual = (REPOSITORY / "docs/commands.md").read_text()
         commands = re.findall(r"(?m)^  (\w+) ", run("--help")[1].partition("Subcommands:")[2])
         self.assertLess(set(MIRROR_COMMANDS), set(commands))
-        for command in (*commands, "state list", "state backup", "state restore", "import config"):
+        nested = ("state list", "state backup", "state restore", "import config", "import offsets", "groups move")
+        for command in (*commands, *nested):
             with self.subTest(command):
                 code, out, _ = run(*command.split(), "--help")
                 self.assertEqual(code, 0)

@@ -33,19 +33,20 @@ int run_offset_import(const Arguments& arguments) {
 }  // namespace
 
 Command import_offsets_command() {
-  return {.name = "offsets",
-          .summary = "Let merges continue where another copier has stopped",
-          .usages = {"--config FILE [OPTIONS] [TOPIC...]", "--from ... --to ... [OPTIONS] TOPIC..."},
-          .options = with_commit_options(
-              {{"--offsets-topic", "TOPIC",
-                "Kafka Connect's offsets topic at the destination (default: mm2-offsets.ALIAS.internal)"},
-               {"--alias", "ALIAS", "MirrorMaker 2's name for the source cluster (default: the merge's source ID)"},
-               {"--connector", "NAME", "Only the offsets of this connector"},
-               {"--copier-group", "GROUP", "Read this consumer group at the source instead of an offsets topic"}}),
-          .operands = Operands::topics,
-          .examples = {"import offsets --config mirrorpid.yaml --dry-run",
-                       "import offsets --from eu:9092 --source-id eu --to hub:9092 orders --copier-group copier"},
-          .run = run_offset_import};
+  return {
+      .name = "offsets",
+      .summary = "Let merges continue where another copier has stopped",
+      .usages = {"--config FILE [OPTIONS] [TOPIC...]", "--from ... --to ... [OPTIONS] TOPIC..."},
+      .options = with_commit_options(
+          {{"--offsets-topic", "TOPIC",
+            "Kafka Connect's offsets topic at the destination (default: mm2-offsets.ALIAS.internal)"},
+           {"--alias", "ALIAS", "MirrorMaker 2's name for the source cluster (default: the merge's source ID)"},
+           {"--connector", "NAME", "Only the offsets of this connector"},
+           {"--copier-group", "GROUP", "Read this consumer group at the source instead of an offsets topic"}}),
+      .operands = Operands::topics,
+      .examples = {"import offsets --config mirrorpid.yaml --dry-run",
+                   "import offsets --from eu:9092 --source-id eu --to hub:9092 orders \\\n      --copier-group copier"},
+      .run = run_offset_import};
 }
 
 }  // namespace proxy::cli
